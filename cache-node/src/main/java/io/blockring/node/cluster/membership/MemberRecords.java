@@ -7,6 +7,7 @@ import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.MemberRecord;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,7 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /** The records of the cluster state that say who the members are and which volumes are bypassed. */
-record MemberRecords(ClusterState clusterState) {
+final class MemberRecords {
   static final String MEMBER = "member";
   static final String BYPASS = "bypass";
 
@@ -25,11 +26,26 @@ record MemberRecords(ClusterState clusterState) {
 
   static final String OPERATOR = "operator";
 
-  /** Returns the members that are not removed, by id. */
+  private record Parsed(String fingerprint, SortedMap<String, MemberRecord> members) {}
+
+  private final ClusterState clusterState;
+  private volatile Parsed parsed = new Parsed("", new TreeMap<>());
+
+  MemberRecords(ClusterState clusterState) {
+    this.clusterState = clusterState;
+  }
+
+  /** Returns the members that are not removed, by id. They are parsed once for each change. */
   SortedMap<String, MemberRecord> living() {
-    SortedMap<String, MemberRecord> members = new TreeMap<>();
-    clusterState.living(MEMBER).forEach(record -> members.put(record.key().id(), parse(record)));
-    return members;
+    Parsed last = parsed;
+    String fingerprint = clusterState.fingerprint();
+    if (!last.fingerprint().equals(fingerprint)) {
+      SortedMap<String, MemberRecord> members = new TreeMap<>();
+      clusterState.living(MEMBER).forEach(record -> members.put(record.key().id(), parse(record)));
+      last = new Parsed(fingerprint, Collections.unmodifiableSortedMap(members));
+      parsed = last;
+    }
+    return last.members();
   }
 
   /** Returns the addresses of all members, including removed ones. */

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * is never taken for away. Safe for many threads.
  *
  * <p>Each member has one call at a time. The limit is on the calls that start, so a call that hangs
- * takes nothing from the others. Members that have not failed come first.
+ * takes nothing from the others. Members that have failed let the others pass, but only for {@link
+ * #SILENCE}.
  */
 final class Probes {
   /** Without Hazelcast's word, a member must also be unheard for this long to be silent. */
@@ -127,8 +128,9 @@ final class Probes {
         targets.values().stream()
             .filter(target -> !target.isCalled && now - target.dueNanos >= 0)
             .sorted(
-                Comparator.comparing((Target target) -> target.failures > 0)
-                    .thenComparingLong(target -> target.dueNanos - now))
+                Comparator.comparingLong(
+                    target ->
+                        target.dueNanos - now + (target.failures > 0 ? SILENCE.toNanos() : 0)))
             .toList();
     List<Call> calls = new ArrayList<>();
     for (Target target : waiting) {

@@ -81,6 +81,18 @@ class LivenessTest {
   }
 
   @Test
+  void members_that_failed_are_called_again_although_the_others_use_up_all_calls() {
+    members.addAll(ids(0, 999));
+    hanging.addAll(ids(0, 100));
+    pass(Duration.ofSeconds(15));
+    assertThat(away()).isEqualTo(hanging);
+
+    hanging.clear();
+    pass(Duration.ofSeconds(30));
+    assertThat(away()).isEmpty();
+  }
+
+  @Test
   void a_member_that_hazelcast_drops_is_away_with_its_first_failed_call() {
     members.add("0");
     reported = Set.of("0");
