@@ -10,6 +10,8 @@ import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -90,6 +92,21 @@ class GathererTest {
         .hasSize(333)
         .allMatch(one -> one.getReason().equals("no answer within 1000 ms"));
     assertThat(maxRunning.get()).isLessThanOrEqualTo(Gatherer.MAX_CONCURRENT);
+  }
+
+  @Test
+  void a_large_cluster_loses_no_node_whose_first_call_fails() throws Exception {
+    List<Gatherer.Node> nodes = IntStream.range(0, 1_000).mapToObj(i -> node("n" + i, "")).toList();
+    Set<ControlAddress> connected = ConcurrentHashMap.newKeySet();
+    Gatherer.Question question =
+        (node, _, _) -> {
+          if (connected.add(node)) {
+            throw failure("still connecting");
+          }
+          return SOME;
+        };
+
+    assertThat(new Gatherer(() -> nodes, question).recent().byNode()).hasSize(1_000);
   }
 
   @Test
