@@ -106,7 +106,7 @@ class StateFileTest {
     }
     assertThat(clusterState.failedSaves()).isBetween(1L, 200L);
 
-    assertThat(missing.getParent().toFile().mkdir()).isTrue();
+    assertThat(Objects.requireNonNull(missing.getParent()).toFile().mkdir()).isTrue();
     nanos.addAndGet(1_000_000_000);
     clusterState.flush();
     assertThat(ClusterState.open(missing, "a").size()).isEqualTo(1_000);
