@@ -176,11 +176,18 @@ class RolesTest {
 
   @ParameterizedTest
   @MethodSource("modes")
-  void a_reader_may_call_four_methods_and_no_other(Secured mode) {
+  void a_reader_may_call_five_methods_and_no_other(Secured mode) {
     assertThat(allowedMethods(mode.node, mode.reader))
-        .containsExactlyInAnyOrder("GetTopology", "GetPages", "List", "Report");
+        .containsExactlyInAnyOrder("GetTopology", "GetPages", "AwaitRevocations", "List", "Report");
     assertThat(allowedMethods(mode.node, mode.member))
-        .contains("ExchangeState", "OfferBlocks", "OfferPages", "FetchFirst", "MarkWrite");
+        .contains(
+            "ExchangeState",
+            "OfferBlocks",
+            "OfferPages",
+            "FetchFirst",
+            "MarkWrite",
+            "GetVote",
+            "Fence");
   }
 
   @Test
