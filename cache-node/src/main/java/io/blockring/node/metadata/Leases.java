@@ -144,6 +144,9 @@ public final class Leases {
 
   /** Takes a holder's confirmation, and waits up to 10 s for its next revocations. */
   public Revoked await(RevocationRequest request) {
+    if (request.getHolder() == 0) {
+      throw new IllegalArgumentException("the holder 0 has no leases");
+    }
     Holder holder = holders.get(request.getHolder());
     Sent sent = holder.sent;
     if (request.getTicket() == sent.ticket()) {
