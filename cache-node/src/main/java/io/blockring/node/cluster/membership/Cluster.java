@@ -143,7 +143,10 @@ public final class Cluster implements AutoCloseable {
     clusterState.onChange(changed -> updates.wake());
     membership.start(
         nodeId,
-        () -> view.members().stream().collect(Collectors.toMap(Member::id, Member::address)),
+        () ->
+            view.members().stream()
+                .filter(Member::isAlive)
+                .collect(Collectors.toMap(Member::id, Member::address)),
         this::peersChanged);
     exchanger.start();
     updates.start();

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A membership that uses a Hazelcast group, in which no data is stored. Hazelcast starts in the
- * background, and only when the cluster state has a second member.
+ * background, and only when a second member is alive.
  */
 public final class HazelcastMembership implements Membership {
   private static final Logger LOG = LoggerFactory.getLogger(HazelcastMembership.class);

@@ -13,7 +13,8 @@ public interface Membership extends AutoCloseable {
   /**
    * Joins in the background and keeps trying; returns at once.
    *
-   * @param members the addresses in the cluster state, by node id; no others are used
+   * @param members the addresses of the members that are alive, by node id. No others are used,
+   *     because each one that hangs would delay a join or a merge by seconds
    * @param onChange is called after {@link #present} has changed; must not block
    */
   void start(String nodeId, Supplier<Map<String, MemberAddress>> members, Runnable onChange);
