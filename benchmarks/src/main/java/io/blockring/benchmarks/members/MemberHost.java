@@ -47,19 +47,20 @@ public final class MemberHost {
   /** What a host is asked to do before it reports. */
   enum Command {
     LOOK,
+    START_MEMBER,
     COLLECT_GARBAGE,
     FORGET_AWAY,
     STOP_LAST_MEMBER
   }
 
   /**
-   * @param inGroup the fewest members that Hazelcast reports to a member of this host
+   * @param inGroup for each member of this host, how many Hazelcast reports to it
    * @param alive for each member of this host, how many it takes for alive
    * @param everAway the numbers of all whom a member of this host has taken for away
    * @param heapBytes the heap in use, less that before the first member
    */
   record Report(
-      int inGroup,
+      List<Integer> inGroup,
       List<Integer> alive,
       List<Integer> everAway,
       long hazelcastCpuNanos,
@@ -67,14 +68,14 @@ public final class MemberHost {
       long heapBytes) {
 
     String line() {
-      return "%d;%s;%s;%d;%d;%d"
+      return "%s;%s;%s;%d;%d;%d"
           .formatted(inGroup, alive, everAway, hazelcastCpuNanos, threads, heapBytes);
     }
 
     static Report parse(String line) {
       String[] parts = line.split(";", -1);
       return new Report(
-          Integer.parseInt(parts[0]),
+          numbers(parts[0]),
           numbers(parts[1]),
           numbers(parts[2]),
           Long.parseLong(parts[3]),
@@ -95,20 +96,20 @@ public final class MemberHost {
 
   private final List<Running> members = new ArrayList<>();
   private final Set<Integer> everAway = ConcurrentHashMap.newKeySet();
+  private final Path folder;
+  private final int first;
   private final long emptyHeapBytes;
 
-  private MemberHost() {
+  private MemberHost(Path folder, int first) {
+    this.folder = folder;
+    this.first = first;
     ManagementFactory.getMemoryMXBean().gc();
     emptyHeapBytes = heapBytes();
   }
 
-  /** The arguments are the folder, the number of the first member, and how many to start. */
+  /** The arguments are the folder and the number of the first member. */
   public static void main(String[] arguments) throws IOException, StartException {
-    MemberHost host = new MemberHost();
-    int first = Integer.parseInt(arguments[1]);
-    for (int number = first; number < first + Integer.parseInt(arguments[2]); number++) {
-      host.start(Path.of(arguments[0]), number);
-    }
+    MemberHost host = new MemberHost(Path.of(arguments[0]), Integer.parseInt(arguments[1]));
     BufferedReader input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       host.obey(Command.valueOf(line));
@@ -117,7 +118,7 @@ public final class MemberHost {
     Runtime.getRuntime().halt(0);
   }
 
-  private void start(Path folder, int number) throws IOException, StartException {
+  private void start(int number) throws IOException, StartException {
     String id = Integer.toString(number);
     CertificateAuthority files = new CertificateAuthority(folder);
     PeerCredentials credentials =
@@ -159,9 +160,10 @@ public final class MemberHost {
     members.add(new Running(cluster, server));
   }
 
-  private void obey(Command command) {
+  private void obey(Command command) throws IOException, StartException {
     switch (command) {
       case LOOK -> {}
+      case START_MEMBER -> start(first + members.size());
       case COLLECT_GARBAGE -> ManagementFactory.getMemoryMXBean().gc();
       case FORGET_AWAY -> everAway.clear();
       case STOP_LAST_MEMBER -> {
@@ -180,7 +182,7 @@ public final class MemberHost {
             .map(ThreadInfo::getThreadId)
             .toList();
     return new Report(
-        members.stream().mapToInt(one -> one.cluster().reportedMembers()).min().orElseThrow(),
+        members.stream().map(one -> one.cluster().reportedMembers()).toList(),
         members.stream()
             .map(one -> one.cluster().view().members().stream().filter(Member::isAlive).toList())
             .map(List::size)

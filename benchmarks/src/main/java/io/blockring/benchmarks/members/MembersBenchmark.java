@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -22,6 +23,10 @@ import java.util.function.Predicate;
 /** See {@code benchmarks/members.sh}. */
 public final class MembersBenchmark implements AutoCloseable {
   private static final int HOSTS = 3;
+
+  /** All members share this machine, which cannot do the handshakes of more at once. */
+  private static final int MAX_JOINING = 2;
+
   private static final Duration SOON = Duration.ofMinutes(3);
   private static final Duration SETTLING = Duration.ofSeconds(15);
   private static final Duration MEASURED = Duration.ofSeconds(20);
@@ -60,18 +65,28 @@ public final class MembersBenchmark implements AutoCloseable {
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             "-Dlogback.configurationFile=blockring-logback.xml");
-    double seconds = 0;
+    long begun = System.nanoTime();
     for (int first = 0; first < members; first += perHost) {
       List<String> command =
-          Programs.java(
-              flags, MemberHost.class.getName(), folder.toString(), "" + first, "" + perHost);
+          Programs.java(flags, MemberHost.class.getName(), folder.toString(), "" + first);
       hosts.add(
           new ProcessBuilder(command)
               .redirectError(folder.resolve(first + ".log").toFile())
               .start());
-      int started = first + perHost;
-      seconds += secondsUntil("one group of " + started, report -> report.inGroup() == started);
     }
+    for (int number = 0; number < members; number++) {
+      ask(hosts.get(number / perHost), Command.START_MEMBER);
+      int joined = number + 1 - MAX_JOINING;
+      Await.until(
+          "a group of " + joined,
+          SOON,
+          () -> {
+            List<Integer> sizes = ask(hosts.getFirst(), Command.LOOK).inGroup();
+            return Collections.max(sizes) >= joined ? null : "the groups have " + sizes;
+          });
+    }
+    secondsUntil("one group", report -> report.inGroup().stream().allMatch(n -> n == members));
+    double seconds = (System.nanoTime() - begun) / 1e9;
     System.out.printf(Locale.ROOT, "%d members are one group after %.0f s%n", members, seconds);
   }
 
@@ -96,7 +111,7 @@ public final class MembersBenchmark implements AutoCloseable {
         reports.stream().mapToLong(Report::heapBytes).sum() / 1e6 / members);
     Goal.atLeast(
         members + " members: in the smallest group",
-        reports.stream().mapToInt(Report::inGroup).min().orElseThrow(),
+        reports.stream().mapToInt(report -> Collections.min(report.inGroup())).min().orElseThrow(),
         members);
   }
 
