@@ -62,6 +62,7 @@ public final class MembersBenchmark implements AutoCloseable {
         List.of(
             "-Xmx2g",
             "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1", // The second compiler would work through the whole run.
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
             "-Dlogback.configurationFile=blockring-logback.xml");
