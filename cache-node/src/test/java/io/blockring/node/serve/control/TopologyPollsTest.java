@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ClusterWatch;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.WireVersion;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.config.security.PeerAdmission;
@@ -25,6 +26,7 @@ class TopologyPollsTest {
 
   private final Topology.Builder topology =
       Topology.newBuilder()
+          .setWireVersion(WireVersion.CURRENT)
           .setFingerprint("f")
           .setRing(RingParameters.newBuilder().setSlotBits(10));
 
