@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that run requires that status is right within 15 s and never names anything else: on a busy
  * machine a node may really be slow.
  */
+@Tag("long")
 @Order(1) // It mostly waits, so it should not be the last one running.
 class GameDayIT {
   private static final Duration OUTAGE =

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -54,6 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code chaos-tests/run WeekIT --minutes 10} restarts every node, keeps the firewall for a
  * minute, and lets Prometheus evaluate the shipped alerts.
  */
+@Tag("long")
 @Order(1) // It mostly waits, so it should not be the last one running.
 @EnabledOnOs(value = OS.LINUX, disabledReason = "the firewall needs /proc and all of 127.0.0.0/8")
 class WeekIT {
