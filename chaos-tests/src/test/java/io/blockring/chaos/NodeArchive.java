@@ -40,6 +40,8 @@ final class NodeArchive {
           // The compiler works only on what this process finds hot.
           "-XX:TieredStopAtLevel=1",
           "-XX:-AOTReplayTraining",
+          // Beside the other tests, a warm-up on nice threads would get no processor for minutes.
+          "-Dblockring.backgroundNice=0",
           // A start needs no full collection.
           "-Xms128m",
           "-XX:MetaspaceSize=128m",

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 public final class Background {
   private static final Logger LOG = LoggerFactory.getLogger(Background.class);
 
-  /** This gives a thread a tenth of the usual weight. */
-  private static final int NICE = 10;
+  /** This gives a thread a tenth of the usual weight. Tests that share a host set it to 0. */
+  private static final int NICE = Integer.getInteger("blockring.backgroundNice", 10);
 
   private Background() {}
 
