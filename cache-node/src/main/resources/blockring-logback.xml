@@ -12,6 +12,8 @@
   <logger name="com.hazelcast.internal.server.tcp" level="ERROR"/>
   <!-- It warns at each start that we have switched it off. -->
   <logger name="com.hazelcast.spi.impl.operationexecutor.slowoperationdetector" level="ERROR"/>
+  <!-- It asks for access to the JDK's internals, which membership does not need. -->
+  <logger name="com.hazelcast.instance.impl.HazelcastInstanceFactory" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
   <logger name="org.apache.hc" level="WARN"/>

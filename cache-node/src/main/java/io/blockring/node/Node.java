@@ -80,6 +80,8 @@ public final class Node {
       boundSharedPools(settings.limits());
       // Netty would follow every 128th buffer, and compile each hit for two kinds of buffers.
       System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
+      // Hazelcast logs its first lines before it reads its configuration.
+      System.getProperties().putIfAbsent("hazelcast.logging.type", "slf4j");
       settings.checkOpenFiles();
       try (RunningNode node = RunningNode.start(settings)) {
         Runtime.getRuntime()

@@ -46,7 +46,9 @@ public final class StateExchanger implements AutoCloseable {
   /** The time of the last exchange is kept for this many members, more than a cluster has. */
   private static final int MAX_HEARD = 10_000;
 
-  private static final long RINGS_SETTLE_NANOS = Duration.ofSeconds(5).toNanos();
+  /** A busy host may need this long to build a ring. */
+  private static final long RINGS_SETTLE_NANOS = Duration.ofSeconds(30).toNanos();
+
   private static final long NOT_AGAIN_NANOS = Duration.ofMinutes(10).toNanos();
 
   private final ClusterState clusterState;
