@@ -358,8 +358,13 @@ public final class Resolver {
       }
       Page page = known.first();
       Fact fact = page.fact(name);
-      if (need == Need.KNOWN && (fact == null || fact.entry() == null) && page.covers(name + "/")) {
-        Fact asFolder = page.fact(name + "/"); // A look-up does not know what it will find.
+      if (need == Need.KNOWN && (fact == null || fact.entry() == null)) {
+        // A look-up does not know what it will find. A folder on another page gets its own
+        // question.
+        if (!page.covers(name + "/")) {
+          return;
+        }
+        Fact asFolder = page.fact(name + "/");
         fact = asFolder != null && asFolder.entry() != null ? asFolder : fact;
       }
       long left = validity.left(page, fact, needsDetails);

@@ -226,6 +226,21 @@ class WarmNamesTest {
   }
 
   @Test
+  void the_look_up_of_a_known_folder_at_the_edge_of_a_page_causes_no_listing() throws Exception {
+    start(1, "freshness", "immutable");
+    bucket.objects.put("a/k", 1);
+    caches.load("");
+    caches.load("a."); // This puts the key a and the folder a/ on different pages.
+    bucket.requests();
+    for (int second = 0; second < 100; second++) {
+      caches.client(0).findKnown(caches.volume, "a", TestedCaches.scope());
+      caches.client(0).findKnown(caches.volume, "a/", TestedCaches.scope());
+      rest(1);
+    }
+    assertThat(bucket.requests()).isEqualTo(NONE);
+  }
+
+  @Test
   void renewals_do_not_hide_a_listing_in_use_from_its_owner() throws Exception {
     start(1);
     String key = put(5, 5).getFirst();
