@@ -147,16 +147,17 @@ final class TestedCaches implements AutoCloseable {
     return this;
   }
 
-  /** Lets the promises of the witnesses end, and has them vote again. */
+  /** Lets the promises of the witnesses end, and has them vote until all have a majority. */
   void vote() throws InterruptedException {
-    for (int round = 0; round < 2; round++) {
+    do {
       pass(Duration.of(Witness.FENCE, ChronoUnit.MICROS));
       for (Node node : nodes) {
         for (Thread call : node.cache.quorum.renew()) {
           call.join();
         }
       }
-    }
+    } while (moreSeeds.isEmpty()
+        && !nodes.stream().allMatch(node -> node.cache.quorum.right().isHeld()));
   }
 
   /** One member. */

@@ -17,6 +17,7 @@ import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -131,6 +132,7 @@ class WriteLeasesTest {
     write(otherThan(owner), 2);
 
     assertThat(List.of(open(mount), open(owner.cache.client))).containsOnly(2);
+    caches.pass(Duration.of(Witness.TERM, ChronoUnit.MICROS)); // A vote may have been on its way.
     assertThatThrownBy(() -> begin(owner, Duration.ofMillis(1)))
         .hasMessageContaining("of the 2 votes that it needs");
     write(otherThan(owner), 3);
