@@ -14,6 +14,8 @@
   <logger name="com.hazelcast.spi.impl.operationexecutor.slowoperationdetector" level="ERROR"/>
   <!-- It asks for access to the JDK's internals, which membership does not need. -->
   <logger name="com.hazelcast.instance.impl.HazelcastInstanceFactory" level="ERROR"/>
+  <!-- It warns at each clean stop that we end it without a hand-over, but it holds no data. -->
+  <logger name="com.hazelcast.instance.impl.Node" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
   <logger name="org.apache.hc" level="WARN"/>

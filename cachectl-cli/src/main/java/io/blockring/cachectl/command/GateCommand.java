@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "gate",
     description = {
-      "Waits until every block of a path is on the SSDs. Fetches nothing; a reader's key is enough.",
+      "Waits until every block of a path is on the SSDs. Fetches nothing; a monitor key is enough.",
       "Exits with status 0 when the gate is open, 3 when it is closed at --timeout, and 66 when"
           + " the path has no bytes."
     },
