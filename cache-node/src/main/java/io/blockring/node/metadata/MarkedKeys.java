@@ -53,7 +53,7 @@ public final class MarkedKeys {
   /** A name with the folder that lists it. The empty name stands for all names of the folder. */
   public record Name(Folder folder, String name) {
     /** Returns a key, and then the folders above it. */
-    public static List<Name> of(ObjectName key) {
+    private static List<Name> of(ObjectName key) {
       Folder own = Folder.ofKey(key.volume(), key.key());
       List<Name> names = new ArrayList<>(List.of(new Name(own, key.key())));
       own.chain().forEach(folder -> names.add(new Name(folder.parent(), folder.prefix())));
@@ -61,16 +61,17 @@ public final class MarkedKeys {
     }
 
     /**
-     * Returns the names of all these keys.
+     * Returns the names of all these keys, each with the keys at or below it.
      *
      * @throws IllegalArgumentException when they are too many for one write
      */
-    public static Set<Name> of(List<ObjectName> keys) {
-      Set<Name> names = new HashSet<>();
+    public static Map<Name, List<ObjectName>> of(List<ObjectName> keys) {
+      Map<Name, List<ObjectName>> names = new HashMap<>();
       int weight = 0;
       for (ObjectName key : keys) {
         for (Name name : of(key)) {
-          weight += names.add(name) ? name.weight() : 0;
+          weight += names.containsKey(name) ? 0 : name.weight();
+          names.computeIfAbsent(name, _ -> new ArrayList<>()).add(key);
         }
         if (weight > MAX_IN_WRITE) {
           throw new IllegalArgumentException(
@@ -153,7 +154,7 @@ public final class MarkedKeys {
         mark.getKeysList().stream()
             .map(one -> new ObjectName(VolumeId.parse(one.getVolumeId()), one.getKey()))
             .toList();
-    Set<Name> all = mark.getOutcome() == Outcome.KEPT ? Set.of() : Name.of(keys);
+    Set<Name> all = mark.getOutcome() == Outcome.KEPT ? Set.of() : Name.of(keys).keySet();
     Set<Name> names = new HashSet<>();
     Set<Folder> revoked = new HashSet<>();
     for (Name name : all) {

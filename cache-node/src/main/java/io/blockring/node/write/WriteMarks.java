@@ -2,7 +2,9 @@ package io.blockring.node.write;
 
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.ReadScope;
@@ -76,8 +78,7 @@ public final class WriteMarks {
    * @throws IllegalArgumentException when the keys lie in too many folders
    */
   public Mark begin(List<ObjectName> keys, boolean mayDelete) throws IOException {
-    Name.of(keys);
-    Mark mark = new Mark(keys, mayDelete);
+    Mark mark = new Mark(Name.of(keys), mayDelete);
     try {
       mark.send();
     } catch (IOException e) {
@@ -92,7 +93,7 @@ public final class WriteMarks {
    * methods also work on an interrupted thread, whose client has left.
    */
   public final class Mark {
-    private final List<ObjectName> keys;
+    private final Map<Name, List<ObjectName>> names;
     private final WriteMark.Builder message =
         WriteMark.newBuilder().setId(UUID.randomUUID().toString());
 
@@ -101,8 +102,8 @@ public final class WriteMarks {
 
     private long sentNanos;
 
-    private Mark(List<ObjectName> keys, boolean mayDelete) {
-      this.keys = keys;
+    private Mark(Map<Name, List<ObjectName>> names, boolean mayDelete) {
+      this.names = names;
       message.setMayDelete(mayDelete);
     }
 
@@ -146,7 +147,7 @@ public final class WriteMarks {
     }
 
     private void send() throws IOException {
-      if (!keys.isEmpty()) {
+      if (!names.isEmpty()) {
         uninterrupted(this::tellOwners);
       }
       sentNanos = System.nanoTime();
@@ -187,10 +188,10 @@ public final class WriteMarks {
 
     private Map<String, Set<ObjectName>> keysBy(Function<Name, Collection<String>> members) {
       Map<String, Set<ObjectName>> byMember = new HashMap<>();
-      for (ObjectName key : keys) {
-        Name.of(key).stream()
-            .flatMap(name -> members.apply(name).stream())
-            .forEach(id -> byMember.computeIfAbsent(id, _ -> new HashSet<>()).add(key));
+      for (var name : names.entrySet()) {
+        for (String id : members.apply(name.getKey())) {
+          byMember.computeIfAbsent(id, _ -> new HashSet<>()).addAll(name.getValue());
+        }
       }
       return byMember;
     }
@@ -198,14 +199,14 @@ public final class WriteMarks {
     /** Returns true if the owner has the mark, and false if it was fenced. */
     private boolean tellOrFence(Roster roster, String owner, WriteMark mark, ReadScope scope)
         throws IOException, InterruptedException {
-      for (boolean isFirst = true; !scope.isExpired(); isFirst = false) {
-        if (tell(owner, mark, !isFirst, scope)) {
+      Retry retry = new Retry(Backoff.exact(RETRY_PAUSE, RETRY_PAUSE)).until(scope.deadlineNanos());
+      for (boolean isDue = !scope.isExpired(); isDue; isDue = retry.pause(Duration.ZERO)) {
+        if (tell(owner, mark, retry.failures() > 0, scope)) {
           return true;
         }
         if (metadata.quorum.fence(roster, owner)) {
           return false;
         }
-        Thread.sleep(RETRY_PAUSE);
       }
       throw new IOException(
           "member %s owns the key's name and did not answer within %s, nor did enough others"
@@ -251,11 +252,13 @@ public final class WriteMarks {
     }
 
     private void releaseUntilDone(String id) {
-      ReadScope scope = ReadScope.of(TrafficClass.REPAIR, LATE_TIMEOUT);
+      Retry retry =
+          new Retry(Backoff.exact(LATE_PAUSE, LATE_PAUSE))
+              .until(System.nanoTime() + LATE_TIMEOUT.toNanos());
       try {
-        do {
-          Thread.sleep(LATE_PAUSE);
-        } while (!release(id) && !scope.isExpired());
+        while (retry.pause(Duration.ZERO) && !release(id)) {
+          // The owner may come back.
+        }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } finally {
