@@ -135,23 +135,30 @@ public final class OwnedPages {
   /** A range for which the other holders were asked. */
   private record Completion(Shard range, boolean isAnswered) {}
 
-  /** See {@link PageStore#read}. */
-  Read read(VolumeInfo volume, Folder folder, String name, String through, int maxFacts) {
+  /**
+   * See {@link PageStore#read}.
+   *
+   * @param mustAsk whether to ask the other holders anew, which may know of later writes
+   */
+  Read read(
+      VolumeInfo volume,
+      Folder folder,
+      String name,
+      String through,
+      int maxFacts,
+      boolean mustAsk) {
+    if (mustAsk) {
+      completed.invalidate(folder);
+    }
     Placement placement = placement();
     Completion done = new Completion(placement.shardOf(folder, name), true);
-    if (clock.now() - unsettledAt < SETTLING_MICROS || !placement.isHeldHere(done.range())) {
+    if (mustAsk
+        || clock.now() - unsettledAt < SETTLING_MICROS
+        || !placement.isHeldHere(done.range())) {
       done = complete(volume, placement, done.range(), name, maxFacts);
     }
     boolean mayLag = !done.isAnswered() && placement.view().ring().owningMembers().size() > 1;
     return new Read(readStored(done.range(), name, through, maxFacts), mayLag);
-  }
-
-  /**
-   * Has the next {@link #read} of a folder ask the other holders, which may know of later writes.
-   */
-  void unsettle(Folder folder) {
-    unsettledAt = clock.now();
-    completed.invalidate(folder);
   }
 
   private @Nullable Shard completedRange(Folder folder, String name) {

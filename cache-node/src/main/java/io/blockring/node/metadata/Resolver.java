@@ -260,16 +260,15 @@ public final class Resolver {
                   ? OUTAGE_LEASE_MICROS
                   : Math.min(MAX_LEASE_MICROS, terms.getFreshnessMicros() / LEASES_PER_FRESHNESS));
       Quorum.Right right = Quorum.Right.NONE;
+      boolean mustAsk = false;
       if (rules.volumes().showsWrites(volume)) {
         right = rules.quorum().right(folder, position);
         limitForWrites(terms, right);
-        if (!right.isHeld() && (isOutage || mayStandIn)) {
-          pages.unsettle(folder);
-        }
+        mustAsk = !right.isHeld() && (isOutage || mayStandIn);
       }
       // A mark that ends meanwhile has left its doubt in the pages before they are read.
       MarkedKeys.Marked marked = rules.marked().in(folder);
-      OwnedPages.Read read = pages.read(volume.info(), folder, position, end(), maxNames);
+      OwnedPages.Read read = pages.read(volume.info(), folder, position, end(), maxNames, mustAsk);
       List<Page> stored = read.pages();
       marked.names().stream()
           .filter(one -> stored.stream().anyMatch(page -> page.covers(one)))
