@@ -35,11 +35,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +43,6 @@ import org.jspecify.annotations.Nullable;
  * IllegalArgumentException} means that the caller's request is wrong; its message is sent.
  */
 public final class NamesService extends NamesGrpc.NamesImplBase {
-  static final int KEEP_ALIVE_MILLIS = 200;
 
   private static final int MAX_KEYS = 10_000;
   private static final int MAX_KEY_CHARACTERS = 4096;
@@ -68,8 +62,7 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
   @Override
   public void getPages(PageRequest request, StreamObserver<PageReply> reply) {
     InetAddress reader = request.getFromMember() ? null : CallCheck.CALLER.get();
-    answerWithKeepAlives(
-        reply, PageReply.newBuilder().setIsWorking(true).build(), () -> pages(request, reader));
+    answerWithKeepAlives(reply, () -> pages(request, reader));
   }
 
   private PageReply pages(PageRequest request, @Nullable InetAddress reader) {
@@ -140,16 +133,13 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
   @Override
   public void offerPages(PageOffer request, StreamObserver<OfferReply> reply) {
     answerWithKeepAlives(
-        reply,
-        OfferReply.newBuilder().setIsWorking(true).build(),
-        () -> OfferReply.newBuilder().setChanges(metadata.pages.take(request)).build());
+        reply, () -> OfferReply.newBuilder().setChanges(metadata.pages.take(request)).build());
   }
 
   @Override
   public void fetchFirst(FirstRequest request, StreamObserver<FirstReply> reply) {
     answerWithKeepAlives(
         reply,
-        FirstReply.newBuilder().setIsWorking(true).build(),
         () ->
             metadata.firstBlocks.answer(
                 volumes.of("", VolumeId.parse(request.getVolumeId())),
@@ -161,8 +151,7 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
 
   @Override
   public void markWrite(WriteMark request, StreamObserver<WriteMarkReply> reply) {
-    answerWithKeepAlives(
-        reply, WriteMarkReply.newBuilder().setIsWorking(true).build(), () -> markWrite(request));
+    answerWithKeepAlives(reply, () -> markWrite(request));
   }
 
   @Override
@@ -202,30 +191,7 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
     return name;
   }
 
-  /**
-   * Does the work on a thread of its own, which a caller that leaves does not interrupt. It returns
-   * only after the work, so that the call keeps its permit.
-   */
-  private <T> void answerWithKeepAlives(StreamObserver<T> reply, T keepAlive, Callable<T> work) {
-    FutureTask<T> answer = new FutureTask<>(work);
-    Thread.ofVirtual().name("names").start(answer);
-    ControlService.answer(reply, () -> await(answer, () -> reply.onNext(keepAlive)));
-  }
-
-  private static <T> T await(Future<T> answer, Runnable keepAlive) {
-    while (true) {
-      try {
-        return answer.get(KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS);
-      } catch (TimeoutException e) {
-        keepAlive.run();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new IllegalStateException("interrupted", e);
-      } catch (ExecutionException e) {
-        throw e.getCause() instanceof RuntimeException broken
-            ? broken
-            : new IllegalStateException(e.getCause());
-      }
-    }
+  private static <T> void answerWithKeepAlives(StreamObserver<T> reply, Callable<T> work) {
+    ControlService.answer(reply, () -> OpenCall.withKeepAlives(work));
   }
 }

@@ -8,6 +8,11 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +29,8 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   /** After this many ticks without progress, a call may lose its permit. */
   private static final int SLOW_TICKS = 2;
 
-  private static final Duration KEEP_ALIVE = Duration.ofMillis(NamesService.KEEP_ALIVE_MILLIS);
+  private static final Duration KEEP_ALIVE = Duration.ofMillis(200);
+  private static final ScopedValue<OpenCall<?, ?>> CURRENT = ScopedValue.newInstance();
 
   private final Permits.Permit permit;
   private final @Nullable Message keepAlive;
@@ -36,7 +42,7 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   private volatile int stalledTicks;
 
   /**
-   * @param keepAlive is sent while the call waits; null when the caller expects none
+   * @param keepAlive is sent while the call waits or works; null when the caller expects none
    * @param disconnect resets the caller's connection, which alone frees an answer that is not read
    */
   OpenCall(
@@ -65,7 +71,7 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
           return; // gRPC has refused a malformed request.
         }
         if (awaitTurn()) {
-          super.onHalfClose();
+          ScopedValue.where(CURRENT, OpenCall.this).run(super::onHalfClose);
         } else {
           close(Status.RESOURCE_EXHAUSTED.withDescription(pool.refusal()), new Metadata());
         }
@@ -101,6 +107,29 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
       Thread.currentThread().interrupt();
     }
     return permit.isGranted();
+  }
+
+  /**
+   * Does a handler's work on a thread of its own, which a caller that leaves does not interrupt. It
+   * returns only after the work, so that the call keeps its permit.
+   */
+  static <T> T withKeepAlives(Callable<T> work) {
+    FutureTask<T> answer = new FutureTask<>(work);
+    Thread.ofVirtual().name("names").start(answer);
+    while (true) {
+      try {
+        return answer.get(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS);
+      } catch (TimeoutException e) {
+        CURRENT.get().sendKeepAlive();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IllegalStateException("interrupted", e);
+      } catch (ExecutionException e) {
+        throw e.getCause() instanceof RuntimeException broken
+            ? broken
+            : new IllegalStateException(e.getCause());
+      }
+    }
   }
 
   @SuppressWarnings("unchecked") // CallCheck has the right message for each method.
