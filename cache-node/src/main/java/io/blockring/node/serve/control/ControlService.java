@@ -29,12 +29,15 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,6 +60,11 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   private final VolumeTable volumes;
   private final Function<StatsRequest, Stats> stats;
   private final Function<GateRequest, Warmup> gates;
+  private volatile @Nullable Built built;
+
+  /** A topology with what it was built from. It does not keep the rings of an old view alive. */
+  private record Built(
+      WeakReference<ClusterView> view, List<VolumeInfo> volumes, Topology topology) {}
 
   /**
    * @param stats of this node; asks no other node
@@ -81,18 +89,20 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
   private Topology topology(TopologyRequest request) {
     checkVersion("the mount or Java client", request.getWireVersion());
+    ClusterView view = cluster.view();
+    List<VolumeInfo> infos = volumes.volumes();
+    Built last = built;
+    if (last == null || !last.view().refersTo(view) || !last.volumes().equals(infos)) {
+      last = new Built(new WeakReference<>(view), infos, topology(view, infos));
+      built = last;
+    }
     String known = request.getKnownFingerprint();
-    Topology topology = topology();
-    byte[] hash = Digest.algorithm("SHA-256").digest(topology.toByteArray());
-    String fingerprint = HexFormat.of().formatHex(hash, 0, 16);
-    return (fingerprint.equals(known) ? Topology.newBuilder() : topology.toBuilder())
-        .setFingerprint(fingerprint)
-        .setWireVersion(WireVersion.CURRENT)
-        .build();
+    return known.equals(last.topology().getFingerprint())
+        ? Topology.newBuilder().setFingerprint(known).setWireVersion(WireVersion.CURRENT).build()
+        : last.topology();
   }
 
-  private Topology topology() {
-    ClusterView view = cluster.view();
+  private Topology topology(ClusterView view, List<VolumeInfo> infos) {
     var ring = view.ring().parameters();
     Topology.Builder topology =
         Topology.newBuilder()
@@ -104,12 +114,14 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                     .setSeed(ring.seed()))
             .setRingFingerprint(view.ring().fingerprint());
     view.members().forEach(member -> topology.addMembers(member(member)));
-    for (VolumeInfo volume : volumes.volumes()) {
+    for (VolumeInfo volume : infos) {
       topology.addVolumes(
           ControlWire.wire(volume, view.bypasses().getOrDefault(volume.name(), 0L)));
       topology.putFreshnessMillis(volume.name(), volume.freshness().toMillis());
     }
-    return topology.build();
+    byte[] hash = Digest.algorithm("SHA-256").digest(topology.build().toByteArray());
+    String fingerprint = HexFormat.of().formatHex(hash, 0, 16);
+    return topology.setFingerprint(fingerprint).setWireVersion(WireVersion.CURRENT).build();
   }
 
   private static io.blockring.wire.v1.Member member(Member member) {

@@ -104,6 +104,13 @@ class ControlPortTest {
 
   @TempDir Path directory;
   private final FakeOrigin origin = new FakeOrigin();
+  private final BucketHealth health =
+      new BucketHealth("m", _ -> {}, () -> 0, DEADLINE, Duration.ofHours(1), () -> 0);
+  private final VolumeTable volumes =
+      new VolumeTable(
+          List.of(
+              TestVolumes.of(VOLUME, origin, Freshness.FOREVER, TierName.ORIGIN, null, health),
+              TestVolumes.of(ALIAS, origin, Freshness.FOREVER, TierName.ORIGIN, null, health)));
   private final FakeStore store = new FakeStore();
   private final MemberClient client = new MemberClient(PeerCredentials.none());
   private Duration handshakeTimeout = DEADLINE;
@@ -150,13 +157,6 @@ class ControlPortTest {
             new Fills.Limits(10, DEADLINE, DEADLINE, DEADLINE),
             new FillCounters(),
             List.of());
-    BucketHealth health =
-        new BucketHealth("m", _ -> {}, () -> 0, DEADLINE, Duration.ofHours(1), () -> 0);
-    VolumeTable volumes =
-        new VolumeTable(
-            List.of(
-                TestVolumes.of(VOLUME, origin, Freshness.FOREVER, TierName.ORIGIN, null, health),
-                TestVolumes.of(ALIAS, origin, Freshness.FOREVER, TierName.ORIGIN, null, health)));
     MetadataCache metadata =
         new TestMetadata(cluster, state, client)
             .open(
@@ -359,6 +359,15 @@ class ControlPortTest {
 
     cluster.setIsolated("gpu-01", true, "");
     assertThat(client.topology(address, known, DEADLINE).getMembers(0).getIsolated()).isTrue();
+  }
+
+  @Test
+  void the_topology_follows_the_volumes_while_the_view_stays() throws Exception {
+    assertThat(client.topology(address, DEADLINE).getVolumesCount()).isEqualTo(2);
+
+    volumes.remove(ALIAS.name());
+    assertThat(client.topology(address, DEADLINE).getVolumesList())
+        .containsExactly(ControlWire.wire(VOLUME, 0));
   }
 
   private static VolumeInfo immutable(VolumeInfo volume) {
