@@ -88,6 +88,7 @@ public final class Node {
             .addShutdownHook(new Thread(() -> stopAndWait(stop, stopped), "shutdown"));
         log.info("{}", node.greeting());
         notifySystemd(log);
+        HeapShrinker.start();
         stop.await();
         log.info("stopping; slots and blocks stay this node's");
       }
