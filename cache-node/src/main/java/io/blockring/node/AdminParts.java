@@ -100,6 +100,7 @@ final class AdminParts {
                 DeclaredObject.Kind.WARM_SET,
                 new DeclaredWarmSets(node.warmSets)));
     bindMeters(node.metrics);
+    node.buffers.pools().forEach(this::watch);
   }
 
   private SampleHistory history() {
@@ -149,15 +150,18 @@ final class AdminParts {
   /** Shows the pools of a port in metrics, and in status who holds a full one. */
   void watch(ConnectionLimit connections, List<Permits> pools) {
     shortages.add(connections::shortage);
-    for (Permits pool : pools) {
-      shortages.add(pool::shortage);
-      EdgeMeters.bindPool(node.metrics, pool);
-    }
+    pools.forEach(this::watch);
+  }
+
+  private void watch(Permits pool) {
+    shortages.add(pool::shortage);
+    EdgeMeters.bindPool(node.metrics, pool);
   }
 
   private List<Problem> fullPools() {
-    return shortages.stream()
-        .flatMap(shortage -> Stream.ofNullable(shortage.get()))
+    return Stream.concat(
+            shortages.stream().flatMap(shortage -> Stream.ofNullable(shortage.get())),
+            node.budgets.shortages())
         .map(message -> Problems.degraded("pool_full", node.nodeId, message))
         .toList();
   }

@@ -158,7 +158,7 @@ final class NodeParts {
     // Bring blocks in, and find the versions of names.
     tiers = new BlockTiers(routes, peers, volumes, store);
     replicas = closing(new ReplicaCopies(volumes, routes, control::fill));
-    fills = fills(largestBlock);
+    fills = fills();
     metadata = closing(metadata());
     handoff = handoff();
 
@@ -241,11 +241,10 @@ final class NodeParts {
         nodeId, timeouts, security.credentials(), (_, _) -> cluster.mergeSoon());
   }
 
-  private Fills fills(int largestBlock) {
-    int maxWaiting = 4 * (int) (buffers.totalBytes() / largestBlock);
+  private Fills fills() {
+
     Fills.Limits limits =
-        new Fills.Limits(
-            maxWaiting, Duration.ofSeconds(5), settings.timeouts().read(), FOLLOWER_LAG);
+        new Fills.Limits(Duration.ofSeconds(5), settings.timeouts().read(), FOLLOWER_LAG);
     return new Fills(buffers, store, tiers, limits, fillCounters, List.of(replicas::filled));
   }
 

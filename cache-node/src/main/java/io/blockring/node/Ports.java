@@ -126,7 +126,7 @@ final class Ports {
                 node.blocks,
                 () -> node.cluster.view().ring().fingerprint(),
                 _ -> node.cluster.mergeSoon()));
-    admin.watch(port.connectionLimit(), List.of());
+    admin.watch(port.connectionLimit(), port.pools());
     health.watch("block", port.eventLoops());
     admin.sampler.watch(port::traces);
     PeerMeters.bindPort(node.metrics, port.counters());

@@ -1,10 +1,12 @@
 package io.blockring.origin;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
@@ -18,26 +20,32 @@ public final class BudgetedOrigin implements Origin {
   private final Origin origin;
   private final OriginBudget budget;
   private final Supplier<TrafficClass> trafficClass;
+  private final Permits.Holder holder;
 
   /** Creates an origin whose requests count as readers' requests. */
   public BudgetedOrigin(Origin origin, OriginBudget budget) {
-    this(origin, budget, () -> TrafficClass.READ);
+    this(origin, budget, () -> TrafficClass.READ, Permits.Holder.SELF);
   }
 
-  private BudgetedOrigin(Origin origin, OriginBudget budget, Supplier<TrafficClass> trafficClass) {
+  private BudgetedOrigin(
+      Origin origin,
+      OriginBudget budget,
+      Supplier<TrafficClass> trafficClass,
+      Permits.Holder holder) {
+    this.holder = holder;
     this.origin = origin;
     this.budget = budget;
     this.trafficClass = trafficClass;
   }
 
   @Override
-  public Origin askedFor(Supplier<TrafficClass> other) {
-    return new BudgetedOrigin(origin, budget, other);
+  public Origin askedFor(ReadScope scope) {
+    return new BudgetedOrigin(origin, budget, scope.forWhom(), scope.holder());
   }
 
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    return origin.head(key, deadlineNanos);
+    return asHolder(holder, () -> origin.head(key, deadlineNanos));
   }
 
   @Override
@@ -59,18 +67,19 @@ public final class BudgetedOrigin implements Origin {
   public ListPage list(
       String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {
-    return origin.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos);
+    return asHolder(
+        holder, () -> origin.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos));
   }
 
   @Override
   public String md5(String key, long deadlineNanos) throws OriginException {
-    return origin.md5(key, deadlineNanos);
+    return asHolder(holder, () -> origin.md5(key, deadlineNanos));
   }
 
   @Override
   public @Nullable ObjectChecksum checksum(String key, Identity identity, long deadlineNanos)
       throws OriginException {
-    return origin.checksum(key, identity, deadlineNanos);
+    return asHolder(holder, () -> origin.checksum(key, identity, deadlineNanos));
   }
 
   @Override
@@ -88,16 +97,20 @@ public final class BudgetedOrigin implements Origin {
     origin.close();
   }
 
-  private interface Request {
-    Body send() throws OriginException;
+  private static <T extends @Nullable Object> T asHolder(
+      Permits.Holder holder, ScopedValue.CallableOp<T, OriginException> request)
+      throws OriginException {
+    return ScopedValue.where(OriginLimiter.HOLDER, holder).call(request);
   }
 
-  private Body within(int maxBytes, long deadlineNanos, Request request) throws OriginException {
-    OriginBudget.Grant grant = budget.take(maxBytes, trafficClass, deadlineNanos);
+  private Body within(
+      int maxBytes, long deadlineNanos, ScopedValue.CallableOp<Body, OriginException> request)
+      throws OriginException {
+    OriginBudget.Grant grant = budget.take(maxBytes, trafficClass, holder, deadlineNanos);
     Body body = null;
     try {
-      body = request.send();
-      return new BudgetedBody(body, grant);
+      body = asHolder(holder, request);
+      return new BudgetedBody(body, grant, holder);
     } finally {
       if (body == null) {
         grant.close();
@@ -105,7 +118,8 @@ public final class BudgetedOrigin implements Origin {
     }
   }
 
-  private record BudgetedBody(Body body, OriginBudget.Grant grant) implements Body {
+  private record BudgetedBody(Body body, OriginBudget.Grant grant, Permits.Holder holder)
+      implements Body {
     @Override
     public ObjectMetadata metadata() {
       return body.metadata();
@@ -118,7 +132,8 @@ public final class BudgetedOrigin implements Origin {
 
     @Override
     public int read(ByteBuffer target) throws OriginException {
-      int count = body.read(target);
+      int count =
+          asHolder(holder, () -> body.read(target)); // A directory takes a permit for each read.
       if (count > 0) {
         grant.received(count);
       }

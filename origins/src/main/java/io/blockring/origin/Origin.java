@@ -5,10 +5,9 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
-import io.blockring.client.read.TrafficClass;
+import io.blockring.client.read.ReadScope;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,11 +23,10 @@ public interface Origin extends AutoCloseable {
   Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 
   /**
-   * Returns this origin for requests of a traffic class. Only a budget tells the classes apart.
-   *
-   * @param trafficClass is asked again while a request waits
+   * Returns this origin for the traffic class and the holder of a scope. Only a budgeted origin
+   * tells them apart.
    */
-  default Origin askedFor(Supplier<TrafficClass> trafficClass) {
+  default Origin askedFor(ReadScope scope) {
     return this;
   }
 

@@ -1,5 +1,6 @@
 package io.blockring.origin;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -7,8 +8,6 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.client.units.ByteSize;
 import java.time.Duration;
 import java.time.LocalDate;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
@@ -17,6 +16,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one node may take from one volume's origin: bytes of a second and of a day (UTC), and how
@@ -72,8 +72,8 @@ public final class OriginBudget {
   private Day day = new Day(0, 0);
   private int othersInFlight;
 
-  /** Reads that wait, in the order in which they came; none overtakes another. */
-  private final Deque<Grant> readers = new ArrayDeque<>();
+  /** The read that has this permit starts next, so holders take turns. */
+  private final Permits readers = new Permits("origin-budget", 1);
 
   private int aheadWaiting;
 
@@ -171,11 +171,12 @@ public final class OriginBudget {
    * @throws OriginException of kind THROTTLED: the day's bytes are spent, or the deadline comes
    *     first
    */
-  Grant take(int bytes, Supplier<TrafficClass> trafficClass, long deadlineNanos)
+  Grant take(
+      int bytes, Supplier<TrafficClass> trafficClass, Permits.Holder holder, long deadlineNanos)
       throws OriginException {
     lock.lock();
     try {
-      Grant grant = new Grant(trafficClass.get(), bytes);
+      Grant grant = new Grant(trafficClass.get(), holder, bytes);
       enter(grant);
       try {
         for (long pause = pauseNanos(grant); pause > 0; pause = pauseNanos(grant)) {
@@ -221,7 +222,7 @@ public final class OriginBudget {
     if (limits.bytesPerSecond().bytes() == 0) {
       return 0;
     }
-    if (isReader && readers.peek() != grant) {
+    if (grant.turn != null && !grant.turn.isGranted()) {
       return LOOK_AGAIN_NANOS; // or earlier, when the reader before has started
     }
     // A request may overdraw. The next ones wait for that, so the average holds.
@@ -231,7 +232,7 @@ public final class OriginBudget {
 
   private boolean isYielding(Grant grant) {
     boolean isAhead = grant.trafficClass == TrafficClass.READ_AHEAD;
-    boolean mayReaderWait = limits.bytesPerSecond().bytes() > 0 && !readers.isEmpty();
+    boolean mayReaderWait = limits.bytesPerSecond().bytes() > 0 && readers.stats().inUse() > 0;
     return mayReaderWait || (!isAhead && aheadWaiting > 0);
   }
 
@@ -273,15 +274,16 @@ public final class OriginBudget {
 
   private void enter(Grant grant) {
     if (grant.trafficClass == TrafficClass.READ) {
-      readers.add(grant);
+      grant.turn = readers.request(grant.holder, 1);
     } else if (grant.trafficClass == TrafficClass.READ_AHEAD) {
       aheadWaiting++;
     }
   }
 
   private void leave(Grant grant) {
-    if (grant.trafficClass == TrafficClass.READ) {
-      readers.remove(grant);
+    if (grant.turn != null) {
+      grant.turn.close();
+      grant.turn = null;
     } else if (grant.trafficClass == TrafficClass.READ_AHEAD) {
       aheadWaiting--;
     }
@@ -340,12 +342,15 @@ public final class OriginBudget {
   /** A request under way. */
   final class Grant implements AutoCloseable {
     private final int bytes;
+    private final Permits.Holder holder;
     private TrafficClass trafficClass;
+    private Permits.@Nullable Permit turn;
     private long day;
     private int unused;
     private boolean isOver;
 
-    private Grant(TrafficClass trafficClass, int bytes) {
+    private Grant(TrafficClass trafficClass, Permits.Holder holder, int bytes) {
+      this.holder = holder;
       this.trafficClass = trafficClass;
       this.bytes = bytes;
       this.unused = bytes;

@@ -1,5 +1,6 @@
 package io.blockring.origin;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.OriginException.Kind;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -8,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Requests to one origin and their outcomes, since the process's start. Metrics read them at any
@@ -46,6 +48,9 @@ public final class OriginCounters {
 
   private final Map<Kind, LongAdder> failed = new EnumMap<>(Kind.class);
 
+  /** The pool of the origin that was opened last. */
+  volatile @Nullable Permits pool;
+
   public OriginCounters() {
     Arrays.stream(Kind.values()).forEach(kind -> failed.put(kind, new LongAdder()));
   }
@@ -54,6 +59,12 @@ public final class OriginCounters {
   public LongAdder failed(Kind kind) {
     // Every kind was put there by the constructor.
     return Objects.requireNonNull(failed.get(kind));
+  }
+
+  /** See {@link Permits#shortage}. */
+  public @Nullable String shortage() {
+    Permits requests = pool;
+    return requests == null ? null : requests.shortage();
   }
 
   /** Grows while the origin works. "Not found" is an answer too. */

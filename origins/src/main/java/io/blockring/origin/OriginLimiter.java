@@ -1,52 +1,53 @@
 package io.blockring.origin;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
  * How many requests one origin gets at once. Additive increase, multiplicative decrease: a
  * throttled request halves the limit (never below 1), a limit's worth of good ones raises it by
- * one, up to the configured maximum. Callers wait in order, within their deadline, in a bounded
- * queue.
+ * one, up to the configured maximum. Callers wait within their deadline, and share the limit as
+ * {@link Permits} says.
  */
 public final class OriginLimiter {
-  /** The length of the queue; further callers get THROTTLED. */
-  public static final int MAX_WAITING = 1024;
+  /** Whose request this thread makes. It passes through the providers, which need not know it. */
+  static final ScopedValue<Holder> HOLDER = ScopedValue.newInstance();
 
   private static final Duration COME_BACK = Duration.ofSeconds(1);
 
   private final String origin;
   private final int max;
-  private final int maxWaiting;
   private final OriginCounters counters;
+  private final Permits pool;
 
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition room = lock.newCondition();
-  // The lock guards all fields below.
+  @GuardedBy("this")
   private double limit;
-  private int inFlight;
-  private int waiting;
+
+  @GuardedBy("this")
   private long nextNumber;
+
+  @GuardedBy("this")
   private long firstNumberAfterDecrease;
 
   /**
    * @param origin what messages call it
    * @param max requests at once when nothing is throttled
-   * @param maxWaiting callers in the queue
    */
-  public OriginLimiter(String origin, int max, int maxWaiting, OriginCounters counters) {
+  public OriginLimiter(String origin, int max, OriginCounters counters) {
     this.origin = origin;
     this.max = max;
-    this.maxWaiting = maxWaiting;
+    this.pool = new Permits("origin-requests", max);
     this.counters = counters;
     this.limit = max;
     counters.concurrencyLimit.set(max);
+    counters.pool = pool;
   }
 
   /** How one request went, as far as the limit cares. */
@@ -64,113 +65,83 @@ public final class OriginLimiter {
    *     UNAVAILABLE when the caller is interrupted
    */
   public Permit acquire(long deadlineNanos) throws OriginException {
-    lock.lock();
-    try {
-      if (waiting > 0 || !hasRoom()) {
-        awaitRoom(deadlineNanos);
-      }
-      return grant();
-    } finally {
-      lock.unlock();
+    Permits.Permit turn = pool.request(HOLDER.orElse(Holder.SELF), 1);
+    if (!turn.isGranted()) {
+      await(turn, deadlineNanos);
     }
+    return grant(turn);
   }
 
-  /** A permit if one is free and no caller waits for it; else null. */
+  /** Returns a permit if the caller need not wait for it; else null. */
   public @Nullable Permit tryAcquire() {
-    lock.lock();
-    try {
-      return waiting == 0 && hasRoom() ? grant() : null;
-    } finally {
-      lock.unlock();
-    }
+    Permits.Permit turn = pool.tryAcquire(HOLDER.orElse(Holder.SELF));
+    return turn == null ? null : grant(turn);
   }
 
-  private Permit grant() {
-    inFlight++;
+  private synchronized Permit grant(Permits.Permit turn) {
     counters.inFlight.increment();
-    return new Permit(nextNumber++);
+    return new Permit(nextNumber++, turn);
   }
 
-  private void awaitRoom(long deadlineNanos) throws OriginException {
-    if (waiting >= maxWaiting) {
-      throw shed("the queue is full (" + waiting + " of " + maxWaiting + " wait)");
-    }
-    enter(1);
+  private void await(Permits.Permit turn, long deadlineNanos) throws OriginException {
+    counters.waiting.increment();
     try {
-      do {
-        if (room.awaitNanos(deadlineNanos - System.nanoTime()) <= 0 && !hasRoom()) {
-          throw shed("no request ended before the deadline (" + waiting + " wait)");
-        }
-      } while (!hasRoom());
+      if (!turn.await(Duration.ofNanos(deadlineNanos - System.nanoTime()))) {
+        turn.close();
+        throw shed();
+      }
     } catch (InterruptedException e) {
-      // The wake-up may have been meant for this caller: hand it on.
-      signalRoom();
+      turn.close();
       Thread.currentThread().interrupt();
       throw OriginException.ofCaller(
           Kind.UNAVAILABLE, "interrupted while waiting to ask " + origin, Duration.ZERO, e);
     } finally {
-      enter(-1);
+      counters.waiting.decrement();
     }
   }
 
-  private void enter(int change) {
-    waiting += change;
-    counters.waiting.add(change);
-  }
-
-  private OriginException shed(String why) {
+  private OriginException shed() {
     counters.shed.increment();
+    Permits.Stats now = pool.stats();
     return OriginException.ofCaller(
         Kind.THROTTLED,
-        "%s: %d requests run, %d may, %s".formatted(origin, inFlight, (int) limit, why),
+        "%s: %d requests run, %d may, and no turn came in time (%d wait)"
+            .formatted(origin, now.inUse(), pool.limit(), now.waiting()),
         COME_BACK,
         null);
   }
 
-  private boolean hasRoom() {
-    return inFlight < (int) limit;
-  }
-
-  private void signalRoom() {
-    for (int free = Math.min((int) limit - inFlight, waiting); free > 0; free--) {
-      room.signal();
-    }
-  }
-
-  private void end(long number, Verdict verdict) {
-    lock.lock();
-    try {
-      switch (verdict) {
-        case SUCCEEDED -> {
-          // The limit grows only while at least half of it is used.
-          if (inFlight * 2 >= (int) limit) {
-            limit = Math.min(max, limit + 1 / limit);
-          }
+  private synchronized void end(long number, Permits.Permit turn, Verdict verdict) {
+    switch (verdict) {
+      case SUCCEEDED -> {
+        // The limit grows only while at least half of it is used.
+        if (pool.stats().inUse() * 2 >= (int) limit) {
+          limit = Math.min(max, limit + 1 / limit);
         }
-        case THROTTLED -> {
-          // Requests that left before the last decrease ran under the old limit.
-          if (number >= firstNumberAfterDecrease) {
-            limit = Math.max(1, limit / 2);
-            firstNumberAfterDecrease = nextNumber;
-          }
-        }
-        case NEUTRAL -> {}
       }
-      inFlight--;
-      counters.inFlight.decrement();
-      counters.concurrencyLimit.set((int) limit);
-      signalRoom();
-    } finally {
-      lock.unlock();
+      case THROTTLED -> {
+        // Requests that left before the last decrease ran under the old limit.
+        if (number >= firstNumberAfterDecrease) {
+          limit = Math.max(1, limit / 2);
+          firstNumberAfterDecrease = nextNumber;
+        }
+      }
+      case NEUTRAL -> {}
     }
+    counters.inFlight.decrement();
+    counters.concurrencyLimit.set((int) limit);
+    pool.resize((int) limit);
+    turn.close();
   }
 
   /** The right to run one request. It ends once; later ends do nothing. */
   public final class Permit {
     private final long number;
+    private final Permits.Permit turn;
     private final AtomicBoolean isReleased = new AtomicBoolean();
 
-    private Permit(long number) {
+    private Permit(long number, Permits.Permit turn) {
+      this.turn = turn;
       this.number = number;
     }
 
@@ -199,7 +170,7 @@ public final class OriginLimiter {
         if (outcome != null) {
           outcome.increment();
         }
-        end(number, verdict);
+        end(number, turn, verdict);
       }
     }
   }

@@ -25,7 +25,7 @@ public record OriginSource(Origin origin, TierName tier) implements BlockSource 
     long offset = (long) range.blockIndex() * range.version().blockBytes() + range.offset();
     try (Origin.Body body =
         origin
-            .askedFor(scope.forWhom())
+            .askedFor(scope)
             .getRange(
                 range.version().name().key(),
                 range.version().identity(),

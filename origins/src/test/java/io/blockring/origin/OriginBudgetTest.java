@@ -3,6 +3,7 @@ package io.blockring.origin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.client.units.ByteSize;
@@ -147,6 +148,31 @@ class OriginBudgetTest {
   }
 
   @Test
+  void holders_take_turns_when_the_bytes_of_a_second_are_short() throws Exception {
+    OriginBudget budget = budget(limits(1_000, 0, 0), 64);
+    whole(budget, 1_010, TrafficClass.READ); // In debt for 10 ms. Each read below adds 1 ms.
+    List<CompletableFuture<Grant>> reads = new ArrayList<>();
+    for (String team : List.of("a", "a", "a", "a", "a", "a", "b")) {
+      CountDownLatch hasCome = new CountDownLatch(1);
+      Supplier<TrafficClass> read =
+          () -> {
+            hasCome.countDown();
+            return TrafficClass.READ;
+          };
+      reads.add(later(budget, read, new Permits.Holder(team, "10.0.0.9")));
+      hasCome.await();
+      budget.spent(); // Returns when this one waits.
+    }
+
+    nanos.addAndGet(Duration.ofMillis(12).toNanos() + 500_000);
+
+    reads.getLast().get();
+    assertThat(budget.spent().bytes()).as("only three have started").isEqualTo(1_013);
+    nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+    reads.forEach(CompletableFuture::join);
+  }
+
+  @Test
   void background_work_leaves_a_part_of_the_second_to_readers() throws Exception {
     OriginBudget budget = budget(limits(1_000, 0, 25), 64);
     whole(budget, 800, TrafficClass.READ);
@@ -214,7 +240,7 @@ class OriginBudgetTest {
   /** Without waiting. */
   private static Grant take(OriginBudget budget, int bytes, TrafficClass trafficClass)
       throws OriginException {
-    return budget.take(bytes, () -> trafficClass, System.nanoTime());
+    return budget.take(bytes, () -> trafficClass, Permits.Holder.SELF, System.nanoTime());
   }
 
   private static void whole(OriginBudget budget, int bytes, TrafficClass trafficClass)
@@ -226,12 +252,18 @@ class OriginBudgetTest {
 
   private static CompletableFuture<Grant> later(
       OriginBudget budget, Supplier<TrafficClass> trafficClass) {
+    return later(budget, trafficClass, Permits.Holder.SELF);
+  }
+
+  private static CompletableFuture<Grant> later(
+      OriginBudget budget, Supplier<TrafficClass> trafficClass, Permits.Holder holder) {
     CompletableFuture<Grant> grant = new CompletableFuture<>();
     Thread.ofVirtual()
         .start(
             () -> {
               try {
-                grant.complete(budget.take(1, trafficClass, System.nanoTime() + 20_000_000_000L));
+                grant.complete(
+                    budget.take(1, trafficClass, holder, System.nanoTime() + 20_000_000_000L));
               } catch (OriginException e) {
                 grant.completeExceptionally(e);
               }

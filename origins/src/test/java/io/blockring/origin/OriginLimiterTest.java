@@ -3,6 +3,7 @@ package io.blockring.origin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginLimiter.Permit;
@@ -21,13 +22,13 @@ import org.junit.jupiter.api.Timeout;
 class OriginLimiterTest {
   private final OriginCounters counters = new OriginCounters();
 
-  private OriginLimiter limiter(int max, int maxWaiting) {
-    return new OriginLimiter("s3://bucket/", max, maxWaiting, counters);
+  private OriginLimiter limiter(int max) {
+    return new OriginLimiter("s3://bucket/", max, counters);
   }
 
   @Test
   void a_throttled_request_halves_the_limit_once_for_all_that_left_with_it() throws Exception {
-    OriginLimiter limiter = limiter(16, 0);
+    OriginLimiter limiter = limiter(16);
     List<Permit> permits = acquire(limiter, 16);
     permits.forEach(p -> p.release(Verdict.THROTTLED));
     assertThat(counters.concurrencyLimit.get()).isEqualTo(8);
@@ -39,7 +40,7 @@ class OriginLimiterTest {
 
   @Test
   void the_limit_never_falls_below_1_and_grows_back_to_the_maximum() throws Exception {
-    OriginLimiter limiter = limiter(4, 0);
+    OriginLimiter limiter = limiter(4);
     for (int i = 0; i < 10; i++) {
       acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
     }
@@ -55,7 +56,7 @@ class OriginLimiterTest {
 
   @Test
   void each_round_of_good_requests_raises_the_limit_by_one_and_no_more() throws Exception {
-    OriginLimiter limiter = limiter(64, 0);
+    OriginLimiter limiter = limiter(64);
     acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
     for (int rounds = 1; rounds <= 16; rounds++) {
       acquire(limiter, counters.concurrencyLimit.get()).forEach(p -> p.release(Verdict.SUCCEEDED));
@@ -65,14 +66,14 @@ class OriginLimiterTest {
 
   @Test
   void failures_that_say_nothing_of_load_leave_the_limit_alone() throws Exception {
-    OriginLimiter limiter = limiter(16, 0);
+    OriginLimiter limiter = limiter(16);
     acquire(limiter, 16).forEach(p -> p.release(Verdict.NEUTRAL));
     assertThat(counters.concurrencyLimit.get()).isEqualTo(16);
   }
 
   @Test
   void a_limit_that_is_not_used_does_not_grow() throws Exception {
-    OriginLimiter limiter = limiter(16, 0);
+    OriginLimiter limiter = limiter(16);
     acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
 
     for (int i = 0; i < 1000; i++) {
@@ -83,23 +84,22 @@ class OriginLimiterTest {
   }
 
   @Test
-  void a_full_queue_sends_callers_away_with_the_numbers() throws Exception {
-    OriginLimiter limiter = limiter(1, 0);
+  void a_caller_that_is_sent_away_gets_the_numbers() throws Exception {
+    OriginLimiter limiter = limiter(1);
     acquire(limiter, 1);
 
-    OriginException e =
-        catchThrowableOfType(OriginException.class, () -> limiter.acquire(in(60_000)));
+    OriginException e = catchThrowableOfType(OriginException.class, () -> limiter.acquire(in(0)));
 
     assertThat(e.kind()).isEqualTo(Kind.THROTTLED);
     assertThat(e.isOfOrigin()).isFalse();
-    assertThat(e).hasMessageContainingAll("s3://bucket/", "1 requests run, 1 may", "0 of 0");
+    assertThat(e).hasMessageContainingAll("s3://bucket/", "1 requests run, 1 may", "0 wait");
     assertThat(e.retryAfter()).isPositive();
     assertThat(counters.shed.sum()).isEqualTo(1);
   }
 
   @Test
   void a_caller_waits_no_longer_than_its_deadline() throws Exception {
-    OriginLimiter limiter = limiter(1, 10);
+    OriginLimiter limiter = limiter(1);
     acquire(limiter, 1);
 
     OriginException e = catchThrowableOfType(OriginException.class, () -> limiter.acquire(in(20)));
@@ -109,8 +109,24 @@ class OriginLimiterTest {
   }
 
   @Test
+  void one_holder_leaves_requests_to_another_also_under_a_lowered_limit() throws Exception {
+    OriginLimiter limiter = limiter(32);
+    acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
+    var greedy = ScopedValue.where(OriginLimiter.HOLDER, new Permits.Holder("a", "10.0.0.9"));
+    greedy.call(() -> acquire(limiter, 14));
+
+    assertThat(greedy.call(limiter::tryAcquire)).isNull();
+    assertThat(
+            catchThrowableOfType(
+                OriginException.class, () -> greedy.call(() -> limiter.acquire(in(0)))))
+        .hasMessageContaining("14 requests run, 16 may");
+    ScopedValue.where(OriginLimiter.HOLDER, new Permits.Holder("b", "10.0.0.9"))
+        .call(() -> limiter.acquire(in(0)));
+  }
+
+  @Test
   void callers_get_their_turn_in_order() throws Exception {
-    OriginLimiter limiter = limiter(1, 100);
+    OriginLimiter limiter = limiter(1);
     Permit first = acquire(limiter, 1).getFirst();
     List<Integer> order = new ArrayList<>(); // written by whoever has the one permit
     List<Thread> callers = new ArrayList<>();
@@ -143,7 +159,7 @@ class OriginLimiterTest {
 
   @Test
   void an_interrupted_caller_loses_nobody_a_turn() throws Exception {
-    OriginLimiter limiter = limiter(1, 100);
+    OriginLimiter limiter = limiter(1);
     Permit first = acquire(limiter, 1).getFirst();
     CountDownLatch failed = new CountDownLatch(1);
     Thread caller =
@@ -170,7 +186,7 @@ class OriginLimiterTest {
 
   @Test
   void never_more_run_than_the_limit_says_under_contention() throws Exception {
-    OriginLimiter limiter = limiter(7, 1000);
+    OriginLimiter limiter = limiter(7);
     AtomicInteger running = new AtomicInteger();
     AtomicInteger most = new AtomicInteger();
     Deque<Thread> callers = new ArrayDeque<>();

@@ -55,6 +55,9 @@ public final class Permits {
    * @param credential the name of a key, a token or a certificate; never a secret
    */
   public record Holder(String credential, String address) {
+    /** The work that a process does for no caller. It may have a whole pool. */
+    public static final Holder SELF = new Holder("background work", "this process");
+
     @Override
     public String toString() {
       return credential + " at " + address;
@@ -71,7 +74,7 @@ public final class Permits {
   public record Stats(int inUse, int waiting, long refused, long evicted) {}
 
   private final String name;
-  private final int limit;
+  private volatile int limit;
   private final LongSupplier nanoClock;
   private final OncePerMinute warnings;
 
@@ -131,7 +134,7 @@ public final class Permits {
    */
   public synchronized Permit request(Holder holder, int amount) {
     Permit permit = new Permit(holder, amount, nanoClock.getAsLong());
-    if (amount == 0 || (!queues.containsKey(holder) && fits(permit))) {
+    if (amount == 0 || needsNoWait(permit)) {
       grant(permit);
       return permit;
     }
@@ -164,6 +167,22 @@ public final class Permits {
       permit.close();
       throw e;
     }
+  }
+
+  /** Returns one unit of the pool if the holder need not wait for it, or else null. */
+  public synchronized @Nullable Permit tryAcquire(Holder holder) {
+    Permit permit = new Permit(holder, 1, nanoClock.getAsLong());
+    if (!needsNoWait(permit)) {
+      return null;
+    }
+    grant(permit);
+    return permit;
+  }
+
+  /** Changes the limit. Permits beyond a lower limit last until they are closed. */
+  public synchronized void resize(int newLimit) {
+    limit = newLimit;
+    serveQueues();
   }
 
   /** Returns what a refused caller is told. It names no other holder. */
@@ -231,8 +250,16 @@ public final class Permits {
   }
 
   @GuardedBy("this")
+  private boolean needsNoWait(Permit permit) {
+    return !queues.containsKey(permit.holder) && fits(permit);
+  }
+
+  @GuardedBy("this")
   private boolean fits(Permit permit) {
     long free = limit - inUse - permit.amount + 1L; // The last unit of the permit counts as free.
+    if (permit.holder.equals(Holder.SELF)) {
+      return free > 0;
+    }
     int group =
         Math.max(
             heldByCredential(permit.holder), byAddress.getOrDefault(permit.holder.address(), 0));

@@ -1,11 +1,16 @@
 package io.blockring.client.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.Permits.Holder;
+import io.blockring.client.flow.Permits.Permit;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.Semaphore;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -13,15 +18,15 @@ import org.jspecify.annotations.Nullable;
  * The bytes a process may have in flight: fills, read-ahead, replies in the making. One per
  * process. Buffers are direct, made when first needed and kept.
  *
- * <p>A caller that needs a buffer waits a bounded time and is then refused. Read-ahead, and work
- * that holds its buffer while it waits for another member, never gets the last quarter.
+ * <p>Holders share the buffers as {@link Permits} says. A caller waits a bounded time and is then
+ * refused. Read-ahead, and work that holds its buffer while it waits for another member, together
+ * get three quarters at most.
  */
 public final class ByteBudget {
-  private static final long SPARE_PAUSE_MILLIS = 10;
-
   private final int bufferBytes;
   private final int buffers;
-  private final Semaphore free;
+  private final Permits all;
+  private final Permits spare;
 
   @GuardedBy("idle")
   private final Deque<ByteBuffer> idle = new ArrayDeque<>();
@@ -41,7 +46,8 @@ public final class ByteBudget {
           "a byte budget of %s holds %s buffers of %s, needs 4"
               .formatted(totalBytes, buffers, bufferBytes));
     }
-    this.free = new Semaphore(buffers, true);
+    this.all = new Permits("buffers", buffers);
+    this.spare = new Permits("buffers-spare", buffers - buffers / 4);
   }
 
   /**
@@ -49,53 +55,59 @@ public final class ByteBudget {
    *
    * @return null when none came free in time; the refusal is counted
    */
-  public @Nullable Loan borrow(long waitMillis) {
+  public @Nullable Loan borrow(Holder holder, long waitMillis) {
+    Permit permit = await(all, holder, waitMillis);
+    return permit == null ? null : new Loan(take(), permit, null);
+  }
+
+  /**
+   * Like {@link #borrow}, for work that waits for another member, whose own work may wait for this
+   * node. A quarter of the buffers is left to work that waits for nobody.
+   */
+  public @Nullable Loan borrowSpare(Holder holder, long waitMillis) {
+    long start = System.nanoTime();
+    Permit turn = await(spare, holder, waitMillis);
+    long left = waitMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+    return turn == null ? null : lendSpare(turn, await(all, holder, left));
+  }
+
+  /**
+   * Borrows a buffer for work that nobody waits for. Returns null at once when the process is busy,
+   * or the holder has its share.
+   */
+  public @Nullable Loan borrowIfQuiet(Holder holder) {
+    Permit turn = isQuiet() ? spare.tryAcquire(holder) : null;
+    return turn == null ? null : lendSpare(turn, all.tryAcquire(holder));
+  }
+
+  private @Nullable Loan lendSpare(Permit turn, @Nullable Permit permit) {
+    if (permit == null) {
+      turn.close();
+      return null;
+    }
+    return new Loan(take(), permit, turn);
+  }
+
+  private @Nullable Permit await(Permits pool, Holder holder, long waitMillis) {
     try {
-      if (free.tryAcquire(waitMillis, TimeUnit.MILLISECONDS)) {
-        return new Loan(take());
-      }
+      return pool.acquire(holder, 1, Duration.ofMillis(waitMillis));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    } catch (TimeoutException e) {
+      // The refusal is counted below.
     }
     refused.increment();
     return null;
   }
 
-  /**
-   * Like {@link #borrow}, but leaves the last quarter free. Use it for work that waits for another
-   * member, whose own work may wait for this node: work that waits for nobody then always finds a
-   * buffer.
-   *
-   * @return null when none came free in time; the refusal is counted
-   */
-  public @Nullable Loan borrowSpare(long waitMillis) throws InterruptedException {
-    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMillis);
-    Loan loan = borrowIfQuiet();
-    while (loan == null && end - System.nanoTime() > 0) {
-      TimeUnit.MILLISECONDS.sleep(SPARE_PAUSE_MILLIS);
-      loan = borrowIfQuiet();
-    }
-    if (loan == null) {
-      refused.increment();
-    }
-    return loan;
-  }
-
-  /**
-   * Borrows a buffer for work that nobody waits for. Returns null at once when the process is busy.
-   */
-  public @Nullable Loan borrowIfQuiet() {
-    synchronized (free) { // Two at once would both take the last that they may have.
-      if (!isQuiet() || !free.tryAcquire()) {
-        return null;
-      }
-    }
-    return new Loan(take());
-  }
-
   /** Whether more than the last quarter is free. */
   public boolean isQuiet() {
-    return free.availablePermits() > buffers / 4;
+    return buffers - all.stats().inUse() > buffers / 4;
+  }
+
+  /** Returns the pools, for metrics and status. */
+  public List<Permits> pools() {
+    return List.of(all, spare);
   }
 
   public long totalBytes() {
@@ -108,7 +120,7 @@ public final class ByteBudget {
   }
 
   public long bytesInFlight() {
-    return (long) (buffers - free.availablePermits()) * bufferBytes;
+    return (long) all.stats().inUse() * bufferBytes;
   }
 
   public long refusals() {
@@ -130,7 +142,12 @@ public final class ByteBudget {
     @GuardedBy("idle")
     private @Nullable ByteBuffer buffer;
 
-    private Loan(ByteBuffer buffer) {
+    private final Permit permit;
+    private final @Nullable Permit spareTurn;
+
+    private Loan(ByteBuffer buffer, Permit permit, @Nullable Permit spareTurn) {
+      this.permit = permit;
+      this.spareTurn = spareTurn;
       this.buffer = buffer;
     }
 
@@ -152,7 +169,10 @@ public final class ByteBudget {
         idle.addLast(buffer);
         buffer = null;
       }
-      free.release();
+      if (spareTurn != null) {
+        spareTurn.close();
+      }
+      permit.close();
     }
   }
 }

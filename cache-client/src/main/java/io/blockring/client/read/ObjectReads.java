@@ -96,7 +96,7 @@ public final class ObjectReads {
   private @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
     TrafficClass trafficClass =
         scope.trafficClass() == TrafficClass.READ ? TrafficClass.READ_AHEAD : scope.trafficClass();
-    ReadScope own = new ReadScope(scope.traceId(), trafficClass, scope.deadlineNanos());
+    ReadScope own = scope.as(trafficClass);
     Prefetch prefetch = readPath.prefetch(range, own);
     return prefetch != null ? prefetch : ReadAhead.start(readPath, range, budget, own);
   }
@@ -132,8 +132,7 @@ public final class ObjectReads {
     for (int block = coming.first(); block < coming.end(); block++) {
       if (!readPath.isResident(version.block(block)) && fetches.tryAcquire()) {
         BlockRange first = new BlockRange(version, block, 0, 1);
-        ReadScope own =
-            new ReadScope(scope.traceId(), TrafficClass.READ_AHEAD, scope.deadlineNanos());
+        ReadScope own = scope.as(TrafficClass.READ_AHEAD);
         Thread.ofVirtual().name("fetch-ahead-" + scope.traceId()).start(() -> fetch(first, own));
       }
     }

@@ -27,7 +27,7 @@ final class ReadAhead implements Prefetch {
   /** Starts to fetch, unless the process is too busy to do more than it is asked. */
   static @Nullable ReadAhead start(
       BlockSource readPath, BlockRange range, ByteBudget budget, ReadScope scope) {
-    ByteBudget.Loan loan = budget.borrowIfQuiet();
+    ByteBudget.Loan loan = budget.borrowIfQuiet(scope.holder());
     if (loan == null) {
       return null;
     }

@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import io.blockring.client.flow.Permits;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
@@ -12,12 +13,33 @@ import java.util.function.Supplier;
  *     header of this read
  * @param forWhom the traffic class, which may become more important during the read
  * @param deadlineNanos when the reader gives up, on {@link System#nanoTime}'s clock
+ * @param holder whose share of this process's pools the read uses. It does not travel over the wire
  */
-public record ReadScope(String traceId, Supplier<TrafficClass> forWhom, long deadlineNanos) {
+public record ReadScope(
+    String traceId, Supplier<TrafficClass> forWhom, long deadlineNanos, Permits.Holder holder) {
+  /** Creates a scope for this process's own work. */
+  public ReadScope(String traceId, Supplier<TrafficClass> forWhom, long deadlineNanos) {
+    this(traceId, forWhom, deadlineNanos, Permits.Holder.SELF);
+  }
 
   /** Creates a scope whose traffic class never changes. */
   public ReadScope(String traceId, TrafficClass trafficClass, long deadlineNanos) {
     this(traceId, () -> trafficClass, deadlineNanos);
+  }
+
+  /** Returns this scope for a caller of a port. */
+  public ReadScope heldBy(Permits.Holder caller) {
+    return new ReadScope(traceId, forWhom, deadlineNanos, caller);
+  }
+
+  /** Returns this scope with another traffic class. */
+  public ReadScope as(TrafficClass other) {
+    return new ReadScope(traceId, () -> other, deadlineNanos, holder);
+  }
+
+  /** Returns this scope with another deadline. */
+  public ReadScope until(long otherDeadlineNanos) {
+    return new ReadScope(traceId, forWhom, otherDeadlineNanos, holder);
   }
 
   /** The traffic class at this moment. */

@@ -3,6 +3,7 @@ package io.blockring.client.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.flow.Permits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -23,14 +25,29 @@ class ByteBudgetTest {
   void refuses_when_no_buffer_comes_free_and_counts_it() {
     List<ByteBudget.Loan> loans = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      loans.add(Objects.requireNonNull(budget.borrow(0)));
+      loans.add(Objects.requireNonNull(budget.borrow(Permits.Holder.SELF, 0)));
     }
-    assertThat(budget.borrow(1)).isNull();
+    assertThat(budget.borrow(Permits.Holder.SELF, 1)).isNull();
     assertThat(budget.refusals()).isEqualTo(1);
     loans.get(0).close();
     loans.get(0).close();
     assertThat(budget.bytesInFlight()).as("closed twice, free once").isEqualTo(7L * BUFFER);
     assertThatThrownBy(loans.get(0)::buffer).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void one_holder_leaves_spare_buffers_to_another_and_has_some_for_work_that_waits_for_nobody() {
+    ByteBudget large = new ByteBudget(64L * BUFFER, BUFFER);
+    Permits.Holder greedy = new Permits.Holder("a", "10.0.0.9");
+    Permits.Holder other = new Permits.Holder("b", "10.0.0.9");
+
+    assertThat(Stream.generate(() -> large.borrowIfQuiet(greedy)).takeWhile(Objects::nonNull))
+        .hasSize(42);
+    assertThat(large.borrowIfQuiet(other)).isNotNull();
+    assertThat(Stream.generate(() -> large.borrow(greedy, 0)).takeWhile(Objects::nonNull))
+        .hasSize(14);
+    assertThat(large.borrowSpare(other, 0)).isNotNull();
+    assertThat(large.borrow(other, 0)).isNotNull();
   }
 
   @Test
@@ -43,7 +60,7 @@ class ByteBudgetTest {
         Callable<ByteBudget.Loan> ask =
             () -> {
               start.await();
-              return budget.borrowIfQuiet();
+              return budget.borrowIfQuiet(Permits.Holder.SELF);
             };
         List<ByteBudget.Loan> loans = new ArrayList<>();
         for (Future<ByteBudget.Loan> answer :

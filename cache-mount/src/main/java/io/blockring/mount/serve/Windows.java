@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteBudget;
@@ -149,7 +150,7 @@ final class Windows {
 
   private ByteBudget.@Nullable Loan borrowAhead(boolean isNext) {
     return isNext || budget.bytesInFlight() < budget.totalBytes() / 2
-        ? budget.borrowIfQuiet()
+        ? budget.borrowIfQuiet(Permits.Holder.SELF)
         : null;
   }
 
@@ -185,12 +186,12 @@ final class Windows {
   }
 
   private ByteBudget.Loan borrow(ReadScope scope) throws ErrnoException {
-    ByteBudget.Loan loan = budget.borrow(0);
+    ByteBudget.Loan loan = budget.borrow(Permits.Holder.SELF, 0);
     while (loan == null && dropEldest(Duration.ZERO)) {
-      loan = budget.borrow(0);
+      loan = budget.borrow(Permits.Holder.SELF, 0);
     }
     if (loan == null) {
-      loan = budget.borrow(scope.remainingMillis());
+      loan = budget.borrow(Permits.Holder.SELF, scope.remainingMillis());
     }
     if (loan == null) {
       throw new ErrnoException(

@@ -125,7 +125,7 @@ public final class FirstBlocks {
       return head(volume, name.key(), scope);
     }
     long sent = clock.now();
-    Origin origin = volume.origin().askedFor(scope.forWhom());
+    Origin origin = volume.origin().askedFor(scope);
     int blockBytes = volume.info().blockBytes();
     Origin.Body body;
     try {
@@ -160,7 +160,7 @@ public final class FirstBlocks {
   /** Asks for a key's version without its bytes. */
   Fact head(Volume volume, String key, ReadScope scope) throws OriginException {
     long sent = clock.now();
-    Origin origin = volume.origin().askedFor(scope.forWhom());
+    Origin origin = volume.origin().askedFor(scope);
     try {
       ObjectMetadata metadata = origin.head(key, deadlineNanos(volume));
       return Fact.described(key, metadata, new Span(sent, clock.now()));

@@ -177,7 +177,7 @@ public final class Listings {
     ListPage listed =
         volume
             .origin()
-            .askedFor(scope.forWhom())
+            .askedFor(scope)
             .list(
                 prefix,
                 query.delimiter(),

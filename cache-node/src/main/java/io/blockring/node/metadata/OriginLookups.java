@@ -78,7 +78,7 @@ final class OriginLookups {
     ListPage any =
         volume
             .origin()
-            .askedFor(scope.forWhom())
+            .askedFor(scope)
             .list(name, ListPage.ANY_NAME, null, 1, firstBlocks.deadlineNanos(volume));
     Span span = new Span(sent, clock.now());
     return keep(known, any.entries().isEmpty() ? Fact.absent(name, span) : Fact.folder(name, span));
@@ -97,7 +97,7 @@ final class OriginLookups {
     if (expected != null) {
       request.setListed(ControlWire.wire(expected));
     }
-    ReadScope own = new ReadScope(scope.traceId(), scope.forWhom(), sharedDeadline(volume, scope));
+    ReadScope own = scope.until(sharedDeadline(volume, scope));
     long sent = clock.now();
     FirstReply reply;
     try {
@@ -132,7 +132,7 @@ final class OriginLookups {
     ListPage listed =
         volume
             .origin()
-            .askedFor(scope.forWhom())
+            .askedFor(scope)
             .list(
                 prefix,
                 "/",

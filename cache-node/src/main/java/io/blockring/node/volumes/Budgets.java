@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,6 +95,11 @@ public final class Budgets implements AutoCloseable {
 
   synchronized List<Budgeted> all() {
     return List.copyOf(byVolume.values());
+  }
+
+  /** Names who holds the requests to each origin that is short of them. */
+  public Stream<String> shortages() {
+    return counters.values().stream().flatMap(one -> Stream.ofNullable(one.shortage()));
   }
 
   /** Describes each budget that has no room for another block today. */

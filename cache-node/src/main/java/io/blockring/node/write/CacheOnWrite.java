@@ -2,6 +2,7 @@ package io.blockring.node.write;
 
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
@@ -149,7 +150,7 @@ public final class CacheOnWrite implements AutoCloseable {
   private boolean storeNext(BlockRange block, Deque<UploadSpool.Body> spooled)
       throws InterruptedException {
     ReadScope scope = step();
-    try (ByteBudget.Loan loan = buffers.borrowSpare(scope.remainingMillis())) {
+    try (ByteBudget.Loan loan = buffers.borrowSpare(Permits.Holder.SELF, scope.remainingMillis())) {
       if (loan == null) {
         throw new IOException("no buffer was free");
       }

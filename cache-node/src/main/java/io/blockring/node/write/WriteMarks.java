@@ -228,7 +228,7 @@ public final class WriteMarks {
       }
       try {
         long deadline = Math.min(scope.deadlineNanos(), System.nanoTime() + CALL_TIMEOUT.toNanos());
-        metadata.mark(member, mark, new ReadScope(scope.traceId(), scope.forWhom(), deadline));
+        metadata.mark(member, mark, scope.until(deadline));
       } catch (ControlException e) {
         return false;
       }

@@ -21,6 +21,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -117,6 +118,23 @@ class WriteLeasesTest {
     awaitLease(deaf, version.get());
     write(otherThan(owner), 100);
     assertThat(open(deaf)).isEqualTo(100);
+  }
+
+  @Test
+  void a_reader_gets_true_answers_while_another_has_filled_the_table_of_leases() throws Exception {
+    start(1);
+    Node owner = caches.ownerOf(KEY);
+    Folder other = new Folder(caches.volume.id(), "other/");
+    long hour = TimeUnit.HOURS.toMicros(1);
+    for (int holder = 1; holder <= Leases.MAX_LEASES; holder++) {
+      owner.cache.leases.grant(holder, other, hour);
+    }
+    MetadataClient mount = owner.newClient();
+
+    assertThat(open(mount)).isEqualTo(1);
+    assertThat(mount.openNonBlocking(caches.volume, KEY)).as("it has no lease").isNull();
+    write(owner, 2);
+    assertThat(open(mount)).isEqualTo(2);
   }
 
   @Test

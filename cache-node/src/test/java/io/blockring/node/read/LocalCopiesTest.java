@@ -3,6 +3,7 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectName;
@@ -187,7 +188,9 @@ class LocalCopiesTest {
   @Test
   void a_reader_does_not_wait_for_a_buffer_and_the_copy_follows() throws Exception {
     List<ByteBudget.Loan> loans = new ArrayList<>();
-    for (var loan = budget.borrowIfQuiet(); loan != null; loan = budget.borrowIfQuiet()) {
+    for (var loan = budget.borrowIfQuiet(Permits.Holder.SELF);
+        loan != null;
+        loan = budget.borrowIfQuiet(Permits.Holder.SELF)) {
       loans.add(loan);
     }
     assertThat(read(block)).isEqualTo(TierName.PEER);
@@ -297,7 +300,7 @@ class LocalCopiesTest {
         budget,
         store,
         tiers,
-        new Fills.Limits(8, minute, minute, minute),
+        new Fills.Limits(minute, minute, minute),
         new FillCounters(),
         List.of());
   }

@@ -6,6 +6,7 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.read.fill.FakeOrigin;
@@ -16,6 +17,7 @@ import io.blockring.origin.OriginCounters;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,7 +74,7 @@ class BudgetsTest {
     Version version = same.version(new ObjectName(ID, "k"), 1 << 20);
     try (Origin.Body body =
         origin
-            .askedFor(() -> TrafficClass.WARM_UP)
+            .askedFor(ReadScope.of(TrafficClass.WARM_UP, Duration.ZERO))
             .getRange(
                 "k",
                 version.identity(),

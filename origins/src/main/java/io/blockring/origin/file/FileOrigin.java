@@ -46,8 +46,7 @@ final class FileOrigin implements Origin {
     this.identityMode = settings.identityMode();
     this.counters = counters;
     int count = settings.limits().maxConcurrentRequests();
-    OriginLimiter limiter =
-        new OriginLimiter("file://" + directory, count, OriginLimiter.MAX_WAITING, counters);
+    OriginLimiter limiter = new OriginLimiter("file://" + directory, count, counters);
     this.threads = new DirectoryThreads(root, count, limiter);
   }
 

@@ -68,11 +68,8 @@ public final class OriginCalls implements AutoCloseable {
     this.counters = counters;
     this.errors = errors;
     this.limiter =
-        new OriginLimiter(
-            settings.location().url(),
-            limits.maxConcurrentRequests(),
-            OriginLimiter.MAX_WAITING,
-            counters);
+        new OriginLimiter(settings.location().url(), limits.maxConcurrentRequests(), counters);
+
     this.alarms = new StreamBody.Alarms(settings.location().bucket(), limits);
   }
 

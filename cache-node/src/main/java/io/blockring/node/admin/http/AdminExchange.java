@@ -283,7 +283,7 @@ final class AdminExchange {
     try {
       Object answer = route.handler().answer(call);
       if (answer instanceof Reply.Bytes bytes) {
-        new ObjectStream(this, traceId, bytes.response()).send(bytes.namespace());
+        new ObjectStream(this, call.scope(), bytes.response()).send(bytes.namespace());
         return null;
       }
       return answer instanceof Reply reply ? reply : Reply.ok(answer);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Message;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
@@ -93,7 +94,8 @@ public record Call(
   }
 
   public ReadScope scope() {
-    return new ReadScope(traceId, TrafficClass.READ, deadlineNanos);
+    return new ReadScope(traceId, TrafficClass.READ, deadlineNanos)
+        .heldBy(new Permits.Holder(asker.name(), "the admin port"));
   }
 
   /**

@@ -5,7 +5,6 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.serve.http.ObjectResponse;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -39,7 +38,7 @@ final class ObjectStream implements ObjectResponse.Transport {
   private static final Duration SLOW = Duration.ofSeconds(2);
 
   private final AdminExchange exchange;
-  private final String traceId;
+  private final ReadScope scope;
   private final ObjectResponse answer;
   private long committed;
   private TierName deepest = TierName.MEMORY;
@@ -48,9 +47,9 @@ final class ObjectStream implements ObjectResponse.Transport {
   private CompletableFuture<Void> lastWrite = CompletableFuture.completedFuture(null);
   private boolean isBegun;
 
-  ObjectStream(AdminExchange exchange, String traceId, ObjectResponse answer) {
+  ObjectStream(AdminExchange exchange, ReadScope scope, ObjectResponse answer) {
     this.exchange = exchange;
-    this.traceId = traceId;
+    this.scope = scope;
     this.answer = answer;
   }
 
@@ -67,9 +66,9 @@ final class ObjectStream implements ObjectResponse.Transport {
         isSettled = true;
         throw e;
       }
-      LOG.warn("object broke off at the reader, trace {}: {}", traceId, e.getMessage());
+      LOG.warn("object broke off at the reader, trace {}: {}", scope.traceId(), e.getMessage());
     } catch (IOException e) {
-      LOG.info("reader left, trace {}: {}", traceId, e.getMessage());
+      LOG.info("reader left, trace {}: {}", scope.traceId(), e.getMessage());
     } finally {
       if (!isSettled) {
         exchange.eventLoop().runOnContext(now -> exchange.response().reset());
@@ -79,8 +78,7 @@ final class ObjectStream implements ObjectResponse.Transport {
 
   @Override
   public ReadScope newScope() {
-    long deadlineNanos = System.nanoTime() + AdminLimits.MAX_STALL.toNanos();
-    return new ReadScope(traceId, TrafficClass.READ, deadlineNanos);
+    return scope.until(System.nanoTime() + AdminLimits.MAX_STALL.toNanos());
   }
 
   @Override
@@ -146,7 +144,7 @@ final class ObjectStream implements ObjectResponse.Transport {
     HttpServerResponse response = exchange.response();
     response
         .setStatusCode(answer.status())
-        .putHeader(AdminExchange.TRACE_HEADER, traceId)
+        .putHeader(AdminExchange.TRACE_HEADER, scope.traceId())
         .putHeader("content-length", Long.toString(answer.length()))
         .putHeader(
             "content-type",

@@ -1,5 +1,6 @@
 package io.blockring.node.cluster.handoff;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.VolumeId;
@@ -58,7 +59,7 @@ public record BlockCopier(BlockStore store, ByteBudget buffers) {
    * Copies a block that this node owns. Waits for a buffer and for the disks until the deadline.
    */
   public Result copyOwned(Block block, Source source, ReadScope scope) throws InterruptedException {
-    try (ByteBudget.Loan loan = buffers.borrowSpare(scope.remainingMillis())) {
+    try (ByteBudget.Loan loan = buffers.borrowSpare(Permits.Holder.SELF, scope.remainingMillis())) {
       return copy(block, source, loan, () -> reserveOwned(block, scope), MAX_WRITES);
     }
   }
@@ -67,7 +68,7 @@ public record BlockCopier(BlockStore store, ByteBudget buffers) {
   public Result copyIfQuiet(Block block, Source source) throws InterruptedException {
     Room room =
         () -> store.reserveCopy(block.key(), block.volume(), block.placementHash(), block.length());
-    try (ByteBudget.Loan loan = buffers.borrowIfQuiet()) {
+    try (ByteBudget.Loan loan = buffers.borrowIfQuiet(Permits.Holder.SELF)) {
       return copy(block, source, loan, room, 1);
     }
   }

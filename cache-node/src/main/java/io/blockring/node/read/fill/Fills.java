@@ -37,21 +37,19 @@ import org.jspecify.annotations.Nullable;
  * virtual thread of its own under the origin's deadline, not the reader's: a reader that gives up
  * does not stop what others wait for.
  *
- * <p>Two limits bound them: the byte budget, which lends the buffers, and the number of fills that
- * may run or wait for a buffer.
+ * <p>The byte budget lends their buffers, and bounds how many wait. A fill counts for the holder
+ * that began it, until its last follower has left.
  */
 public final class Fills {
   /**
    * Limits of filling.
    *
-   * @param maxFills how many fills may run or wait; one more is refused as busy. Fills that wait
-   *     for other members are counted apart from the rest
    * @param bufferWait how long a fill waits for a buffer
    * @param deadline the timeout for one whole block
    * @param lag how long after its end a follower may still read from a fill's buffer when it can
    *     read from the extent as well
    */
-  public record Limits(int maxFills, Duration bufferWait, Duration deadline, Duration lag) {}
+  public record Limits(Duration bufferWait, Duration deadline, Duration lag) {}
 
   /**
    * A read that begins this far into a block does not wait for the bytes before it: the block then
@@ -215,7 +213,7 @@ public final class Fills {
     // Replicas and handoffs need spare buffers too, and cannot do without.
     boolean mayStart =
         fillers.isEmpty() ? tiers.isOwner(block) : relayed.size() < budget.buffers() / 2;
-    ByteBudget.Loan loan = mayStart ? budget.borrowIfQuiet() : null;
+    ByteBudget.Loan loan = mayStart ? budget.borrowIfQuiet(scope.holder()) : null;
     if (loan == null) {
       return null;
     }
@@ -330,17 +328,6 @@ public final class Fills {
       List<Tier> fillers = kind == Kind.READ ? tiers.fillers(block) : List.of();
       Fill fresh = new Fill(block, first, scope.trafficClass(), fillers, limits.lag());
       Fill.View view = Objects.requireNonNull(fresh.follow(), "its maker holds it");
-      int inFlight = mapOf(fresh).size();
-      if (inFlight >= limits.maxFills()) {
-        counters.shed.increment();
-        Answer busy =
-            new Answer.Busy(
-                inFlight + " fills in flight, limit " + limits.maxFills(), limits.bufferWait());
-        fresh.arriving().finish(busy);
-        fresh.end().complete(new FillEnd(busy, false));
-        fresh.release();
-        return view;
-      }
       if (mapOf(fresh).putIfAbsent(block.key(), fresh) == null) {
         // The fill of an open may have ended since this reader looked into the store.
         view.report(unread.remove(block.key()));
@@ -384,7 +371,10 @@ public final class Fills {
       Fill fill, @Nullable BlockSource first, Origin.@Nullable Body owned, ReadScope scope) {
     ReadScope own =
         new ReadScope(
-            scope.traceId(), fill::trafficClass, System.nanoTime() + limits.deadline().toNanos());
+            scope.traceId(),
+            fill::trafficClass,
+            System.nanoTime() + limits.deadline().toNanos(),
+            scope.holder());
     Thread.ofVirtual()
         .name("fill-" + scope.traceId())
         .start(
@@ -399,7 +389,7 @@ public final class Fills {
     Answer answer = new Answer.Failed("the filler of " + fill.block() + " broke");
     try {
       // A local copy and a prefetch come with their buffer and their room.
-      if (fill.reservation() == null && !begin(fill)) {
+      if (fill.reservation() == null && !begin(fill, scope)) {
         counters.shed.increment();
         answer =
             new Answer.Busy("no buffer free within " + limits.bufferWait(), limits.bufferWait());
@@ -407,9 +397,6 @@ public final class Fills {
       }
 
       answer = bring(fill, first, scope);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      answer = new Answer.Failed("interrupted while waiting for a buffer");
     } finally {
       count(fill, answer, scope);
       fill.arriving().finish(answer);
@@ -422,11 +409,13 @@ public final class Fills {
   }
 
   /** Returns false when no buffer came free. */
-  private boolean begin(Fill fill) throws InterruptedException {
+  private boolean begin(Fill fill, ReadScope scope) {
     long wait = limits.bufferWait().toMillis();
     // Members that fill for one another must not take all buffers and wait for each other's.
     ByteBudget.Loan loan =
-        fill.fillers().isEmpty() ? budget.borrow(wait) : budget.borrowSpare(wait);
+        fill.fillers().isEmpty()
+            ? budget.borrow(scope.holder(), wait)
+            : budget.borrowSpare(scope.holder(), wait);
     if (loan != null) {
       fill.begin(loan, reserve(fill));
     }

@@ -1,6 +1,7 @@
 package io.blockring.node.serve.blocks;
 
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.ReadLog;
@@ -126,6 +127,11 @@ public final class BlockPort implements AutoCloseable {
   /** See {@link ConnectionLimit#shortage}. */
   public ConnectionLimit connectionLimit() {
     return context.connections();
+  }
+
+  /** Returns the pools, for metrics and status. */
+  public List<Permits> pools() {
+    return List.of(context.queue().pool());
   }
 
   public BlockPortCounters counters() {

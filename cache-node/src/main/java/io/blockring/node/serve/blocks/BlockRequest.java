@@ -1,5 +1,6 @@
 package io.blockring.node.serve.blocks;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Version;
@@ -48,16 +49,17 @@ record BlockRequest(
   /**
    * @param previous what the connection's last request named, null for the first
    */
-  static BlockRequest parse(HttpHead head, @Nullable NamedVersion previous)
+  static BlockRequest parse(HttpHead head, @Nullable NamedVersion previous, Permits.Holder holder)
       throws RefusedException {
     try {
-      return parseFields(head, previous);
+      return parseFields(head, previous, holder);
     } catch (MalformedHeadException | IllegalArgumentException e) {
       throw malformed(String.valueOf(e.getMessage()));
     }
   }
 
-  private static BlockRequest parseFields(HttpHead head, @Nullable NamedVersion previous)
+  private static BlockRequest parseFields(
+      HttpHead head, @Nullable NamedVersion previous, Permits.Holder holder)
       throws RefusedException, MalformedHeadException {
     HttpHead.RequestLine line = head.requestLine();
     requireFraming(head, line.version());
@@ -72,7 +74,7 @@ record BlockRequest(
         kind,
         isVerified(head),
         head.value("range"),
-        scope(head),
+        scope(head).heldBy(holder),
         token(head, BlockWire.RING),
         member(head),
         "1".equals(head.value(BlockWire.SUSPECT)),

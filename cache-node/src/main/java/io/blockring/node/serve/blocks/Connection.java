@@ -3,6 +3,7 @@ package io.blockring.node.serve.blocks;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.client.credentials.TokenHandshake;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.TokenHandshakeHandler;
@@ -114,7 +115,8 @@ final class Connection extends HttpConnection {
       Role caller = requireRole();
       requireKnownHost(head);
 
-      BlockRequest request = BlockRequest.parse(head, named);
+      BlockRequest request =
+          BlockRequest.parse(head, named, new Permits.Holder(credential, address()));
       if (caller != Role.MEMBER && !request.isForReaders()) {
         throw new RefusedException(
             Refusal.FORBIDDEN, request + " needs the role member, not reader");

@@ -1,15 +1,12 @@
 package io.blockring.node.serve.blocks;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.serve.http.BlockTransfer;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
@@ -18,9 +15,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a port send 16 whole blocks concurrently; further replies wait in order. The first readers
- * of a crowd finish early and go on to other owners, so the crowd does not walk in step behind one
- * network link. The port's connection limit bounds the queue. See ADR 0028. Safe for many threads.
+ * Lets a port send 16 whole blocks concurrently; further replies wait, in fair shares. The first
+ * readers of a crowd finish early and go on to other owners, so the crowd does not walk in step
+ * behind one network link. The port's connection limit bounds the queue. See ADR 0028. Safe for
+ * many threads.
  */
 final class SendQueue {
   static final int MAX_CONCURRENT = 16;
@@ -37,11 +35,7 @@ final class SendQueue {
   private final LongAdder queued;
   private volatile long smallRangeNanos = System.nanoTime() - SMALL_RANGES_NANOS;
 
-  @GuardedBy("this")
-  private final Set<Ticket> sending = new HashSet<>();
-
-  @GuardedBy("this")
-  private final LinkedHashSet<Ticket> waiting = new LinkedHashSet<>();
+  private final Permits sending = new Permits("block-sends", MAX_CONCURRENT);
 
   /** The members that last received a block while other replies waited. */
   private final ConcurrentMap<BlockKey, List<String>> copies =
@@ -95,30 +89,15 @@ final class SendQueue {
         : members.get(ThreadLocalRandom.current().nextInt(members.size()));
   }
 
-  private synchronized boolean tryAcquire(Ticket ticket) {
-    if (sending.size() < MAX_CONCURRENT) {
-      return sending.add(ticket);
-    }
-    waiting.add(ticket);
-    queued.increment();
-    return false;
-  }
-
-  private synchronized void release(Ticket ticket) {
-    if (waiting.remove(ticket)) {
-      queued.decrement();
-    } else if (sending.remove(ticket) && !waiting.isEmpty()) {
-      Ticket next = waiting.removeFirst();
-      queued.decrement();
-      sending.add(next);
-      next.connection.onLoop(next::start);
-    }
+  Permits pool() {
+    return sending;
   }
 
   /** One reply's place in the queue, then its permit. Used on its connection's event loop. */
   final class Ticket {
     private final Connection connection;
     private final Runnable send;
+    private Permits.@Nullable Permit permit;
     private @Nullable Future<?> timer;
     private boolean isWaiting = true;
     private long dueNanos;
@@ -130,13 +109,21 @@ final class SendQueue {
 
     /** Sends now, or later. A reply keeps at least half of its time for sending. */
     void enter(ReadScope scope) {
-      if (tryAcquire(this)) {
+      Permits.Permit turn = sending.request(scope.holder(), 1);
+      permit = turn;
+      if (!turn.isWaiting()) {
         start();
-      } else {
-        long half = (scope.deadlineNanos() - System.nanoTime()) / 2;
-        timer =
-            connection.later(this::startWithoutPermit, Math.min(half, LONGEST_WAIT * timeoutNanos));
+        return;
       }
+      queued.increment();
+      long half = (scope.deadlineNanos() - System.nanoTime()) / 2;
+      timer =
+          connection.later(this::startWithoutPermit, Math.min(half, LONGEST_WAIT * timeoutNanos));
+      turn.afterWait(
+          () -> {
+            queued.decrement();
+            connection.onLoop(this::start);
+          });
     }
 
     boolean isWaiting() {
@@ -150,7 +137,13 @@ final class SendQueue {
 
     void close() {
       stopWaiting();
-      release(this);
+      release();
+    }
+
+    private void release() {
+      if (permit != null) {
+        permit.close();
+      }
     }
 
     private void startWithoutPermit() {
@@ -180,7 +173,7 @@ final class SendQueue {
       if (left > 0) {
         timer = connection.later(this::releaseIfStalled, Math.min(left, timeoutNanos));
       } else {
-        release(this);
+        release();
       }
     }
   }

@@ -45,6 +45,10 @@ final class CallCheck implements ServerInterceptor {
   /** The address that the current call came from. A call of this node itself has none. */
   static final Context.Key<InetAddress> CALLER = Context.key("caller");
 
+  /** Whose share of the node's pools the current call uses. */
+  static final Context.Key<Permits.Holder> HOLDER =
+      Context.keyWithDefault("holder", Permits.Holder.SELF);
+
   private static final String LIST = NamesGrpc.getListMethod().getFullMethodName();
 
   /** The node holds this call for seconds, for every mount. */
@@ -81,7 +85,6 @@ final class CallCheck implements ServerInterceptor {
           WriteMarkReply.newBuilder().setIsWorking(true).build());
 
   private static final Logger LOG = LoggerFactory.getLogger(CallCheck.class);
-  private static final Permits.Holder SELF = new Permits.Holder(Role.MEMBER.label(), "this node");
 
   private final boolean needsRole;
   private final ConnectionLimit connections;
@@ -124,7 +127,8 @@ final class CallCheck implements ServerInterceptor {
     Permits ofMember = LOOKUPS.contains(method) ? lookups : members;
     Permits ofReader = method.equals(LONG_POLL) ? listeners : readers;
     if (!(ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress caller)) {
-      return start(call, ofMember, SELF, () -> {}, opened -> next.startCall(opened, headers));
+      return start(
+          call, ofMember, Permits.Holder.SELF, () -> {}, opened -> next.startCall(opened, headers));
     }
     // Without credentials, only the method tells who calls.
     Role role = FOR_READERS.contains(method) ? Role.READER : Role.MEMBER;
@@ -147,7 +151,7 @@ final class CallCheck implements ServerInterceptor {
       return refuse(call, Status.RESOURCE_EXHAUSTED, connections.refusal());
     }
     Permits.Holder holder = new Permits.Holder(name, caller.getAddress().getHostAddress());
-    Context context = Context.current().withValue(CALLER, caller.getAddress());
+    Context context = Context.current().withValues(CALLER, caller.getAddress(), HOLDER, holder);
     return start(
         call,
         role == Role.MEMBER ? ofMember : ofReader,

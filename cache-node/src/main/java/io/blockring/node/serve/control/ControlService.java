@@ -224,8 +224,9 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
       millis = Math.min(millis, callers.timeRemaining(TimeUnit.MILLISECONDS));
     }
     return new ReadScope(
-        BlockWire.isToken(traceId) ? traceId : ReadScope.newTraceId(),
-        trafficClass.isEmpty() ? TrafficClass.READ : TrafficClass.of(trafficClass),
-        System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis)));
+            BlockWire.isToken(traceId) ? traceId : ReadScope.newTraceId(),
+            trafficClass.isEmpty() ? TrafficClass.READ : TrafficClass.of(trafficClass),
+            System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.max(0, millis)))
+        .heldBy(CallCheck.HOLDER.get());
   }
 }

@@ -58,7 +58,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private final SocketChannel channel;
-  private final InetAddress client;
+  private final String address;
   private final Limits limits;
   private final ConnectionLimit connections;
   private final boolean isEncrypted;
@@ -81,7 +81,8 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   protected HttpConnection(SocketChannel channel, Limits limits, ConnectionLimit connections) {
     this.channel = channel;
-    this.client = channel.remoteAddress().getAddress();
+    InetAddress client = channel.remoteAddress().getAddress();
+    this.address = client.getHostAddress();
     this.limits = limits;
     this.connections = connections;
     this.isEncrypted = channel.pipeline().get(SslHandler.class) != null;
@@ -160,7 +161,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Returns the client's IP address, on any thread. */
   public final String address() {
-    return client.getHostAddress();
+    return address;
   }
 
   /** Returns where replies note what they read. Any thread may call this. */

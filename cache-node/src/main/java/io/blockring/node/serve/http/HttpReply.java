@@ -152,14 +152,18 @@ public abstract class HttpReply implements ObjectResponse.Transport {
    * @throws TimeoutException when its turn did not come in time
    */
   public void acquire(Permits pool, int amount) throws InterruptedException, TimeoutException {
-    Permits.Holder holder = new Permits.Holder(credential, connection.address());
+
     try {
-      Permits.Permit permit = pool.acquire(holder, amount, runner.limits.queueTimeout());
+      Permits.Permit permit = pool.acquire(holder(), amount, runner.limits.queueTimeout());
       permits = Stream.concat(permits.stream(), Stream.of(permit)).toList();
     } catch (TimeoutException e) {
       runner.counters.shedRequests.increment();
       throw e;
     }
+  }
+
+  private Permits.Holder holder() {
+    return new Permits.Holder(credential, connection.address());
   }
 
   /** Tells the pools, on the event loop, whether the request waits for its own client. */
@@ -236,7 +240,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   @Override
   public ReadScope newScope() {
     long deadlineNanos = System.nanoTime() + runner.limits.requestDeadline().toNanos();
-    return new ReadScope(traceId, TrafficClass.READ, deadlineNanos);
+    return new ReadScope(traceId, () -> TrafficClass.READ, deadlineNanos, holder());
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.blockring.node.cluster.handoff;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Answer;
@@ -58,9 +59,9 @@ class BlockCopierTest {
 
   @Test
   void a_local_copy_leaves_the_last_buffer_to_readers() throws Exception {
-    try (var _ = buffers.borrow(0);
-        var _ = buffers.borrow(0);
-        var _ = buffers.borrow(0)) {
+    try (var _ = buffers.borrow(Permits.Holder.SELF, 0);
+        var _ = buffers.borrow(Permits.Holder.SELF, 0);
+        var _ = buffers.borrow(Permits.Holder.SELF, 0)) {
       assertThat(copier.copyIfQuiet(BLOCK, this::read).outcome()).isEqualTo(Outcome.BUSY);
     }
   }

@@ -1,5 +1,6 @@
 package io.blockring.node.read.fill;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
@@ -7,6 +8,7 @@ import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.origin.Origin;
 import java.nio.ByteBuffer;
@@ -43,6 +45,8 @@ public final class FakeOrigin implements Origin {
   /** For whom it was asked the last time. */
   public volatile Supplier<TrafficClass> forWhom = () -> TrafficClass.READ;
 
+  volatile Permits.Holder holder = Permits.Holder.SELF;
+
   /** What every request meets; null for none. */
   public volatile OriginException.@Nullable Kind refusal;
 
@@ -73,8 +77,9 @@ public final class FakeOrigin implements Origin {
   }
 
   @Override
-  public Origin askedFor(Supplier<TrafficClass> trafficClass) {
-    forWhom = trafficClass;
+  public Origin askedFor(ReadScope scope) {
+    forWhom = scope.forWhom();
+    holder = scope.holder();
     return this;
   }
 

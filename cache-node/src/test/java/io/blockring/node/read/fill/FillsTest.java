@@ -2,6 +2,7 @@ package io.blockring.node.read.fill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
@@ -50,7 +51,7 @@ class FillsTest {
   FillsTest() {
     origin.put("k", "\"1\"", content);
     version = origin.version(name, BLOCK);
-    fills = fills(100, Duration.ofMillis(200));
+    fills = fills(Duration.ofMillis(200));
   }
 
   @Test
@@ -254,7 +255,7 @@ class FillsTest {
         new FixedTiers(
             List.of(new Tier("first owner", true, member)),
             List.of(new Tier("bucket", new OriginSource(origin, TierName.ORIGIN)))),
-        new Fills.Limits(8, Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofSeconds(1)),
+        new Fills.Limits(Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofSeconds(1)),
         counters,
         listeners);
   }
@@ -351,22 +352,31 @@ class FillsTest {
   }
 
   @Test
-  void tells_readers_to_come_back_beyond_its_limit() throws Exception {
-    Fills narrow = fills(1, Duration.ofMillis(200));
-    CountDownLatch gate = new CountDownLatch(1);
-    origin.gate = gate;
-    try (Filling first = narrow.fill(BlockRange.whole(version, 0), scope, Kind.READ);
-        Filling second = narrow.fill(BlockRange.whole(version, 1), scope, Kind.READ)) {
-      assertThat(second.outcome())
-          .isInstanceOfSatisfying(
-              Answer.Busy.class, busy -> assertThat(busy.reason()).contains("limit 1"));
-      gate.countDown();
-      await(() -> first.outcome() instanceof Answer.Complete);
+  void a_holder_that_keeps_its_buffers_is_told_to_come_back_and_another_is_served()
+      throws Exception {
+    origin.put("large", "\"1\"", FakeOrigin.content(3, 40 * BLOCK));
+    Version large = origin.version(new ObjectName(name.volume(), "large"), BLOCK);
+    ReadScope greedy = scope.heldBy(new Permits.Holder("team-a", "10.0.0.9"));
+    List<Filling> kept = new ArrayList<>();
+    for (int block = 0; block < 40; block++) {
+      kept.add(fills.fill(BlockRange.whole(large, block), greedy, Kind.READ));
     }
-    assertThat(counters.shed.sum()).isEqualTo(1);
+    await(() -> kept.stream().allMatch(filling -> filling.outcome() != null));
+
+    ReadScope other = scope.heldBy(new Permits.Holder("team-b", "10.0.0.9"));
+    try (Filling filling = fills.fill(BlockRange.whole(version, 0), other, Kind.READ)) {
+      await(() -> filling.outcome() != null);
+      assertThat(filling.outcome()).isInstanceOf(Answer.Complete.class);
+    }
+
+    assertThat(origin.holder).isEqualTo(other.holder());
+    assertThat(kept).filteredOn(filling -> filling.outcome() instanceof Answer.Busy).hasSize(33);
+    assertThat(counters.shed.sum()).isEqualTo(33);
+    kept.forEach(Filling::close);
+    await(() -> budget.bytesInFlight() == 0);
   }
 
-  private Fills fills(int most, Duration bufferWait) {
+  private Fills fills(Duration bufferWait) {
     StoreSource own = new StoreSource(store);
     PersistentSource bucket =
         new PersistentSource(new OriginSource(origin, TierName.ORIGIN), origin.retries());
@@ -374,7 +384,7 @@ class FillsTest {
         budget,
         store,
         new FixedTiers(List.of(), List.of(new Tier("own", own), new Tier("bucket", bucket))),
-        new Fills.Limits(most, bufferWait, Duration.ofSeconds(20), Duration.ofSeconds(1)),
+        new Fills.Limits(bufferWait, Duration.ofSeconds(20), Duration.ofSeconds(1)),
         counters,
         List.of());
   }

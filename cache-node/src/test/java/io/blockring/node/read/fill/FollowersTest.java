@@ -2,6 +2,7 @@ package io.blockring.node.read.fill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
@@ -55,7 +56,7 @@ class FollowersTest {
             budget,
             store,
             new FixedTiers(List.of(), List.of(new Tier("bucket", bucket))),
-            new Fills.Limits(9, Duration.ofSeconds(1), Duration.ofSeconds(20), Duration.ZERO),
+            new Fills.Limits(Duration.ofSeconds(1), Duration.ofSeconds(20), Duration.ZERO),
             counters,
             List.of());
     ownFill = fills.asSource(own, Kind.READ);
@@ -194,8 +195,8 @@ class FollowersTest {
     Slow reader = new Slow(BLOCK, 100_000);
 
     try (Prefetch prefetch = prefetch();
-        ByteBudget.Loan _ = budget.borrow(0);
-        ByteBudget.Loan _ = budget.borrow(0)) {
+        ByteBudget.Loan _ = budget.borrow(Permits.Holder.SELF, 0);
+        ByteBudget.Loan _ = budget.borrow(Permits.Holder.SELF, 0)) {
       CompletableFuture<Answer> answer = later(() -> prefetch.copyTo(reader, scope));
       reader.stalls.await();
       gate.countDown();
@@ -214,7 +215,7 @@ class FollowersTest {
     assertThat(budget.bytesInFlight()).isZero();
 
     store.isBehind = false;
-    while (budget.borrowIfQuiet() != null) {}
+    while (budget.borrowIfQuiet(Permits.Holder.SELF) != null) {}
     assertThat(fills.prefetch(block, scope)).isNull();
 
     assertThat(origin.gets).hasValue(0);
@@ -226,7 +227,7 @@ class FollowersTest {
     CountDownLatch gate = new CountDownLatch(1);
     origin.gate = gate;
     BlockRange block = BlockRange.whole(version, 0);
-    while (budget.borrowIfQuiet() != null) {}
+    while (budget.borrowIfQuiet(Permits.Holder.SELF) != null) {}
 
     try (Filling _ = fills.fill(block, scope, Kind.READ)) {
       assertThat(fills.prefetch(block, scope)).isNull();

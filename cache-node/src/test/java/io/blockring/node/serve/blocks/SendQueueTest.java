@@ -14,7 +14,10 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.node.serve.http.BlockTransfer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,7 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A crowd at one block port. Its first 16 readers take no bytes until a test lets them. */
+/**
+ * A crowd at one block port. Its first 14 readers, the share of one holder, take no bytes until a
+ * test lets them.
+ */
 class SendQueueTest {
   private static final Version FILE = FakeBlocks.version("model.bin", FakeBlocks.BLOCK_BYTES);
   private static final BlockRange BLOCK = BlockRange.whole(FILE, 0);
@@ -69,6 +75,25 @@ class SendQueueTest {
     awaitQueued(owner, 1);
     assertThat(first.reply(false).body()).endsWith(FakeBlocks.content(FILE, 0));
     assertThat(last.reply(false).status()).isEqualTo(206);
+  }
+
+  @Test
+  void a_reader_at_another_address_does_not_wait_behind_the_crowd() throws Exception {
+    PortFixture owner = crowded(Duration.ofHours(1));
+    enqueue(owner, 1);
+
+    try (Socket other =
+        new Socket("127.0.0.1", owner.number, InetAddress.getByName("127.0.0.2"), 0)) {
+      other.setSoTimeout(60_000);
+      other
+          .getOutputStream()
+          .write(
+              PortFixture.request(FILE, 0, BlockWire.DEADLINE + ": 600000")
+                  .getBytes(StandardCharsets.US_ASCII));
+
+      assertThat(other.getInputStream().readNBytes(12)).asString().startsWith("HTTP/1.1 20");
+    }
+    awaitQueued(owner, 1);
   }
 
   @ParameterizedTest
@@ -195,7 +220,7 @@ class SendQueueTest {
   private PortFixture crowded(Duration permitTimeout) throws IOException {
     PortFixture owner = port(permitTimeout);
     owner.blocks.store(FILE, 0);
-    for (int i = 0; i < 16; i++) {
+    for (int i = 0; i < 14; i++) {
       assertThat(askVerified(owner).reply(true).status()).isEqualTo(206);
     }
     return owner;

@@ -154,7 +154,7 @@ class ControlPortTest {
             store,
             new FixedTiers(
                 List.of(), List.of(new Tier("bucket", new OriginSource(origin, TierName.ORIGIN)))),
-            new Fills.Limits(10, DEADLINE, DEADLINE, DEADLINE),
+            new Fills.Limits(DEADLINE, DEADLINE, DEADLINE),
             new FillCounters(),
             List.of());
     MetadataCache metadata =
