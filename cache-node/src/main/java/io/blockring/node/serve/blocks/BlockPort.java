@@ -80,6 +80,7 @@ public final class BlockPort implements AutoCloseable {
             service,
             counters,
             verifier,
+            new Permits("block-checks", settings.verifyThreads() + settings.verifyQueue()),
             new SendQueue(settings.permitTimeout(), counters.queued),
             new ConnectionLimit("block", settings.maxConnections(), counters.shed),
             new ReadLog(),
@@ -131,7 +132,7 @@ public final class BlockPort implements AutoCloseable {
 
   /** Returns the pools, for metrics and status. */
   public List<Permits> pools() {
-    return List.of(context.queue().pool());
+    return List.of(context.queue().pool(), context.checks());
   }
 
   public BlockPortCounters counters() {

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.blocks;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.ReadLog;
 import io.blockring.node.read.ServedBlocks;
@@ -13,6 +14,7 @@ import java.util.function.Supplier;
  *
  * @param admission what a request must show
  * @param verifier verifies large ranges for plain readers: 4 MiB would hold up an event loop
+ * @param checks shares the verifier's threads and queue among holders
  * @param ring this node's ring, as a fingerprint; empty while it has none
  * @param otherRing called for a reader's fingerprint that is not ours; must not block
  */
@@ -22,6 +24,7 @@ record PortContext(
     ServedBlocks service,
     BlockPortCounters counters,
     Executor verifier,
+    Permits checks,
     SendQueue queue,
     ConnectionLimit connections,
     ReadLog log,

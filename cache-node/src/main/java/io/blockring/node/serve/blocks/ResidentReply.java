@@ -1,5 +1,6 @@
 package io.blockring.node.serve.blocks;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.peer.BlockWire;
@@ -74,9 +75,16 @@ final class ResidentReply extends Reply {
       sendInOrder();
       return;
     }
+    Permits.Permit permit = port.checks().tryAcquire(request.scope().holder());
+    if (permit == null) {
+      failed(new RejectedExecutionException());
+      return;
+    }
     try {
-      await(CompletableFuture.runAsync(this::verify, port.verifier()), this::sendInOrder);
+      CompletableFuture<Void> check = CompletableFuture.runAsync(this::verify, port.verifier());
+      await(check.whenComplete((_, _) -> permit.close()), this::sendInOrder);
     } catch (RejectedExecutionException e) {
+      permit.close();
       failed(e);
     }
   }

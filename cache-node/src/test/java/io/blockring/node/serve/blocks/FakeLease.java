@@ -29,6 +29,7 @@ final class FakeLease implements BlockLease {
     volatile boolean isDropped;
     // On the thread that asks for checksums.
     volatile Runnable whenVerified = () -> {};
+    volatile Runnable whenRead = () -> {};
     // The file does not hold the content as it is.
     volatile boolean isPacked;
     final CountDownLatch loadAsked = new CountDownLatch(1);
@@ -123,6 +124,7 @@ final class FakeLease implements BlockLease {
   @Override
   public void readVerified(int offset, ByteBuffer target) throws IOException {
     requireOpen();
+    script.whenRead.run();
     if (script.isCorrupt) {
       throw corrupt();
     }
