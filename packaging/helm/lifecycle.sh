@@ -67,8 +67,12 @@ case $1 in
   mount)
     zone=$(zone)
     # Pods of any user read through bind mounts. On the server, the parent keeps other users out.
-    chgrp "$HOST_GROUP" "$(dirname "$2")"
-    chmod 0750 "$(dirname "$2")"
+    # The group 0 gets nothing: some system accounts have it, and so do most containers that do not run as root.
+    chmod 0700 "$(dirname "$2")"
+    if [ "$HOST_GROUP" != 0 ]; then
+      chgrp "$HOST_GROUP" "$(dirname "$2")"
+      chmod 0750 "$(dirname "$2")"
+    fi
     # mkdir fails on a dead mount, which cachectl clears.
     mkdir -p "$2" || true
     exec cachectl mount / "${@:2}" --foreground --allow-other ${zone:+"--zone=$zone"}

@@ -82,9 +82,9 @@ serviceMonitor:
 # A privileged pod on each server shows all files of the cluster at HOST_PATH/files.
 mount:
   enabled: false
-  # Give the mount a directory of its own: the pod sets its group and its mode, 0750.
+  # Give the mount a directory of its own: the pod sets its group and its mode.
   hostPath: /mnt/blockring
-  # The id of the group whose users may read all files on the server, besides root. Pods get theirs through CSI.
+  # The id of the group whose users may read all files on the server, besides root; 0 for none. Pods get theirs through CSI.
   hostGroup: 0
   # Whole files on the server's SSD, such as {path: /nvme, size: 500GiB}.
   fileCache: {}

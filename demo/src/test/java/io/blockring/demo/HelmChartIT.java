@@ -35,6 +35,7 @@ class HelmChartIT {
   private static final String FROM_INIT = "-f \"$WORK\"/" + FOLDER + "/values.yaml ";
 
   @TempDir Path work;
+  private String hostGroup = "0";
 
   @Test
   void the_chart_and_its_examples_have_the_version_of_the_programs() throws Exception {
@@ -158,12 +159,16 @@ class HelmChartIT {
   }
 
   @Test
-  void only_root_and_one_group_reach_the_mount_on_a_server() throws Exception {
+  void only_root_reaches_the_mount_on_a_server_unless_a_group_is_named() throws Exception {
     Path host = Files.createDirectory(work.resolve("host"));
     Files.setPosixFilePermissions(host, PosixFilePermissions.fromString("rwxr-xr-x"));
 
     assertThat(lifecycle("mount " + host.resolve("files"), "a", "label zone=z"))
         .contains("--allow-other");
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(host)))
+        .isEqualTo("rwx------");
+    hostGroup = "$(id -g | sed s/^0$/1/)"; // Only root may choose a group that it is not in.
+    lifecycle("mount " + host.resolve("files"), "a", "label zone=z");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(host)))
         .isEqualTo("rwxr-x---");
     assumeInstalled("helm");
@@ -177,14 +182,14 @@ class HelmChartIT {
         """
         export SERVER=%s FACTS='%s' STATE_DIR="$WORK" TMPDIR="$WORK" PATH="$WORK:$PATH"
         export ZONE_LABEL=zone SELECTOR=gpu=true DRAIN_TAINTS='other leaving' DRAIN_SECONDS=9
-        export HOST_GROUP=$(id -g)
+        export HOST_GROUP=%s
         echo 'if [ $1 = kubernetes-node ]; then echo "${FACTS:?}"; else echo "$@"; fi' >"$WORK/cachectl"
         touch "$WORK/sleep"
         chmod +x "$WORK"/{cachectl,sleep}
         set -o pipefail
         bash lifecycle.sh %s | cat  # cat also waits for the script's background job
         """
-            .formatted(server, facts, verb));
+            .formatted(server, facts, hostGroup, verb));
   }
 
   private void init(String options) throws Exception {
