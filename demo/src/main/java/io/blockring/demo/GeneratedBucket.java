@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * A bucket whose objects are computed as they are read, so that hundreds of thousands cost no
  * upload and no disk, and serving one costs a small part of what reading it does. Answers
  * ListObjectsV2, HEAD, and GET with a range and {@code If-Match}; believes every signature. Counts
- * what it is asked. It takes no writes unless it is given a {@link Writer}. Loopback only; safe for
- * many threads.
+ * what it is asked. It takes no writes unless it is given a {@link Writer}. It is for this machine
+ * only, and safe for many threads.
  */
 public final class GeneratedBucket implements CountedBucket {
   private static final int MAX_KEYS = 1000;
@@ -48,6 +48,13 @@ public final class GeneratedBucket implements CountedBucket {
   public interface Contents {
     /** Returns the objects whose keys are not before this one, in key order. */
     Iterator<SampleFile> from(String key);
+  }
+
+  /** Sends the bodies of objects. It is called on many threads. */
+  @FunctionalInterface
+  public interface Bodies {
+    /** Writes the bytes from {@code first} up to, not including, {@code end}. */
+    void write(SampleFile file, long first, long end, OutputStream out) throws IOException;
   }
 
   /** Decides when an answer leaves. */
@@ -99,7 +106,9 @@ public final class GeneratedBucket implements CountedBucket {
   private final NavigableMap<String, SampleFile> files =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   private final TrafficCounter traffic = new TrafficCounter();
+  private final InetAddress address;
   private final LoopbackServer server;
+  private volatile Bodies bodies = this::body;
   private volatile Contents contents = key -> files.tailMap(key, true).values().iterator();
   private volatile Function<SampleFile, List<String>> metadata = _ -> List.of();
   private volatile Hold hold = () -> {};
@@ -108,10 +117,12 @@ public final class GeneratedBucket implements CountedBucket {
   /** Gives each body its limit, or null for none. */
   private volatile Supplier<@Nullable TokenBucket> limits = () -> null;
 
-  private GeneratedBucket(String name, Collection<SampleFile> files) throws IOException {
+  private GeneratedBucket(String name, Collection<SampleFile> files, InetAddress address)
+      throws IOException {
     this.name = name;
+    this.address = address;
     files.forEach(this::put);
-    this.server = LoopbackServer.start(InetAddress.getLoopbackAddress(), 0, this::serve);
+    this.server = LoopbackServer.start(address, 0, this::serve);
   }
 
   /**
@@ -121,7 +132,17 @@ public final class GeneratedBucket implements CountedBucket {
    */
   public static GeneratedBucket start(String name, Collection<SampleFile> files)
       throws IOException {
-    return new GeneratedBucket(name, files);
+    return new GeneratedBucket(name, files, InetAddress.getLoopbackAddress());
+  }
+
+  /** Listens on a free port of an IPv4 address in a private network namespace, without objects. */
+  public static GeneratedBucket start(String name, InetAddress address) throws IOException {
+    return new GeneratedBucket(name, List.of(), address);
+  }
+
+  /** Lets these send, pace and count each later body. */
+  public void sendBodies(Bodies next) {
+    bodies = next;
   }
 
   /** Has an object from now on, or another version of it. */
@@ -166,7 +187,7 @@ public final class GeneratedBucket implements CountedBucket {
 
   @Override
   public URI endpoint() {
-    return URI.create("http://127.0.0.1:" + server.port());
+    return URI.create("http://" + address.getHostAddress() + ":" + server.port());
   }
 
   @Override
@@ -320,7 +341,7 @@ public final class GeneratedBucket implements CountedBucket {
       head(out, "206 Partial Content", end - first, described + part);
     }
     if (request.operation() == Operation.GET) {
-      body(file, first, end, out);
+      bodies.write(file, first, end, out);
     }
   }
 

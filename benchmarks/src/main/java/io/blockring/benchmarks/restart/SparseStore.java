@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
  * A disk of the store with millions of blocks and no bytes in them, written as
  * docs/design/on-disk-format.md says: a start reads the index only.
  */
-final class SparseStore {
+public final class SparseStore {
   private static final int EXTENT_BYTES = 4 << 20;
   private static final int HEADER_BYTES = 8192;
   private static final int SEGMENT_EXTENTS = 512;
@@ -33,7 +33,7 @@ final class SparseStore {
   /**
    * @return the budget in bytes that holds these blocks
    */
-  static long write(Path directory, int blocks, boolean areLarge) throws IOException {
+  public static long write(Path directory, int blocks, boolean areLarge) throws IOException {
     Files.createDirectories(directory);
     writeFormat(directory.resolve("format"));
     writeIndex(directory.resolve("index.log"), blocks, areLarge);

@@ -1,0 +1,130 @@
+package io.blockring.benchmarks.installed;
+
+import io.blockring.demo.GeneratedBucket;
+import io.blockring.demo.SampleFile;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.zip.CRC32C;
+
+/**
+ * A bucket that answers after 40 ms and sends 90 MB/s a stream, as Amazon's S3 does. All objects
+ * repeat one array of random bytes, so that the bucket leaves the processors to its readers.
+ */
+final class DistantBucket implements AutoCloseable {
+  static final String NAME = "bucket";
+  static final String ADDRESS = "10.0.0.1";
+
+  private static final long BYTES_PER_SECOND = 90_000_000;
+  private static final int STEP_BYTES = 512 << 10;
+  private static final int TRICKLE_BYTES = 1 << 10;
+  private static final Duration TRICKLE_PAUSE = Duration.ofMillis(200);
+  private static final int BLOCK_BYTES = 4 << 20;
+
+  /** This is no multiple of a block, so a block in the wrong place has other bytes. */
+  private static final int PERIOD_BYTES = (8 << 20) + 1;
+
+  private record Block(String key, long index) {}
+
+  private final GeneratedBucket bucket;
+  private final byte[] content = new byte[PERIOD_BYTES];
+  private final LongAdder sent = new LongAdder();
+  private final Map<Thread, Block> trickling = new ConcurrentHashMap<>();
+  private volatile long trickleFrom = Long.MAX_VALUE;
+
+  DistantBucket() throws IOException {
+    new SplittableRandom(1).nextBytes(content);
+    bucket = GeneratedBucket.start(NAME, InetAddress.getByName(ADDRESS));
+    bucket.answerAfter(Duration.ofMillis(40));
+    bucket.sendBodies(this::send);
+  }
+
+  URI endpoint() {
+    return bucket.endpoint();
+  }
+
+  /** Adds an object, and returns its key. */
+  String put(String key, long bytes) {
+    bucket.put(SampleFile.ofBytes(key, bytes, 1));
+    return key;
+  }
+
+  /** Returns the CRC32C of the first bytes of any object. */
+  long checksum(long bytes) {
+    CRC32C crc = new CRC32C();
+    for (long at = 0; at < bytes; at += PERIOD_BYTES) {
+      crc.update(content, 0, (int) Math.min(PERIOD_BYTES, bytes - at));
+    }
+    return crc.getValue();
+  }
+
+  /** The bytes of all bodies so far. */
+  long sentBytes() {
+    return sent.sum();
+  }
+
+  /** Lets bodies trickle if they begin at this offset or later, so that their requests pile up. */
+  void trickleFrom(long offset) {
+    trickleFrom = offset;
+  }
+
+  /** The number of different blocks that trickle now. */
+  int tricklingBlocks() {
+    return Set.copyOf(trickling.values()).size();
+  }
+
+  private void send(SampleFile file, long first, long end, OutputStream out) throws IOException {
+    long at = trickle(file, first, end, out);
+    long start = System.nanoTime();
+    for (long from = at; at < end; ) {
+      int step = (int) Math.min(STEP_BYTES, end - at);
+      long due = start + (at + step - from) * 1_000_000_000 / BYTES_PER_SECOND;
+      pause(Duration.ofNanos(due - System.nanoTime()));
+      at += write(at, step, out);
+    }
+  }
+
+  /** Returns the offset at which the body goes on. */
+  private long trickle(SampleFile file, long first, long end, OutputStream out) throws IOException {
+    long at = first;
+    try {
+      while (first >= trickleFrom && at + TRICKLE_BYTES < end) {
+        trickling.put(Thread.currentThread(), new Block(file.path(), at / BLOCK_BYTES));
+        at += write(at, TRICKLE_BYTES, out);
+        out.flush();
+        pause(TRICKLE_PAUSE);
+      }
+      return at;
+    } finally {
+      trickling.remove(Thread.currentThread());
+    }
+  }
+
+  private int write(long at, int maxBytes, OutputStream out) throws IOException {
+    int from = (int) (at % PERIOD_BYTES);
+    int count = Math.min(maxBytes, PERIOD_BYTES - from);
+    out.write(content, from, count);
+    sent.add(count);
+    return count;
+  }
+
+  private static void pause(Duration time) throws IOException {
+    try {
+      Thread.sleep(time);
+    } catch (InterruptedException e) {
+      throw new IOException("interrupted", e);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    bucket.close();
+  }
+}
