@@ -255,7 +255,9 @@ public final class GeneratedBucket implements CountedBucket {
       case PUT, OTHER -> {
         switch (request.method()) {
           case "HEAD" -> head(out, "200 OK", 0, "");
-          case "GET" -> head(out, "501 Not Implemented", 0, "");
+          // s3fs begins with a GET of the bucket itself, and reads only its status.
+          case "GET" ->
+              head(out, request.target().contains("?") ? "501 Not Implemented" : "200 OK", 0, "");
           default -> write(key, head, in, out);
         }
       }

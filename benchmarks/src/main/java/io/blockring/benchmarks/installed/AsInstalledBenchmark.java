@@ -202,7 +202,7 @@ public final class AsInstalledBenchmark {
     }
     String load =
         """
-        cd "$0"; mkdir -p source/cold; (cd source; truncate -s 1G "$@")
+        cd "$0"; mkdir source; (cd source; truncate -s 1G "$@")
         export jfs=sqlite3://$0/juicefs.db
         juicefs format --storage file --bucket "$0/chunks/" --access-key any --secret-key any $jfs jfs >log 2>&1
         juicefs sync --no-agent --inplace source/ jfs://jfs/ >log 2>&1
@@ -313,8 +313,8 @@ public final class AsInstalledBenchmark {
     }
   }
 
-  private List<String> objects(String folder) {
-    return IntStream.range(0, ROUNDS).mapToObj(i -> bucket.put(folder + "/" + i, GIB)).toList();
+  private List<String> objects(String prefix) {
+    return IntStream.range(0, ROUNDS).mapToObj(i -> bucket.put(prefix + "-" + i, GIB)).toList();
   }
 
   /** Runs curl for an object of 1 GiB, whose bytes it throws away. */
