@@ -90,8 +90,8 @@ public interface BlockStore extends AutoCloseable {
   /** Releases every pin, also those of versions that no longer exist in the origin. */
   KeepCounts unpinAll();
 
-  /** Starts a walk through all stored blocks. */
-  BlockWalk walk();
+  /** Starts a walk through the stored blocks. It reads no header of a block that is not wanted. */
+  BlockWalk walk(BlockWalk.Filter filter);
 
   StoreStatistics statistics();
 

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -20,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * The in-memory index of one disk, which takes about 32 bytes a block. Chooses the extent of a new
  * block, and evicts until its bytes fit. Safe for many threads: a caller that needs several calls
  * as one holds the monitor, never across I/O.
+ *
+ * <p>A hit does not take the monitor. It finds and holds its block under the lock of one shard of
+ * the map. So a block leaves the map first, and its extent is freed only if nobody holds it then.
+ * Lock order: the monitor before a shard.
  */
 final class BlockTable {
 
@@ -34,6 +39,12 @@ final class BlockTable {
   /** Bounds the work for one new block. */
   private static final int MAX_EVICTED = 64;
 
+  /** The most memory that a block takes in {@link SmallBlocks} and in the map. */
+  private static final int BLOCK_MEMORY_BYTES = 32;
+
+  /** The most memory that an extent takes in the {@link ExtentTable} and in the eviction. */
+  private static final int EXTENT_MEMORY_BYTES = 28;
+
   private final int extentBytes;
   private final int maxBlocks;
 
@@ -43,6 +54,7 @@ final class BlockTable {
   private final ExtentTable extents;
   private final SmallBlocks small = new SmallBlocks();
   private final FingerprintMap map = new FingerprintMap(this::fingerprintOf);
+  private final Leases leases = new Leases();
   private final Eviction eviction;
   private final Tenants tenants;
   private final StoreCounters counters;
@@ -56,7 +68,8 @@ final class BlockTable {
   private long limitBytes;
 
   private int blocks;
-  private boolean isClosed;
+  private boolean hasRestoredAll = true;
+  private volatile boolean isClosed;
 
   /** The size of all blocks as readers see them. */
   @GuardedBy("this")
@@ -83,9 +96,28 @@ final class BlockTable {
     this.tenants = tenants;
     this.counters = counters;
     this.eviction =
-        new Eviction(fullExtents, extentRoom, tenants.shares(), copyFraction, this::identity);
-    this.extents = new ExtentTable(fullExtents, extentBytes, eviction::growTo);
+        new Eviction(
+            Math.min(fullExtents, maxBlocks),
+            extentRoom,
+            tenants.shares(),
+            copyFraction,
+            this::identity);
+    this.extents = new ExtentTable(fullExtents, maxBlocks, extentBytes, eviction::growTo);
     Arrays.fill(openRegions, ExtentTable.NONE);
+  }
+
+  /**
+   * Returns how many blocks a table may have, so that it never takes more than this memory. No part
+   * of a table shrinks, so the bound counts the most extents and the most small blocks together.
+   */
+  static int blocksWithin(long memoryBytes, long fullExtents) {
+    long ofAllExtents =
+        (long) EXTENT_MEMORY_BYTES * ExtentTable.maxExtents(fullExtents, Long.MAX_VALUE);
+    long blocks =
+        Math.max(
+            (memoryBytes - ofAllExtents) / BLOCK_MEMORY_BYTES,
+            memoryBytes / (BLOCK_MEMORY_BYTES + EXTENT_MEMORY_BYTES));
+    return Math.clamp(blocks, 1, SmallBlocks.COUNT_LIMIT);
   }
 
   /** Each share fills one region with owned blocks and one with copies. */
@@ -139,8 +171,13 @@ final class BlockTable {
     return limitBytes < capacityBytes && limitBytes - usedBytes() < 2L * extentBytes;
   }
 
-  synchronized long leases() {
-    return extents.leaseCount();
+  /** Whether the index is nearly full although the disk has much room. */
+  synchronized boolean isIndexFull() {
+    return blocks >= 0.9 * maxBlocks && usedBytes() < 0.8 * limitBytes;
+  }
+
+  long leases() {
+    return leases.count();
   }
 
   /** Returns the number of the first extent that was never used. */
@@ -148,8 +185,13 @@ final class BlockTable {
     return extents.highWater();
   }
 
-  synchronized @Nullable Place find(long fingerprint) {
-    int reference = map.find(fingerprint);
+  @Nullable Place find(long fingerprint) {
+    synchronized (map.lockOf(fingerprint)) {
+      return placeOf(map.find(fingerprint));
+    }
+  }
+
+  private @Nullable Place placeOf(int reference) {
     if (reference == 0) {
       return null;
     }
@@ -159,20 +201,37 @@ final class BlockTable {
     return Place.large(reference - 1, extents.length(reference - 1));
   }
 
-  /**
-   * Finds a block, counts a use and holds its extent until {@link #release}. Returns null also when
-   * the extent's count of leases would overflow.
-   */
-  synchronized @Nullable Place lease(long fingerprint) {
-    Place place = isClosed ? null : find(fingerprint);
-    if (place == null || !extents.hold(place.extent())) {
+  /** Finds a block, notes a use and holds its extent until {@link #release}. */
+  @Nullable Place lease(long fingerprint) {
+    Place place;
+    synchronized (map.lockOf(fingerprint)) {
+      place = placeOf(map.find(fingerprint));
+      if (place == null) {
+        return null;
+      }
+      hold(place);
+    }
+    // This comes after the hold, so that the closing thread cannot miss a lease that is granted.
+    if (isClosed) {
+      release(place);
       return null;
     }
-    eviction.use(place.extent());
+    leases.noteUse(place.extent());
     return place;
   }
 
+  /** Tells the eviction of the uses that readers have noted. Call it ten times a second. */
+  synchronized void countUses() {
+    leases.drainUses(
+        extent -> {
+          if (isFilled(extent)) {
+            eviction.use(extent);
+          }
+        });
+  }
+
   synchronized void renew(long fingerprint) {
+    countUses();
     Place place = find(fingerprint);
     if (place != null) {
       eviction.renew(place.extent());
@@ -190,15 +249,16 @@ final class BlockTable {
     return isFirst;
   }
 
-  synchronized boolean isClosed() {
+  boolean isClosed() {
     return isClosed;
   }
 
-  /** Holds an extent until {@link #release}, without counting a use. */
-  synchronized void hold(Place place) {
-    if (!extents.hold(place.extent())) {
-      throw new IllegalStateException(place + " is leased too often");
-    }
+  /**
+   * Holds an extent until {@link #release}, without counting a use. The caller has the monitor, or
+   * holds the extent already.
+   */
+  void hold(Place place) {
+    leases.hold(place.extent());
   }
 
   synchronized boolean isCopy(long fingerprint) {
@@ -217,6 +277,7 @@ final class BlockTable {
     if (place == null || isCopyAt(reference) == isCopy || shareOf(place) == Tenants.PINNED) {
       return;
     }
+    countUses();
     int extent = place.extent();
     copyBlocks += isCopy ? 1 : -1;
     if (place.isSmall()) {
@@ -230,7 +291,7 @@ final class BlockTable {
       eviction.setUnused(extent);
     }
     if (place.isSmall() ? small.isCommitted(entry(reference)) : extents.isCommitted(extent)) {
-      changes.accept(record(fingerprint, place, isCopy));
+      changes.accept(record(reference));
     }
   }
 
@@ -247,11 +308,11 @@ final class BlockTable {
     eviction.add(extent, share, isCopy, extents.room(extent));
   }
 
-  synchronized void release(Place place) {
-    extents.release(place.extent());
-    // The extent of a resident large block is not waiting to be freed.
-    if (extents.state(place.extent()) != State.BLOCK) {
-      settle(place.extent());
+  void release(Place place) {
+    if (leases.release(place.extent())) {
+      synchronized (this) {
+        settle(place.extent());
+      }
     }
   }
 
@@ -267,6 +328,7 @@ final class BlockTable {
    * @return null when no room can be taken now
    */
   synchronized @Nullable Place take(int share, boolean isCopy, int length, int storedBytes) {
+    countUses();
     if (storedBytes < length || Place.isSmall(length, extentBytes)) {
       return takeInRegion(share, isCopy, length, storedBytes);
     }
@@ -290,9 +352,10 @@ final class BlockTable {
   }
 
   /** Makes a block visible in the place that was taken for it. It must not be there yet. */
-  synchronized void publish(long fingerprint, Place place, int share, boolean isCopy) {
+  synchronized void publish(long fingerprint, Place place, int slot, int share, boolean isCopy) {
+    countUses();
     int extent = place.extent();
-    insert(fingerprint, place, isCopy);
+    insert(fingerprint, place, slot, isCopy);
     if (place.isSmall()) {
       if (eviction.isCopy(extent)) {
         eviction.use(extent);
@@ -310,11 +373,30 @@ final class BlockTable {
   }
 
   /** The index record of a resident block. */
-  private IndexRecord record(long fingerprint, Place place, boolean isCopy) {
+  private IndexRecord record(int reference) {
+    Place place = Objects.requireNonNull(placeOf(reference));
+    int slot = reference < 0 ? small.slot(entry(reference)) : extents.slot(reference - 1);
     int share = eviction.share(place.extent());
     int filled = tenants.filledSeconds(tenants.ttl(share), eviction.mark(place.extent()));
     int regionBytes = place.isSmall() ? extents.room(place.extent()) : 0;
-    return IndexRecord.added(fingerprint, place, regionBytes, isCopy, tenants.tag(share), filled);
+    return IndexRecord.added(
+        fingerprintOf(reference),
+        place,
+        slot,
+        regionBytes,
+        isCopyAt(reference),
+        tenants.tag(share),
+        filled);
+  }
+
+  /** Notes the slot of a block whose record had none. The next rewrite of the index stores it. */
+  synchronized void learnSlot(long fingerprint, int slot) {
+    int reference = map.find(fingerprint);
+    if (reference < 0) {
+      small.setSlot(entry(reference), slot);
+    } else if (reference > 0) {
+      extents.setSlot(reference - 1, slot);
+    }
   }
 
   /**
@@ -334,7 +416,7 @@ final class BlockTable {
         return extent;
       }
       if (isFilled(extent) && tenants.isExpired(eviction.share(extent), eviction.mark(extent))) {
-        expire(extent);
+        counters.expiredBlocks.add(discard(extent));
       }
     }
     return end == extents.highWater() ? 0 : end;
@@ -383,7 +465,7 @@ final class BlockTable {
     move(extent, share, false);
     eviction.setMark(extent, tenants.markNow(share));
     if (extents.isCommitted(extent)) {
-      changes.accept(record(fingerprint, place, false));
+      changes.accept(record(extent + 1));
     }
     return true;
   }
@@ -430,7 +512,7 @@ final class BlockTable {
     } else {
       extents.commit(place.extent());
     }
-    changes.accept(record(fingerprint, place, isCopyAt(reference)));
+    changes.accept(record(reference));
     return true;
   }
 
@@ -453,6 +535,7 @@ final class BlockTable {
 
   /** Evicts one extent because the store must shrink; false when nothing can go. */
   synchronized boolean shrink() {
+    countUses();
     return evict(eviction.anyVictim(this::mayGo));
   }
 
@@ -479,6 +562,7 @@ final class BlockTable {
   synchronized void restore(IndexRecord record) {
     Place place = record.place();
     if (!isPossible(place)) {
+      hasRestoredAll = false;
       return;
     }
     extents.touch(place.extent());
@@ -493,8 +577,12 @@ final class BlockTable {
     }
   }
 
-  /** Builds the lists of empty extents. Call it after the last {@link #restore}. */
-  synchronized void restored() {
+  /**
+   * Builds the lists of empty extents. Call it after the last {@link #restore}.
+   *
+   * @return false when blocks were given up because the table had no room for them
+   */
+  synchronized boolean restored() {
     for (int extent = 0; extent < extents.highWater(); extent++) {
       if (extents.state(extent) == State.REGION && extents.first(extent) == SmallBlocks.NONE) {
         restoreEmpty(extent);
@@ -502,6 +590,7 @@ final class BlockTable {
     }
     extents.freeUntaken();
     map.trim();
+    return hasRestoredAll;
   }
 
   /**
@@ -526,6 +615,7 @@ final class BlockTable {
    * #PINNED_HEAT} for pinned blocks. The monitor is released between batches.
    */
   byte[] heat() {
+    countUses();
     byte[] heat = new byte[highWater()];
     for (int from = 0; from < heat.length; from += EXTENTS_PER_BATCH) {
       addHeat(from, Math.min(heat.length, from + EXTENTS_PER_BATCH), heat);
@@ -560,7 +650,7 @@ final class BlockTable {
   }
 
   private boolean mayGo(int extent) {
-    return extents.leases(extent) == 0 && !isOpen(extent);
+    return !leases.isHeld(extent) && !isOpen(extent);
   }
 
   private boolean isOpen(int extent) {
@@ -569,9 +659,9 @@ final class BlockTable {
         || openRegions[regionIndex(share, true)] == extent;
   }
 
-  /** Current readers of the extent finish; the extent is free after them. */
+  /** Forgets the blocks of an extent, and returns their number. Its current readers finish. */
   @GuardedBy("this")
-  private void expire(int extent) {
+  private int discard(int extent) {
     int before = blocks;
     if (extents.state(extent) == State.REGION) {
       Arrays.setAll(openRegions, i -> openRegions[i] == extent ? ExtentTable.NONE : openRegions[i]);
@@ -581,8 +671,8 @@ final class BlockTable {
       empty(extent);
       extents.setState(extent, State.DYING);
     }
-    counters.expiredBlocks.add(before - blocks);
     settle(extent);
+    return before - blocks;
   }
 
   private long identity(int extent) {
@@ -669,11 +759,8 @@ final class BlockTable {
     if (extent == Eviction.NONE) {
       return false;
     }
-    int blocksBefore = blocks;
     long bytesBefore = bytes;
-    empty(extent);
-    extents.giveBack(extent, true);
-    counters.evictedBlocks.add(blocksBefore - blocks);
+    counters.evictedBlocks.add(discard(extent));
     counters.evictedBytes.add(bytesBefore - bytes);
     return true;
   }
@@ -681,15 +768,16 @@ final class BlockTable {
   /** Frees an extent once it has no blocks and no leases, and is not being filled. */
   @GuardedBy("this")
   private void settle(int extent) {
-    if (extents.leases(extent) > 0 || isOpen(extent)) {
+    boolean isEmptyRegion =
+        extents.state(extent) == State.REGION && extents.first(extent) == SmallBlocks.NONE;
+    boolean isEmpty = isEmptyRegion || extents.state(extent) == State.DYING;
+    if (!isEmpty || isOpen(extent) || leases.awaitIfHeld(extent)) {
       return;
     }
-    if (extents.state(extent) == State.DYING) {
-      extents.giveBack(extent, true);
-    } else if (extents.state(extent) == State.REGION && extents.first(extent) == SmallBlocks.NONE) {
+    if (isEmptyRegion) {
       empty(extent);
-      extents.giveBack(extent, true);
     }
+    extents.giveBack(extent, true);
   }
 
   /** Forgets all blocks of an extent, and logs that. */
@@ -732,10 +820,10 @@ final class BlockTable {
   }
 
   @GuardedBy("this")
-  private void insert(long fingerprint, Place place, boolean isCopy) {
+  private void insert(long fingerprint, Place place, int slot, boolean isCopy) {
     int extent = place.extent();
     if (place.isSmall()) {
-      int entry = small.add(fingerprint, place, extents.first(extent));
+      int entry = small.add(fingerprint, place, slot, extents.first(extent));
       small.setCopy(entry, isCopy);
       extents.setFirst(extent, entry);
       extents.addOwned(extent, isCopy ? 0 : 1);
@@ -744,6 +832,7 @@ final class BlockTable {
     } else {
       extents.setState(extent, State.BLOCK);
       extents.setWord(extent, fingerprint);
+      extents.setSlot(extent, slot);
       map.put(fingerprint, extent + 1);
     }
     blocks++;
@@ -789,16 +878,21 @@ final class BlockTable {
   private void restoreBlock(IndexRecord record) {
     long fingerprint = record.fingerprint();
     Place place = record.place();
-    Place known = find(fingerprint);
+    Place known = placeOf(map.find(fingerprint));
     if (known != null && known.isSmall()) {
       removeSmall(fingerprint, known.extent());
     } else if (known != null) {
       restoreEmpty(known.extent());
     }
-    if (blocks >= maxBlocks) {
-      return;
-    }
     int extent = place.extent();
+    while (blocks >= maxBlocks) {
+      hasRestoredAll = false;
+      int victim = eviction.anyVictim(_ -> true);
+      if (victim == Eviction.NONE) {
+        return;
+      }
+      restoreEmpty(victim);
+    }
     int share = tenants.shareOf(record.tenant());
     boolean isInRegion = place.isSmall() && extents.state(extent) == State.REGION;
     if (isInRegion && eviction.share(extent) != share) {
@@ -815,7 +909,7 @@ final class BlockTable {
       eviction.add(extent, share, record.isCopy(), extents.room(extent));
       eviction.setMark(extent, tenants.markOf(share, record.filledSeconds()));
     }
-    insert(fingerprint, place, record.isCopy());
+    insert(fingerprint, place, record.slot(), record.isCopy());
     if (place.isSmall()) {
       extend(extent, Math.min(record.regionBytes(), extentBytes));
       small.commit(extents.first(extent));
@@ -837,16 +931,12 @@ final class BlockTable {
   private int copyExtent(int extent, boolean isAll, Consumer<IndexRecord> target) {
     int copied = 0;
     if (extents.state(extent) == State.BLOCK && (isAll || extents.isCommitted(extent))) {
-      target.accept(
-          record(
-              extents.word(extent),
-              Place.large(extent, extents.length(extent)),
-              eviction.isCopy(extent)));
+      target.accept(record(extent + 1));
       copied++;
     } else if (extents.state(extent) == State.REGION) {
       for (int e = extents.first(extent); e != SmallBlocks.NONE; e = small.next(e)) {
         if (isAll || small.isCommitted(e)) {
-          target.accept(record(small.fingerprint(e), small.place(e), small.isCopy(e)));
+          target.accept(record(-(e + 1)));
           copied++;
         }
       }

@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Visits each block of a store once: pinned blocks first, then the most used ones. The small blocks
- * of a region come together. It reads their headers on the calling thread, and does not count as a
- * use. It may miss blocks that come or go meanwhile. A walk is for one thread, and takes 5 bytes of
- * memory for each extent.
+ * Visits each wanted block of a store once: pinned blocks first, then the most used ones. The small
+ * blocks of a region come together. It reads their headers on the calling thread, and does not
+ * count as a use. It may miss blocks that come or go meanwhile. A walk is for one thread, and takes
+ * 5 bytes of memory for each extent.
  */
 public final class BlockWalk {
   private final List<DiskWalk> disks;
@@ -27,8 +27,8 @@ public final class BlockWalk {
   /**
    * @param hasAllDisks false when a disk of the store is down
    */
-  BlockWalk(List<Disk> disks, boolean hasAllDisks) {
-    this.disks = disks.stream().map(DiskWalk::new).toList();
+  BlockWalk(List<Disk> disks, boolean hasAllDisks, Filter filter) {
+    this.disks = disks.stream().map(disk -> new DiskWalk(disk, filter)).toList();
     this.hasAllDisks = hasAllDisks;
   }
 
@@ -51,6 +51,18 @@ public final class BlockWalk {
     }
   }
 
+  /**
+   * Chooses blocks by what the index knows of them. Until its header was read once, a block that
+   * version 0.2 stored is visited without asking.
+   */
+  @FunctionalInterface
+  public interface Filter {
+    Filter ALL = (_, _, _) -> true;
+
+    /** The block's placement hash lies between the two hashes, which are unsigned and inclusive. */
+    boolean isWanted(long firstHash, long lastHash, boolean isCopy);
+  }
+
   /** A block that is kept, as its header names it. */
   public record KeptBlock(
       BlockKey key, int length, BlockHome home, boolean isPinned, boolean isCopy) {}
@@ -60,6 +72,7 @@ public final class BlockWalk {
     private static final Logger LOG = LoggerFactory.getLogger(DiskWalk.class);
 
     private final Disk disk;
+    private final Filter filter;
     private final byte[] heat;
 
     /** Extents with blocks, hottest first. */
@@ -69,8 +82,9 @@ public final class BlockWalk {
     private int next;
     private boolean hasFailed;
 
-    DiskWalk(Disk disk) {
+    DiskWalk(Disk disk, Filter filter) {
       this.disk = disk;
+      this.filter = filter;
       this.heat = disk.table.heat();
       this.order = order(heat);
     }
@@ -84,7 +98,7 @@ public final class BlockWalk {
     }
 
     /**
-     * Returns the next block; null when the next extent has been emptied, or the walk has ended.
+     * Returns the next block; null when the next extent has no wanted block, or the walk has ended.
      */
     @Nullable KeptBlock next() {
       if (ready.isEmpty() && next < order.length) {
@@ -105,7 +119,9 @@ public final class BlockWalk {
       ByteBuffer header = disk.buffers.take();
       try {
         for (IndexRecord block : blocks) {
-          read(block, header.clear().limit(BlockHeader.FIXED_BYTES));
+          if (isWanted(block)) {
+            read(block, header.clear().limit(BlockHeader.FIXED_BYTES));
+          }
         }
       } catch (IOException e) {
         hasFailed = true;
@@ -117,14 +133,23 @@ public final class BlockWalk {
       }
     }
 
+    private boolean isWanted(IndexRecord block) {
+      long first = (long) block.slot() << (Long.SIZE - IndexRecord.SLOT_BITS);
+      return block.slot() == 0
+          || filter.isWanted(first, first | (-1L >>> IndexRecord.SLOT_BITS), block.isCopy());
+    }
+
     private void read(IndexRecord block, ByteBuffer header) throws IOException {
       Place place = block.place();
       disk.files.of(place.extent()).read(header, disk.files.headerPosition(place));
       BlockKey key = BlockHeader.key(header.flip());
       if (key != null && FingerprintMap.of(key) == block.fingerprint()) {
         boolean isPinned = Tenants.isPinned(block.tenant());
-        ready.add(
-            new KeptBlock(key, place.length(), BlockHeader.home(header), isPinned, block.isCopy()));
+        BlockHome home = BlockHeader.home(header);
+        if (block.slot() == 0) {
+          disk.table.learnSlot(block.fingerprint(), IndexRecord.slotOf(home.placementHash()));
+        }
+        ready.add(new KeptBlock(key, place.length(), home, isPinned, block.isCopy()));
       }
     }
 

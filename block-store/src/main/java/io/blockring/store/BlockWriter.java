@@ -254,7 +254,8 @@ final class BlockWriter {
         }
         return former == null;
       }
-      table.publish(block.fingerprint, place, block.share, block.isCopy);
+      int slot = IndexRecord.slotOf(block.home.placementHash());
+      table.publish(block.fingerprint, place, slot, block.share, block.isCopy);
       disk.commits.written(block.fingerprint, place);
       disk.counters.writtenBytes.add(storedBytes);
       if (place.encoding() == Encoding.LZ4) {

@@ -14,7 +14,8 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One open disk: its blocks, and the parts that read, write and maintain them. The table's monitor
  * guards what is in memory (table, free space, batch, pending index records, counts); it is never
- * held across I/O. Safe for many threads.
+ * held across I/O, and a hit does not take it. Safe for many threads.
  */
 final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
@@ -84,10 +85,13 @@ final class Disk implements AutoCloseable {
     this.volumes = settings.volumes();
     this.directory = directory;
     this.capacity = Capacity.of(disk, settings, fileStore.getTotalSpace());
-    this.format = DiskFormat.openOrReset(directory, extentBytes);
+    this.format =
+        DiskFormat.openOrReset(
+            directory, extentBytes, Math.max(capacity.budgetBytes(), fileStore.getTotalSpace()));
     this.health = new DiskHealth(directory.path(), settings.retryAfter(), nanoTime);
     this.files =
-        new ExtentFiles(directory, extentBytes, ExtentTable.maxExtents(capacity.extents()));
+        new ExtentFiles(
+            directory, format, ExtentTable.maxExtents(capacity.extents(), capacity.maxBlocks()));
     this.tenants =
         new Tenants(
             volumes,
@@ -106,7 +110,14 @@ final class Disk implements AutoCloseable {
     table.expect(IndexLog.maxBlocks(directory));
     this.log = IndexLog.open(directory, format, table, table::restore);
     directory.sync();
-    table.restored();
+    if (!table.restored()) {
+      LOG.warn(
+          "{}: some blocks are evicted, because the budget or the heap is smaller than before; the"
+              + " index has room for {} blocks",
+          this,
+          capacity.maxBlocks());
+      log.markIncomplete();
+    }
     files.open(table.highWater());
     this.commits = new GroupCommit(table, files, log);
     this.readers = new DiskQueue(name + "-read-", settings.readThreads(), settings.queueBound());
@@ -235,6 +246,7 @@ final class Disk implements AutoCloseable {
               upkeep.freeBytes,
               upkeep.floorBytes,
               upkeep.isFull(),
+              table.isIndexFull(),
               queuedTasks(),
               readers.shed() + writers.shed());
       return new StoreStatistics(
@@ -328,7 +340,8 @@ final class Disk implements AutoCloseable {
 
     private static final int POOLED = 64;
 
-    private final ArrayBlockingQueue<ByteBuffer> pool = new ArrayBlockingQueue<>(POOLED);
+    /** Takes no lock, because hits pass here. */
+    private final Queue<ByteBuffer> pool = new ConcurrentLinkedQueue<>();
 
     /** A cleared buffer, the caller's until {@link #giveBack}. */
     ByteBuffer take() {
@@ -337,7 +350,9 @@ final class Disk implements AutoCloseable {
     }
 
     void giveBack(ByteBuffer buffer) {
-      pool.offer(buffer);
+      if (pool.size() < POOLED) {
+        pool.add(buffer);
+      }
     }
   }
 
@@ -363,6 +378,9 @@ final class Disk implements AutoCloseable {
 
     private static final int MIN_EXTENTS = 4;
 
+    /** An index of few blocks is rewritten at this length, because each start reads all of it. */
+    private static final long MAX_HISTORY_BYTES = 64 << 20;
+
     /**
      * @param totalBytes the size of the file system
      */
@@ -372,9 +390,12 @@ final class Disk implements AutoCloseable {
             case Budget.Bytes given -> given.bytes();
             case Budget.Percent share -> totalBytes / 100 * share.percent();
           };
-      long maxNeeded = MIN_INDEX_BYTES + (long) INDEX_BYTES_PER_BLOCK * settings.maxBlocksPerDisk();
-      long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), maxNeeded);
       long perExtent = ExtentFiles.room(settings.extentBytes(), settings.extentBytes());
+      long inMemory =
+          BlockTable.blocksWithin(
+              settings.indexMemoryBytes() / settings.disks().size(), budget / perExtent);
+      long maxNeeded = MIN_INDEX_BYTES + INDEX_BYTES_PER_BLOCK * inMemory;
+      long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), maxNeeded);
       long bytes = Math.min(budget - index, perExtent * (SmallBlocks.EXTENT_LIMIT - 1));
       long extents = bytes / perExtent;
       if (extents < MIN_EXTENTS) {
@@ -387,13 +408,14 @@ final class Disk implements AutoCloseable {
                     MIN_EXTENTS,
                     settings.extentBytes()));
       }
-      long maxBlocks = Math.min(settings.maxBlocksPerDisk(), index / INDEX_BYTES_PER_BLOCK);
+      long maxBlocks = Math.min(inMemory, index / INDEX_BYTES_PER_BLOCK);
       return new Capacity(budget, index, bytes, (int) extents, (int) maxBlocks);
     }
 
     /** Whether an index of this length, naming this many blocks, should be rewritten. */
     boolean isWorthRewriting(long indexLength, int blocks) {
-      return indexLength > Math.max(indexBytes / 3, 2L * IndexRecord.BYTES * blocks);
+      long history = Math.min(indexBytes / 3, MAX_HISTORY_BYTES);
+      return indexLength > Math.max(history, 2L * IndexRecord.BYTES * blocks);
     }
   }
 }

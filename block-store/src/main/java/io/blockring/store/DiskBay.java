@@ -73,8 +73,8 @@ final class DiskBay implements AutoCloseable {
         PeriodicTask.onPlatformThread(name + "-attend", storeSettings.retryAfter(), this::attend);
   }
 
-  /** Opens the disk for the first time. */
-  void open() throws IOException {
+  /** Opens the disk, and returns it. */
+  Disk open() throws IOException {
     Disk opened = Disk.open(settings, storeSettings, counters, name, nanoTime);
     device = device();
     synchronized (this) {
@@ -83,6 +83,7 @@ final class DiskBay implements AutoCloseable {
       trouble = "";
     }
     changed.run();
+    return opened;
   }
 
   /** Notes that the first opening failed. After {@link #start} the bay keeps trying. */

@@ -10,15 +10,19 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A disk's id and layout: its file {@code format}. The id moves with the disk, so that it may be
  * mounted elsewhere and keeps its blocks.
+ *
+ * @param segmentExtents the extents of one file, chosen when the disk is first used
  */
-record DiskFormat(long diskId, int extentBytes) {
+record DiskFormat(long diskId, int extentBytes, int segmentExtents) {
   static final String FILE = "format";
   static final String INDEX = "index.log";
   static final String NEW_INDEX = "index.new";
@@ -28,14 +32,28 @@ record DiskFormat(long diskId, int extentBytes) {
   private static final String CHECKSUM = "crc32c ";
   private static final int MAX_BYTES = 4096;
 
-  /** Reads a disk's format. If this build cannot use it, the store logs why and starts empty. */
-  static DiskFormat openOrReset(Directory directory, int extentBytes) throws IOException {
+  /** The possible extents of one file: the powers of two from 512 to 65,536. */
+  private static final List<Integer> SEGMENT_EXTENTS =
+      IntStream.rangeClosed(9, 16).mapToObj(bits -> 1 << bits).toList();
+
+  /**
+   * Reads a disk's format. If this build cannot use it, the store logs why and starts empty.
+   *
+   * @param diskBytes the most that the store may ever hold here; it sizes the files of a new store
+   */
+  static DiskFormat openOrReset(Directory directory, int extentBytes, long diskBytes)
+      throws IOException {
     Optional<DiskFormat> found = read(directory.path(), extentBytes);
     if (found.isPresent()) {
       return found.get();
     }
     reset(directory.path());
-    DiskFormat fresh = new DiskFormat(new SecureRandom().nextLong(), extentBytes);
+    int segmentExtents =
+        SEGMENT_EXTENTS.stream()
+            .filter(extents -> diskBytes / extentBytes / extents < StoreSettings.FILES_PER_DISK)
+            .findFirst()
+            .orElse(SEGMENT_EXTENTS.getLast());
+    DiskFormat fresh = new DiskFormat(new SecureRandom().nextLong(), extentBytes, segmentExtents);
     fresh.write(directory);
     return fresh;
   }
@@ -64,10 +82,11 @@ record DiskFormat(long diskId, int extentBytes) {
               + ", and this version of Blockring reads only format "
               + BlockHeader.VERSION);
     }
-    String expected = new DiskFormat(idIn(text), extentBytes).text();
-    return text.equals(expected)
-        ? Optional.of(new DiskFormat(idIn(text), extentBytes))
-        : startEmpty(file, "says\n" + text + "but this build and these settings need\n" + expected);
+    return SEGMENT_EXTENTS.stream()
+        .map(extents -> new DiskFormat(idIn(text), extentBytes, extents))
+        .filter(format -> format.text().equals(text))
+        .findAny()
+        .or(() -> startEmpty(file, "says\n" + text + "but extents have " + extentBytes + " bytes"));
   }
 
   private static Optional<DiskFormat> startEmpty(Path file, String why) {
@@ -88,7 +107,7 @@ record DiskFormat(long diskId, int extentBytes) {
   private String text() {
     String head =
         "blockring block store\nformat %d\ndisk %016x\nslot-bytes %d\nsegment-slots %d\n"
-            .formatted(BlockHeader.VERSION, diskId, extentBytes, ExtentFiles.SEGMENT_EXTENTS);
+            .formatted(BlockHeader.VERSION, diskId, extentBytes, segmentExtents);
     return head + checksumLine(head);
   }
 

@@ -13,21 +13,23 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * ext4 or XFS.) Files stay open. Safe for many threads.
  */
 final class ExtentFiles {
-  static final int SEGMENT_EXTENTS = 512;
+
   static final int PAGE_BYTES = 4096;
 
   private final Directory directory;
   private final int extentBytes;
+  private final int segmentExtents;
   private final int headerBytes;
   private final long dataStart;
   private final AtomicReferenceArray<DiskFile> files;
 
-  ExtentFiles(Directory directory, int extentBytes, int extents) {
+  ExtentFiles(Directory directory, DiskFormat format, int extents) {
     this.directory = directory;
-    this.extentBytes = extentBytes;
+    this.extentBytes = format.extentBytes();
+    this.segmentExtents = format.segmentExtents();
     this.headerBytes = headerBytes(extentBytes);
-    this.dataStart = roundUp((long) SEGMENT_EXTENTS * headerBytes, extentBytes);
-    this.files = new AtomicReferenceArray<>((extents + SEGMENT_EXTENTS - 1) / SEGMENT_EXTENTS);
+    this.dataStart = roundUp((long) segmentExtents * headerBytes, extentBytes);
+    this.files = new AtomicReferenceArray<>(Math.ceilDiv(extents, segmentExtents));
   }
 
   /** What the header of a large block takes, in whole pages. */
@@ -46,13 +48,13 @@ final class ExtentFiles {
 
   /** Opens the files of the first extents, and gives back the space of all later extents. */
   void open(int extentsInUse) throws IOException {
-    for (int extent = 0; extent < extentsInUse; extent += SEGMENT_EXTENTS) {
+    for (int extent = 0; extent < extentsInUse; extent += segmentExtents) {
       openForWriting(extent);
     }
-    if (extentsInUse % SEGMENT_EXTENTS > 0) {
+    if (extentsInUse % segmentExtents > 0) {
       of(extentsInUse).setSize(extentPosition(extentsInUse));
     }
-    int surplus = Math.ceilDiv(extentsInUse, SEGMENT_EXTENTS);
+    int surplus = Math.ceilDiv(extentsInUse, segmentExtents);
     while (Files.deleteIfExists(directory.path().resolve(name(surplus)))) {
       surplus++;
     }
@@ -60,7 +62,7 @@ final class ExtentFiles {
 
   /** The file of an extent that was written before. */
   DiskFile of(int extent) {
-    return Objects.requireNonNull(files.get(extent / SEGMENT_EXTENTS));
+    return Objects.requireNonNull(files.get(extent / segmentExtents));
   }
 
   /** The file of an extent, made if need be. */
@@ -77,14 +79,14 @@ final class ExtentFiles {
     return file;
   }
 
-  static int segment(int extent) {
-    return extent / SEGMENT_EXTENTS;
+  int segment(int extent) {
+    return extent / segmentExtents;
   }
 
   long headerPosition(Place place) {
     return place.isSmall()
         ? extentPosition(place.extent()) + place.offset()
-        : (long) (place.extent() % SEGMENT_EXTENTS) * headerBytes;
+        : (long) (place.extent() % segmentExtents) * headerBytes;
   }
 
   long dataPosition(Place place) {
@@ -138,7 +140,7 @@ final class ExtentFiles {
   }
 
   private long extentPosition(int extent) {
-    return dataStart + (long) (extent % SEGMENT_EXTENTS) * extentBytes;
+    return dataStart + (long) (extent % segmentExtents) * extentBytes;
   }
 
   private static String name(int segment) {

@@ -4,9 +4,10 @@ import java.util.Arrays;
 import java.util.function.IntConsumer;
 
 /**
- * The state and the size of every extent of a disk, 14 bytes each, and the lists of empty extents.
- * An extent takes room on the SSD only for the bytes written to it. Not thread-safe: guarded by its
- * disk's lock.
+ * The state and the size of every extent of a disk, 16 bytes each, and the lists of empty extents.
+ * An extent takes room on the SSD only for the bytes written to it. It grows as extents are used.
+ * The disk's lock guards it, but a reader may ask for the word and the length of a block in the
+ * {@link FingerprintMap}.
  */
 final class ExtentTable {
 
@@ -35,28 +36,31 @@ final class ExtentTable {
   private static final int COMMITTED = 1 << 31;
 
   /** A region's word: its serial number, its number of owned blocks, and its first entry + 1. */
-  private static final int SERIAL_SHIFT = 44;
+  private static final int SERIAL_SHIFT = 48;
 
-  private static final int OWNED_SHIFT = 26;
+  private static final int OWNED_SHIFT = 30;
   private static final long FIRST_MASK = (1L << OWNED_SHIFT) - 1;
   private static final long OWNED_MASK = (1L << SERIAL_SHIFT) - 1 - FIRST_MASK;
 
   private final int extentBytes;
+  private final int fullExtents;
   private final int maxExtents;
   private final IntConsumer grown;
 
   /** A block's fingerprint, or a region's word, or the next extent in a list. */
-  private long[] words;
+  private volatile long[] words = {};
 
   /** The length of a block or a region, the state, and whether a large block is committed. */
-  private int[] infos;
+  private volatile int[] infos = {};
 
-  private char[] leases;
+  /** The {@linkplain IndexRecord#slot slot} of a large block. */
+  private int[] slots = {};
+
   private int freeHead = NONE;
   private int unusedHead = NONE;
   private int freeExtents;
   private int highWater;
-  private long leaseCount;
+
   private long regions;
   private long usedBytes;
 
@@ -64,21 +68,19 @@ final class ExtentTable {
    * @param fullExtents how many full extents the disk has room for
    * @param grown gets the new number of extents when the table grows
    */
-  ExtentTable(int fullExtents, int extentBytes, IntConsumer grown) {
+  ExtentTable(int fullExtents, int maxBlocks, int extentBytes, IntConsumer grown) {
     this.extentBytes = extentBytes;
-    this.maxExtents = maxExtents(fullExtents);
+    this.fullExtents = fullExtents;
+    this.maxExtents = maxExtents(fullExtents, maxBlocks);
     this.grown = grown;
-    words = new long[fullExtents];
-    infos = new int[fullExtents];
-    leases = new char[fullExtents];
   }
 
   /**
    * Returns four times the full extents, since a large block may fill only a quarter of its extent,
-   * and a few more for open regions.
+   * but no more than there can be blocks. A few more are for open regions.
    */
-  static int maxExtents(int fullExtents) {
-    return Math.min(4 * fullExtents + 16, SmallBlocks.EXTENT_LIMIT - 1);
+  static int maxExtents(long fullExtents, long maxBlocks) {
+    return (int) Math.min(Math.min(4 * fullExtents, maxBlocks) + 16, SmallBlocks.EXTENT_LIMIT - 1);
   }
 
   boolean isExtent(int extent) {
@@ -174,31 +176,12 @@ final class ExtentTable {
     infos[extent] |= COMMITTED;
   }
 
-  int leases(int extent) {
-    return leases[extent];
+  int slot(int extent) {
+    return slots[extent];
   }
 
-  /** Leases on all extents. */
-  long leaseCount() {
-    return leaseCount;
-  }
-
-  /** Counts one more lease; false when no more can be counted. */
-  boolean hold(int extent) {
-    if (leases[extent] == Character.MAX_VALUE) {
-      return false;
-    }
-    leases[extent]++;
-    leaseCount++;
-    return true;
-  }
-
-  void release(int extent) {
-    if (leases[extent] == 0) {
-      throw new IllegalStateException("extent " + extent + " was released more often than leased");
-    }
-    leases[extent]--;
-    leaseCount--;
+  void setSlot(int extent, int slot) {
+    slots[extent] = slot;
   }
 
   /** Takes an allocated empty extent, or {@link #NONE}. */
@@ -259,11 +242,13 @@ final class ExtentTable {
   void touch(int extent) {
     highWater = Math.max(highWater, extent + 1);
     if (extent >= infos.length) {
-      // The table grows in small steps, to stay near 32 bytes of memory a block.
-      int count = Math.min(maxExtents, extent + 1 + extent / 16);
+      // Beyond a full disk of full blocks, the table grows in small steps to save memory.
+      int wanted = Math.max(Math.min(2 * extent, fullExtents), extent + 1 + extent / 16);
+      int count =
+          Math.min(wanted, extent < fullExtents ? Math.min(fullExtents, maxExtents) : maxExtents);
       words = Arrays.copyOf(words, count);
       infos = Arrays.copyOf(infos, count);
-      leases = Arrays.copyOf(leases, count);
+      slots = Arrays.copyOf(slots, count);
       grown.accept(count);
     }
   }

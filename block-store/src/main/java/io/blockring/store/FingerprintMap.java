@@ -10,22 +10,26 @@ import java.util.function.IntToLongFunction;
  *
  * <p>This is an open-addressing table with 4 bytes a place, of which 62 to 70 % are taken. A place
  * holds only a reference, from which the caller's function gives the fingerprint. The table is
- * split into shards that grow separately, so that growing never stalls a look-up for long. Not
- * thread-safe: guarded by its disk's lock.
+ * split into shards that grow separately, so that growing never stalls a look-up for long.
+ *
+ * <p>Only the holder of the disk's lock changes the map. It may call {@link #find} as it likes, and
+ * every other thread must hold the monitor of {@link #lockOf}.
  */
 final class FingerprintMap {
 
-  private static final int SHARD_BITS = 8;
-  private static final int FIRST_PLACES = 16;
+  private static final int SHARD_BITS = 10;
+  private static final int FIRST_PLACES = 4;
 
   private final IntToLongFunction fingerprints;
   private final int[][] shards = new int[1 << SHARD_BITS][];
   private final int[] sizes = new int[1 << SHARD_BITS];
+  private final Object[] locks = new Object[1 << SHARD_BITS];
 
   FingerprintMap(IntToLongFunction fingerprints) {
     this.fingerprints = fingerprints;
     for (int i = 0; i < shards.length; i++) {
       shards[i] = new int[FIRST_PLACES];
+      locks[i] = new Object();
     }
   }
 
@@ -66,6 +70,11 @@ final class FingerprintMap {
     return z ^ (z >>> 31);
   }
 
+  /** Returns the lock of a shard. While it is held, the shard's references keep their meaning. */
+  Object lockOf(long fingerprint) {
+    return locks[shard(fingerprint)];
+  }
+
   /** Returns the reference under this fingerprint, or 0 when there is none. */
   int find(long fingerprint) {
     int[] places = shards[shard(fingerprint)];
@@ -83,10 +92,12 @@ final class FingerprintMap {
   void put(long fingerprint, int reference) {
     int shard = shard(fingerprint);
     int places = shards[shard].length;
-    if (++sizes[shard] > places * 7L / 10) {
-      resize(shard, places + Math.max(FIRST_PLACES, places / 8));
+    synchronized (locks[shard]) {
+      if (++sizes[shard] > places * 7L / 10) {
+        resize(shard, places + Math.max(FIRST_PLACES, places / 8));
+      }
+      place(shards[shard], fingerprint, reference);
     }
-    place(shards[shard], fingerprint, reference);
   }
 
   /** Removes a fingerprint. It must be present, and its reference must still resolve to it. */
@@ -98,15 +109,17 @@ final class FingerprintMap {
       hole = next(hole, places.length);
     }
     sizes[shard]--;
-    // Whatever probed past the hole moves up into it, so that no tombstones are needed.
-    for (int at = next(hole, places.length); places[at] != 0; at = next(at, places.length)) {
-      int home = home(fingerprints.applyAsLong(places[at]), places.length);
-      if (distance(home, at, places.length) >= distance(hole, at, places.length)) {
-        places[hole] = places[at];
-        hole = at;
+    synchronized (locks[shard]) {
+      // Whatever probed past the hole moves up into it, so that no tombstones are needed.
+      for (int at = next(hole, places.length); places[at] != 0; at = next(at, places.length)) {
+        int home = home(fingerprints.applyAsLong(places[at]), places.length);
+        if (distance(home, at, places.length) >= distance(hole, at, places.length)) {
+          places[hole] = places[at];
+          hole = at;
+        }
       }
+      places[hole] = 0;
     }
-    places[hole] = 0;
   }
 
   private void resize(int shard, int places) {

@@ -36,7 +36,7 @@ final class GroupCommit {
   /** Notes a block that was written and published. The caller holds the table's monitor. */
   void written(long fingerprint, Place place) {
     batch.putLast(fingerprint, place);
-    touchedSegments.set(ExtentFiles.segment(place.extent()));
+    touchedSegments.set(files.segment(place.extent()));
     dirtyBytes += place.length();
   }
 

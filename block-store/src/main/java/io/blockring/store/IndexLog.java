@@ -92,6 +92,11 @@ final class IndexLog {
     return endBytes;
   }
 
+  /** Has the file rewritten, because it names blocks that the table has given up. */
+  void markIncomplete() {
+    isIncomplete = true;
+  }
+
   boolean isIncomplete() {
     return isIncomplete;
   }

@@ -8,10 +8,14 @@ import io.blockring.store.disk.Directory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,14 +42,19 @@ public final class SsdBlockStore implements BlockStore {
     this.extentBytes = settings.extentBytes();
     this.keepsCopies = settings.localCopies() > 0;
     this.bays = List.copyOf(all);
-    this.watch =
-        PeriodicTask.onPlatformThread(
-            "store-watch", DiskWatch.INTERVAL, () -> disks.forEach(disk -> disk.watch.look()));
+    this.watch = PeriodicTask.onPlatformThread("store-watch", DiskWatch.INTERVAL, this::look);
+  }
+
+  private void look() {
+    for (Disk disk : disks) {
+      disk.watch.look();
+      disk.table.countUses();
+    }
   }
 
   /**
-   * Opens every disk. Reads their indexes only, so that it is quick. A disk that cannot be opened
-   * is tried again until it can.
+   * Opens all disks in parallel. Reads their indexes only, so that it is quick. A disk that cannot
+   * be opened is tried again until it can.
    *
    * @throws IOException when a directory belongs to another store, or when no disk can be opened
    * @throws IllegalArgumentException when a budget is too small
@@ -57,24 +66,36 @@ public final class SsdBlockStore implements BlockStore {
   static SsdBlockStore open(StoreSettings settings, LongSupplier nanoTime) throws IOException {
     SsdBlockStore store = new SsdBlockStore(settings, nanoTime);
     try {
-      int failures = 0;
-      for (DiskBay bay : store.bays) {
-        try {
-          bay.open();
-        } catch (IOException e) {
-          failures++;
-          if (e instanceof Directory.DirectoryInUseException || failures == store.bays.size()) {
-            throw e;
-          }
-          bay.failedToOpen(e);
-        }
-      }
+      store.openDisks();
       store.bays.forEach(DiskBay::start);
       store.watch.start();
       return store;
     } catch (IOException | RuntimeException e) {
       store.bays.forEach(DiskBay::close);
       throw e;
+    }
+  }
+
+  private void openDisks() throws IOException {
+    Map<DiskBay, Future<?>> openings = new LinkedHashMap<>();
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofPlatform().name("store-open-", 0).factory())) {
+      bays.forEach(bay -> openings.put(bay, threads.submit(bay::open)));
+    }
+    int failures = 0;
+    for (var opening : openings.entrySet()) {
+      if (opening.getValue().state() == Future.State.FAILED) {
+        Throwable cause = opening.getValue().exceptionNow();
+        if (!(cause instanceof IOException e)) {
+          throw cause instanceof RuntimeException unchecked
+              ? unchecked
+              : new IllegalStateException(cause);
+        }
+        if (e instanceof Directory.DirectoryInUseException || ++failures == bays.size()) {
+          throw e;
+        }
+        opening.getKey().failedToOpen(e);
+      }
     }
   }
 
@@ -245,9 +266,9 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   @Override
-  public BlockWalk walk() {
+  public BlockWalk walk(BlockWalk.Filter filter) {
     List<Disk> open = disks;
-    return new BlockWalk(open, open.size() == bays.size());
+    return new BlockWalk(open, open.size() == bays.size(), filter);
   }
 
   @Override

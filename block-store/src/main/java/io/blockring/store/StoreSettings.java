@@ -15,7 +15,8 @@ import java.util.Map;
  * @param readThreads the reading threads of each disk
  * @param writeThreads the writing threads of each disk
  * @param queueBound how many reads, and how many writes, may wait for a disk; more are refused
- * @param maxBlocksPerDisk bounds memory, at 32 bytes a block
+ * @param indexMemoryBytes the most heap that the index takes, in equal parts for the disks. A block
+ *     takes about 32 bytes, and a disk whose part is full evicts
  * @param flushInterval the longest time until written blocks are made durable
  * @param flushBytes how many written bytes cause an earlier flush
  * @param readDeadline how long a read waits for a busy disk, its time in the queue included, before
@@ -32,7 +33,7 @@ public record StoreSettings(
     int readThreads,
     int writeThreads,
     int queueBound,
-    int maxBlocksPerDisk,
+    long indexMemoryBytes,
     Duration flushInterval,
     long flushBytes,
     Duration readDeadline,
@@ -40,6 +41,9 @@ public record StoreSettings(
     Duration scrubPeriod,
     double localCopies,
     Map<VolumeId, VolumeKeeping> volumes) {
+
+  /** A disk that is full of full blocks has at most this many files, up to 64 TiB. */
+  public static final int FILES_PER_DISK = 256;
 
   static final int EXTENT_BYTES = 4 << 20;
 
@@ -63,11 +67,7 @@ public record StoreSettings(
     require(readThreads > 0, "readThreads", readThreads, "at least 1");
     require(writeThreads > 0, "writeThreads", writeThreads, "at least 1");
     require(queueBound > 0, "queueBound", queueBound, "at least 1");
-    require(
-        maxBlocksPerDisk > 0 && maxBlocksPerDisk < SmallBlocks.COUNT_LIMIT,
-        "maxBlocksPerDisk",
-        maxBlocksPerDisk,
-        "1 to " + (SmallBlocks.COUNT_LIMIT - 1));
+    require(indexMemoryBytes > 0, "indexMemoryBytes", indexMemoryBytes, "at least 1");
     require(flushInterval.isPositive(), "flushInterval", flushInterval, "above 0");
     require(flushBytes > 0, "flushBytes", flushBytes, "at least 1");
     require(readDeadline.isPositive(), "readDeadline", readDeadline, "above 0");
@@ -77,21 +77,23 @@ public record StoreSettings(
 
   /** Returns the default settings for these disks. */
   public static StoreSettings of(List<DiskSettings> disks) {
-    return of(disks, 4, 2, 0.25);
+    return of(disks, 4, 2, 0.25, 512L << 20);
   }
 
-  /**
-   * Returns the defaults with other numbers of threads per disk and another share for local copies.
-   */
+  /** Returns the defaults for everything else. */
   public static StoreSettings of(
-      List<DiskSettings> disks, int readThreads, int writeThreads, double localCopies) {
+      List<DiskSettings> disks,
+      int readThreads,
+      int writeThreads,
+      double localCopies,
+      long indexMemoryBytes) {
     return new StoreSettings(
         disks,
         EXTENT_BYTES,
         readThreads,
         writeThreads,
         256,
-        16 << 20,
+        indexMemoryBytes,
         Duration.ofSeconds(1),
         256L << 20,
         Duration.ofSeconds(2),
@@ -117,7 +119,7 @@ public record StoreSettings(
         readThreads,
         writeThreads,
         queueBound,
-        maxBlocksPerDisk,
+        indexMemoryBytes,
         flushInterval,
         flushBytes,
         readDeadline,

@@ -33,6 +33,7 @@ public record StoreStatistics(
    * @param freeBytes the free space of its file system
    * @param freeFloorBytes what should stay free there
    * @param isFull whether the file system is at that floor or out of space; the disk still serves
+   * @param isIndexFull whether the index, and not the budget, limits the blocks of this disk
    * @param queuedTasks reads and writes that wait for a thread
    * @param shedTasks reads and writes that were refused because a queue was full
    */
@@ -45,6 +46,7 @@ public record StoreStatistics(
       long freeBytes,
       long freeFloorBytes,
       boolean isFull,
+      boolean isIndexFull,
       int queuedTasks,
       long shedTasks) {
 
@@ -65,7 +67,7 @@ public record StoreStatistics(
 
   /** Returns the statistics of one disk that is down, and so has no blocks and no room. */
   static StoreStatistics ofDiskThatIsDown(String path, String trouble) {
-    Disk down = new Disk(path, DiskState.DOWN, trouble, 0, 0, 0, 0, false, 0, 0);
+    Disk down = new Disk(path, DiskState.DOWN, trouble, 0, 0, 0, 0, false, false, 0, 0);
     return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, List.of(down));
   }
 

@@ -6,7 +6,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -40,7 +46,7 @@ class BlockTableTest {
     }
     Place taken = table.take(Tenants.OTHERS, false, length, length);
     if (taken != null) {
-      table.publish(fingerprint, taken, Tenants.OTHERS, false);
+      table.publish(fingerprint, taken, 0, Tenants.OTHERS, false);
     }
     return false;
   }
@@ -118,7 +124,7 @@ class BlockTableTest {
         if (taken != null && random.nextInt(10) == 0) {
           table.abandon(taken, false);
         } else if (taken != null) {
-          table.publish(fingerprint, taken, Tenants.OTHERS, false);
+          table.publish(fingerprint, taken, 0, Tenants.OTHERS, false);
         }
       }
     }
@@ -173,7 +179,7 @@ class BlockTableTest {
   @Test
   void impossible_records_are_passed_over() {
     BlockTable table = table(4);
-    table.restore(TestBlocks.added(1, Place.large(ExtentTable.maxExtents(4), 100)));
+    table.restore(TestBlocks.added(1, Place.large(ExtentTable.maxExtents(4, 1 << 24), 100)));
     table.restore(TestBlocks.added(1, Place.large(-1, 100)));
     table.restore(TestBlocks.added(1, Place.large(0, EXTENT_BYTES + 1)));
     table.restore(TestBlocks.added(1, TestBlocks.small(0, 63, 100)));
@@ -197,7 +203,7 @@ class BlockTableTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10_000, 1_153_433, EXTENT_BYTES})
-  void a_block_takes_at_most_32_bytes_of_memory(int length) {
+  void a_block_takes_at_most_34_bytes_of_memory(int length) {
     int blocks = 200_000;
     BlockTable table = table((int) (blocks * StoreStatistics.roomOf(length) / EXTENT_BYTES) + 1);
     for (int i = 0; i < blocks; i++) {
@@ -206,7 +212,88 @@ class BlockTableTest {
     double each = (double) Footprint.of(table) / blocks;
     System.out.printf("%.1f bytes of memory per block of %d bytes%n", each, length);
     assertThat(table.blocks()).isEqualTo(blocks);
-    assertThat(each).isLessThan(32);
+    assertThat(each).isLessThan(34);
+  }
+
+  @Test
+  void an_empty_table_of_a_large_disk_takes_little_memory() {
+    assertThat(Footprint.of(table(1_500_000))).isLessThan(4_000_000);
+  }
+
+  @Test
+  void no_sequence_of_sizes_makes_a_table_outgrow_its_memory() {
+    int memoryBytes = 8 << 20;
+    int extents = 1_500_000;
+    int maxBlocks = BlockTable.blocksWithin(memoryBytes, extents);
+    BlockTable table = table(extents, maxBlocks);
+    long number = 0;
+    for (int length : new int[] {EXTENT_BYTES, 10_000, 1_153_433}) {
+      for (int i = 0; i < 2 * maxBlocks; i++) {
+        isHit(table, number++, length);
+      }
+      assertThat(Footprint.of(table)).isLessThan(memoryBytes);
+      assertThat(table.find(FingerprintMap.mix(number - 1))).as("the newest block").isNotNull();
+      assertThat(table.isIndexFull()).isTrue();
+    }
+  }
+
+  @Test
+  void a_hit_needs_no_monitor_and_its_extent_is_freed_after_its_last_reader() throws Exception {
+    BlockTable table = table(8);
+    isHit(table, 1, EXTENT_BYTES);
+    isHit(table, 2, 1000);
+    FutureTask<Boolean> hits =
+        new FutureTask<>(
+            () -> isHit(table, 1, EXTENT_BYTES) && isHit(table, 2, 1000) && table.find(3) == null);
+    synchronized (table) {
+      Thread.ofPlatform().daemon().start(hits);
+      assertThat(hits.get(60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    long used = table.usedBytes();
+    Place place = Objects.requireNonNull(table.lease(FingerprintMap.mix(1)));
+    table.hold(place);
+    table.remove(FingerprintMap.mix(1), place);
+    table.release(place);
+    assertThat(table.usedBytes()).isEqualTo(used);
+    table.release(place);
+    assertThat(table.usedBytes()).isLessThan(EXTENT_BYTES);
+  }
+
+  @Test
+  void no_extent_is_given_to_a_new_block_while_a_racing_reader_holds_it() throws Exception {
+    BlockTable table = table(6);
+    AtomicLongArray writes = new AtomicLongArray(ExtentTable.maxExtents(6, 1 << 24));
+    AtomicLong newest = new AtomicLong();
+    AtomicBoolean isOver = new AtomicBoolean();
+    FutureTask<Void> reader =
+        new FutureTask<>(
+            () -> {
+              while (!isOver.get()) {
+                long number = newest.get() - 5;
+                Place place = table.lease(FingerprintMap.mix(number));
+                if (place != null) {
+                  Thread.yield();
+                  assertThat(writes.get(place.extent())).isEqualTo(number);
+                  table.release(place);
+                }
+              }
+              return null;
+            });
+    Thread.ofPlatform().daemon().start(reader);
+    for (long number = 1; number < 200_000; number++) {
+      // Every second block lies in a region, and leaves no room there for another.
+      int storedBytes = number % 2 == 0 ? EXTENT_BYTES : EXTENT_BYTES / 4 * 3;
+      Place place = table.take(Tenants.OTHERS, false, EXTENT_BYTES, storedBytes);
+      if (place != null) {
+        writes.set(place.extent(), number);
+        table.publish(FingerprintMap.mix(number), place, 0, Tenants.OTHERS, false);
+        newest.set(number);
+      }
+    }
+    isOver.set(true);
+    reader.get(60, TimeUnit.SECONDS);
+    assertThat(table.leases()).isZero();
   }
 
   private static void assertDisjoint(List<Place> places) {

@@ -1,18 +1,22 @@
 package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.store.BlockStore.DropReason;
 import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.BlockWalk.KeptBlock;
+import io.blockring.store.disk.Directory;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,8 +32,12 @@ class BlockWalkTest {
   }
 
   private static List<KeptBlock> walk(BlockStore store) {
+    return walk(store, BlockWalk.Filter.ALL);
+  }
+
+  private static List<KeptBlock> walk(BlockStore store, BlockWalk.Filter filter) {
     List<KeptBlock> blocks = new ArrayList<>();
-    BlockWalk walk = store.walk();
+    BlockWalk walk = store.walk(filter);
     for (KeptBlock block = walk.next(); block != null; block = walk.next()) {
       blocks.add(block);
     }
@@ -66,6 +74,65 @@ class BlockWalkTest {
                 TestBlocks.disk(directory, EXTENTS), TestBlocks.disk(other, EXTENTS)))) {
       assertThat(walk(store)).containsExactlyInAnyOrderElementsOf(put);
     }
+  }
+
+  @Test
+  void reads_only_the_headers_of_wanted_blocks_also_after_a_restart() throws IOException {
+    List<BlockKey> keys = IntStream.range(0, 1000).mapToObj(TestBlocks::key).toList();
+    try (SsdBlockStore store = open()) {
+      for (int i = 0; i < keys.size(); i++) {
+        TestBlocks.put(store, keys.get(i), i < 12 ? TestBlocks.SMALL_LIMIT : 100);
+      }
+      assertReadsOnlyASixteenth(store, keys);
+    }
+    try (SsdBlockStore store = open()) {
+      assertReadsOnlyASixteenth(store, keys);
+    }
+  }
+
+  @Test
+  void a_block_whose_record_has_no_slot_is_read_by_the_first_walk_only() throws IOException {
+    List<BlockKey> keys = IntStream.range(0, 1000).mapToObj(TestBlocks::key).toList();
+    try (SsdBlockStore store = open()) {
+      keys.forEach(key -> TestBlocks.put(store, key, 100));
+    }
+    try (Directory taken = Directory.take(directory)) {
+      DiskFormat format = DiskFormat.openOrReset(taken, TestBlocks.EXTENT_BYTES, 0);
+      List<IndexRecord> records = new ArrayList<>();
+      IndexLog log = IndexLog.open(taken, format, new Object(), records::add);
+      records.forEach(record -> log.add(TestBlocks.added(record.fingerprint(), record.place())));
+      log.write();
+      log.close();
+    }
+    try (SsdBlockStore store = open()) {
+      assertThat(walk(store, (_, _, _) -> false)).hasSameSizeAs(keys);
+      assertReadsOnlyASixteenth(store, keys);
+    }
+  }
+
+  private static void assertReadsOnlyASixteenth(BlockStore store, List<BlockKey> keys)
+      throws IOException {
+    List<BlockKey> wanted =
+        keys.stream().filter(key -> TestBlocks.placementHash(key) >>> 60 == 9).toList();
+    Set<Long> slots = new HashSet<>();
+    wanted.forEach(key -> slots.add(TestBlocks.placementHash(key) >>> 42));
+    BlockWalk.Filter filter =
+        (first, last, _) -> slots.contains(first >>> 42) && slots.contains(last >>> 42);
+    walk(store, filter); // Loading classes reads too.
+
+    long before = readCalls();
+    List<KeptBlock> walked = walk(store, filter);
+    long reads = readCalls() - before;
+
+    assertThat(walked).extracting(KeptBlock::key).containsExactlyInAnyOrderElementsOf(wanted);
+    assertThat(reads).isBetween((long) wanted.size(), wanted.size() + 50L);
+  }
+
+  /** Returns how often this thread has called the kernel to read. */
+  private static long readCalls() throws IOException {
+    Path counts = Path.of("/proc/thread-self/io");
+    assumeTrue(Files.exists(counts), "this kernel does not count the reads of a thread");
+    return Long.parseLong(Files.readAllLines(counts).get(2).replace("syscr: ", ""));
   }
 
   @Test
@@ -107,7 +174,7 @@ class BlockWalkTest {
       for (int i = 0; i < 9; i++) {
         TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES);
       }
-      BlockWalk walk = store.walk();
+      BlockWalk walk = store.walk(BlockWalk.Filter.ALL);
       assertThat(walk.next()).isNotNull();
       for (int i = 0; i < 9; i++) {
         store.drop(TestBlocks.key(i), DropReason.ASKED);

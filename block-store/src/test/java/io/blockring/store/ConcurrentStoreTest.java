@@ -128,7 +128,7 @@ class ConcurrentStoreTest {
         READ_THREADS,
         WRITE_THREADS,
         QUEUE_BOUND,
-        1 << 20,
+        64L << 20,
         interval,
         1L << 40,
         Duration.ofSeconds(60),

@@ -52,7 +52,7 @@ class CopyMarkTest {
       assertThat(store.statistics().copyBlocks()).isEqualTo(2);
       assertThat(store.statistics().copyBytes()).isEqualTo(before.copyBytes());
       assertThat(store.statistics().usedBytes()).isEqualTo(before.usedBytes());
-      BlockWalk walk = store.walk();
+      BlockWalk walk = store.walk(BlockWalk.Filter.ALL);
       for (int i = 0; i < 4; i++) {
         BlockWalk.KeptBlock block = Objects.requireNonNull(walk.next());
         assertThat(block.isCopy())

@@ -70,7 +70,7 @@ class FaultyDiskIT {
             2,
             2,
             64,
-            1 << 20,
+            64L << 20,
             Duration.ofMillis(100),
             1L << 40,
             SOON,

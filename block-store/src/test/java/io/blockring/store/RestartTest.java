@@ -8,10 +8,13 @@ import io.blockring.store.disk.Directory;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -24,35 +27,108 @@ class RestartTest {
   private static final int LENGTH = 10_000;
   private static final int IN_REGION = EXTENT_BYTES / Place.recordBytes(LENGTH, LENGTH);
 
+  private static final long LARGE_DISK_BYTES = 7_680_000_000_000L;
+
   @TempDir Path directory;
 
   @Test
   void million_blocks_are_ready_within_five_seconds_of_cpu() throws IOException {
-    writeIndex();
-    long budget = 2L * BLOCKS * LENGTH;
-    StoreSettings settings =
-        StoreSettings.of(List.of(new DiskSettings(directory, new Budget.Bytes(budget), 0)));
-
+    writeIndex(BLOCKS);
+    StoreSettings settings = settings(512L << 20, 2L * BLOCKS * LENGTH);
     ThreadMXBean thread = ManagementFactory.getThreadMXBean();
     long start = System.nanoTime();
     long cpuStart = thread.getCurrentThreadCpuTime();
-    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+    try (Disk store =
+        Disk.open(
+            settings.disks().getFirst(), settings, new StoreCounters(), "disk", System::nanoTime)) {
       Duration wall = Duration.ofNanos(System.nanoTime() - start);
       Duration cpu = Duration.ofNanos(thread.getCurrentThreadCpuTime() - cpuStart);
       System.out.printf(
           "%d blocks ready after %d ms (%d ms of CPU); %.1f bytes of memory per block%n",
-          BLOCKS, wall.toMillis(), cpu.toMillis(), (double) Footprint.of(store) / BLOCKS);
+          BLOCKS, wall.toMillis(), cpu.toMillis(), (double) Footprint.of(store.table) / BLOCKS);
       assertThat(store.statistics().blocks()).isEqualTo(BLOCKS);
       // CPU, because the clock of a busy build machine says little: opening is one thread's work.
       assertThat(cpu).isLessThan(Duration.ofSeconds(BLOCKS <= 1_000_000 ? 5 : 10));
     }
   }
 
-  private void writeIndex() throws IOException {
+  @Test
+  void a_store_that_is_too_large_for_its_memory_starts_with_its_newest_blocks() throws IOException {
+    int blocks = 100_000;
+    writeIndex(blocks);
+    long kept;
+    StoreSettings small = settings(1 << 20, 2L * blocks * LENGTH);
+    try (Disk disk =
+        Disk.open(small.disks().getFirst(), small, new StoreCounters(), "disk", System::nanoTime)) {
+      kept = disk.statistics().blocks();
+      assertThat(kept).isBetween(30_000L, (1L << 20) / 32);
+      assertThat(disk.contains(FingerprintMap.mix(blocks - 1))).isTrue();
+      assertThat(disk.statistics().disks().getFirst().isIndexFull()).isTrue();
+    }
+    try (SsdBlockStore store = SsdBlockStore.open(settings(64 << 20, 2L * blocks * LENGTH))) {
+      assertThat(store.statistics().blocks()).as("evicted blocks stay away").isEqualTo(kept);
+      assertThat(store.statistics().disks().getFirst().isIndexFull()).isFalse();
+    }
+  }
+
+  @Test
+  void a_large_disk_gets_large_files_and_an_existing_store_keeps_its_own() throws IOException {
+    try (Directory old = Directory.take(directory.resolve("old"));
+        Directory fresh = Directory.take(directory.resolve("fresh"))) {
+      DiskFormat before = DiskFormat.openOrReset(old, EXTENT_BYTES, 1L << 30);
+      assertThat(before.segmentExtents()).isEqualTo(512);
+      assertThat(DiskFormat.openOrReset(old, EXTENT_BYTES, LARGE_DISK_BYTES)).isEqualTo(before);
+
+      DiskFormat large = DiskFormat.openOrReset(fresh, EXTENT_BYTES, LARGE_DISK_BYTES);
+      assertThat(LARGE_DISK_BYTES / EXTENT_BYTES / large.segmentExtents()).isBetween(128L, 255L);
+    }
+    StoreSettings settings =
+        TestBlocks.settings(
+            EXTENT_BYTES,
+            0,
+            new DiskSettings(directory.resolve("fresh"), new Budget.Bytes(1L << 30), 0));
+    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+      assertThat(TestBlocks.put(store, TestBlocks.key(1), EXTENT_BYTES)).isTrue();
+    }
+    try (SsdBlockStore store = SsdBlockStore.open(settings);
+        BlockLease lease = TestBlocks.lease(store, TestBlocks.key(1))) {
+      assertThat(lease.position()).as("behind 8,192 headers").isEqualTo(64 << 20);
+      assertThat(TestBlocks.read(store, TestBlocks.key(1)))
+          .isEqualTo(TestBlocks.bytes(TestBlocks.key(1), EXTENT_BYTES));
+    }
+  }
+
+  /** The first disk hangs as long as nobody writes into the pipe that stands for its format. */
+  @Test
+  @Timeout(120)
+  void a_disk_opens_while_the_one_before_it_hangs() throws Exception {
+    Path pipe = Files.createDirectory(directory.resolve("a")).resolve(DiskFormat.FILE);
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    StoreSettings settings =
+        TestBlocks.settings(
+            TestBlocks.disk(directory.resolve("a"), 4), TestBlocks.disk(directory.resolve("b"), 4));
+    FutureTask<SsdBlockStore> opening = new FutureTask<>(() -> SsdBlockStore.open(settings));
+    Thread.ofPlatform().daemon().start(opening);
+    while (!Files.exists(directory.resolve("b").resolve(DiskFormat.INDEX))) {
+      Thread.sleep(10);
+    }
+    assertThat(opening).isNotDone();
+    Files.writeString(pipe, "damaged");
+    try (SsdBlockStore store = opening.get()) {
+      assertThat(store.statistics().disks()).hasSize(2).allMatch(StoreStatistics.Disk::isHealthy);
+    }
+  }
+
+  private StoreSettings settings(long indexMemoryBytes, long budgetBytes) {
+    DiskSettings disk = new DiskSettings(directory, new Budget.Bytes(budgetBytes), 0);
+    return StoreSettings.of(List.of(disk), 1, 1, 0.25, indexMemoryBytes);
+  }
+
+  private void writeIndex(int blocks) throws IOException {
     try (Directory taken = Directory.take(directory)) {
-      DiskFormat format = DiskFormat.openOrReset(taken, EXTENT_BYTES);
+      DiskFormat format = DiskFormat.openOrReset(taken, EXTENT_BYTES, 0);
       IndexLog log = IndexLog.open(taken, format, new Object(), record -> {});
-      for (int i = 0; i < BLOCKS; i++) {
+      for (int i = 0; i < blocks; i++) {
         int offset = i % IN_REGION * Place.recordBytes(LENGTH, LENGTH);
         log.add(
             TestBlocks.added(

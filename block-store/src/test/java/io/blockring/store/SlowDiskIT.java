@@ -68,7 +68,7 @@ class SlowDiskIT {
             2,
             2,
             64,
-            1 << 20,
+            64L << 20,
             Duration.ofMillis(100),
             1L << 40,
             readDeadline,

@@ -85,7 +85,7 @@ class SlowDiskTest {
         2,
         2,
         64,
-        1 << 20,
+        64L << 20,
         Duration.ofHours(1),
         1L << 40,
         readDeadline,

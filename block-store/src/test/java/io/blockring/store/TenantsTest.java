@@ -57,7 +57,7 @@ class TenantsTest {
       int share = tenants.shareOf(volume);
       Place taken = table.take(share, isCopy, length, length);
       if (taken != null) {
-        table.publish(fingerprint, taken, share, isCopy);
+        table.publish(fingerprint, taken, 0, share, isCopy);
         assertThat(table.commit(fingerprint, taken)).isTrue();
       }
       return false;

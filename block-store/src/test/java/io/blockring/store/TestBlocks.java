@@ -137,7 +137,7 @@ final class TestBlocks {
         2,
         2,
         64,
-        1 << 20,
+        64L << 20,
         Duration.ofHours(1),
         1L << 40,
         Duration.ofSeconds(60),
@@ -156,7 +156,7 @@ final class TestBlocks {
   }
 
   static IndexRecord added(long fingerprint, Place place) {
-    return IndexRecord.added(fingerprint, place, 0, false, 0, 0);
+    return IndexRecord.added(fingerprint, place, 0, 0, false, 0, 0);
   }
 
   /** What the file system has allocated for a directory. */

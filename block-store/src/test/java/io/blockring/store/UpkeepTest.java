@@ -64,7 +64,7 @@ class UpkeepTest {
       throw new AssertionError("no room for block " + number);
     }
     disk.files.detach(place);
-    disk.table.publish(fingerprint, place, Tenants.OTHERS, false);
+    disk.table.publish(fingerprint, place, 0, Tenants.OTHERS, false);
     disk.commits.written(fingerprint, place);
   }
 

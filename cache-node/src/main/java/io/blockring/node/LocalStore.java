@@ -16,6 +16,9 @@ import java.util.Map;
 
 /** Opens the node's blocks on its disks, as its settings say. */
 final class LocalStore {
+  /** The block index may take half of the heap. */
+  private static final int INDEX_SHARE_OF_HEAP = 2;
+
   private LocalStore() {}
 
   static SsdBlockStore open(NodeSettings settings) throws StartException {
@@ -35,7 +38,8 @@ final class LocalStore {
                   settings
                       .store()
                       .localCopies()
-                      .fractionOf(settings.store().budgetBytes(settings.node())))
+                      .fractionOf(settings.store().budgetBytes(settings.node())),
+                  Runtime.getRuntime().maxMemory() / INDEX_SHARE_OF_HEAP)
               .withVolumes(keepings(settings)));
     } catch (IOException | IllegalArgumentException e) {
       throw new StartException("store.disks: " + e.getMessage(), e);

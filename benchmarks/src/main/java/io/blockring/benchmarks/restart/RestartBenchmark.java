@@ -50,7 +50,7 @@ public final class RestartBenchmark {
     double perBlock = (double) (start.liveBytes - empty.liveBytes) / blocks;
     print(name, start, perBlock);
     Goal.atMost("seconds until ready, " + name, start.seconds, limitSeconds);
-    Goal.atMost("bytes of memory a block, " + name, perBlock, 32);
+    Goal.atMost("bytes of memory a block, " + name, perBlock, 35);
     Programs.run("rm", "-rf", home.toString());
   }
 

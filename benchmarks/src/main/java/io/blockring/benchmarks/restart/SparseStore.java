@@ -1,5 +1,6 @@
 package io.blockring.benchmarks.restart;
 
+import io.blockring.store.StoreSettings;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -18,15 +19,13 @@ import java.util.zip.CRC32C;
 public final class SparseStore {
   private static final int EXTENT_BYTES = 4 << 20;
   private static final int HEADER_BYTES = 8192;
-  private static final int SEGMENT_EXTENTS = 512;
+
   private static final int PAGE_BYTES = 4096;
   private static final int PAGE_RECORDS = 127;
   private static final int SMALL_BYTES = 10_240;
   private static final int SMALL_RECORD_BYTES = 10_368;
   private static final int SMALL_PER_EXTENT = EXTENT_BYTES / SMALL_RECORD_BYTES;
   private static final long INDEX_BYTES = 100;
-  private static final long MAX_INDEX_BYTES = (1 << 20) + INDEX_BYTES * (16 << 20);
-  private static final long DISK_ID = 0x5b0c2f8a91d3e644L;
 
   private SparseStore() {}
 
@@ -34,34 +33,39 @@ public final class SparseStore {
    * @return the budget in bytes that holds these blocks
    */
   public static long write(Path directory, int blocks, boolean areLarge) throws IOException {
-    Files.createDirectories(directory);
-    writeFormat(directory.resolve("format"));
-    writeIndex(directory.resolve("index.log"), blocks, areLarge);
     int extents = areLarge ? blocks : blocks / SMALL_PER_EXTENT + 1;
-    for (int segment = 0; segment * SEGMENT_EXTENTS < extents; segment++) {
+    // The index may take a 32nd of the budget.
+    long needed = (long) extents * (EXTENT_BYTES + HEADER_BYTES);
+    long budget = 32 * Math.max(INDEX_BYTES * blocks, needed / 31) + (1 << 20);
+    int segmentExtents = 512;
+    while (budget / EXTENT_BYTES / segmentExtents >= StoreSettings.FILES_PER_DISK) {
+      segmentExtents *= 2;
+    }
+    long diskId = new Random(directory.hashCode()).nextLong();
+    Files.createDirectories(directory);
+    writeFormat(directory.resolve("format"), diskId, segmentExtents);
+    writeIndex(directory.resolve("index.log"), diskId, blocks, areLarge);
+    for (int segment = 0; segment * segmentExtents < extents; segment++) {
       String name = String.format("segment-%06d", segment);
       try (RandomAccessFile file = new RandomAccessFile(directory.resolve(name).toFile(), "rw")) {
         file.setLength(EXTENT_BYTES);
       }
     }
-    // Room for the extents, and an index of a 32nd of all, as long as that is not more than it
-    // needs.
-    long needed = (long) extents * (EXTENT_BYTES + HEADER_BYTES);
-    long index = areLarge ? Math.min(needed / 31, MAX_INDEX_BYTES) : INDEX_BYTES * blocks;
-    return areLarge ? needed + index + (1 << 20) : 32 * Math.max(index, needed / 31) + (1 << 20);
+    return budget;
   }
 
-  private static void writeFormat(Path file) throws IOException {
+  private static void writeFormat(Path file, long diskId, int segmentExtents) throws IOException {
     String head =
         "blockring block store\nformat 2\ndisk %016x\nslot-bytes %d\nsegment-slots %d\n"
-            .formatted(DISK_ID, EXTENT_BYTES, SEGMENT_EXTENTS);
+            .formatted(diskId, EXTENT_BYTES, segmentExtents);
     CRC32C crc = new CRC32C();
     crc.update(head.getBytes(StandardCharsets.ISO_8859_1));
     Files.writeString(file, head + "crc32c %08x\n".formatted(crc.getValue()));
   }
 
-  private static void writeIndex(Path file, int blocks, boolean areLarge) throws IOException {
-    Random fingerprints = new Random(blocks);
+  private static void writeIndex(Path file, long diskId, int blocks, boolean areLarge)
+      throws IOException {
+    Random fingerprints = new Random(diskId);
     ByteBuffer pages = ByteBuffer.allocateDirect(256 * PAGE_BYTES);
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
@@ -69,7 +73,8 @@ public final class SparseStore {
       for (int first = 0; first < blocks; first += PAGE_RECORDS) {
         int count = Math.min(PAGE_RECORDS, blocks - first);
         ByteBuffer page = pages.slice(pages.position(), PAGE_BYTES);
-        writePage(page, number++, first, count, areLarge, fingerprints);
+        page.putLong(8, number++).putLong(16, diskId);
+        writePage(page, first, count, areLarge, fingerprints);
         pages.position(pages.position() + PAGE_BYTES);
         if (!pages.hasRemaining() || first + count == blocks) {
           out.write(pages.flip());
@@ -80,9 +85,9 @@ public final class SparseStore {
   }
 
   private static void writePage(
-      ByteBuffer page, long number, int first, int count, boolean areLarge, Random fingerprints) {
+      ByteBuffer page, int first, int count, boolean areLarge, Random fingerprints) {
     page.putInt(0x42524958).put((byte) 2).put((byte) 0).putShort((short) count);
-    page.putLong(number).putLong(DISK_ID).putInt(EXTENT_BYTES).putInt(0);
+    page.position(24).putInt(EXTENT_BYTES).putInt(0);
     for (int block = first; block < first + count; block++) {
       page.put((byte) (areLarge ? 1 : 2)).put((byte) 0);
       page.putShort((short) (areLarge ? 0 : EXTENT_BYTES / PAGE_BYTES));

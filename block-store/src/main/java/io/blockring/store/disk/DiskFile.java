@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ public final class DiskFile implements AutoCloseable {
   private static final int READ_AHEAD_BYTES = 128 * 1024;
 
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+  private static final int NEAR_DESCRIPTORS = 64;
   private static final int OWNER_ONLY = 0600;
 
   /** Cleared once the kernel turns out to lack cachestat. A race only repeats the discovery. */
@@ -42,7 +44,7 @@ public final class DiskFile implements AutoCloseable {
   /** Cleared once this file system turns out to lack {@code RWF_NOWAIT}. */
   private volatile boolean canReadWithoutWaiting = true;
 
-  private FileChannel channel;
+  private volatile FileChannel channel;
   private boolean isClosed;
 
   /** Wraps the result of the system call {@code open}, which may be an error. */
@@ -92,6 +94,10 @@ public final class DiskFile implements AutoCloseable {
    * thread have closed it, this opens another.
    */
   public FileChannel channel() {
+    FileChannel open = channel;
+    if (open.isOpen()) {
+      return open;
+    }
     synchronized (this) {
       if (!channel.isOpen() && !isClosed) {
         try {
@@ -160,8 +166,8 @@ public final class DiskFile implements AutoCloseable {
   /** From now on, reads and sendfile bring only their own pages into the page cache. */
   public void disableReadAhead() {
     Kernel.advise(fd, 0, 0, Kernel.RANDOM);
-    // Java hides the channel's descriptor. It is mostly the next one, because it was opened next.
-    if (!disableReadAhead(fd + 1)) {
+    // Java hides the channel's descriptor. It is mostly among the next, because it was opened next.
+    if (IntStream.rangeClosed(fd + 1, fd + NEAR_DESCRIPTORS).noneMatch(this::disableReadAhead)) {
       for (String other : Objects.requireNonNullElse(DESCRIPTORS.toFile().list(), new String[0])) {
         disableReadAhead(Integer.parseInt(other));
       }

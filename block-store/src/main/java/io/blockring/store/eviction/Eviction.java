@@ -72,8 +72,9 @@ public final class Eviction {
   private long periodBytes;
 
   /**
-   * Creates an eviction for the entries 0 to {@code entries} - 1.
+   * Creates an eviction without entries: call {@link #growTo} before one is added.
    *
+   * @param entries how many full entries there will be
    * @param entryBytes the size of a full entry
    * @param copyFraction the part of all evictable bytes above which copies are evicted first
    * @param fingerprints names what an entry holds now; asked only for entries that were added
@@ -89,7 +90,7 @@ public final class Eviction {
     this.entryBytes = entryBytes;
     this.firstEntries = entries;
     this.plannedEntries = entries;
-    this.links = new Links(entries);
+    this.links = new Links(0);
     this.counts = new UseCounts(entries);
     this.fingerprints = fingerprints;
     this.recent = new long[Math.clamp(entries / ENTRIES_PER_RECENT, 1, MAX_RECENT)];
@@ -98,7 +99,9 @@ public final class Eviction {
     }
   }
 
-  /** Allows more entries in the same bytes, because the entries are not full. */
+  /**
+   * Allows the entries 0 to {@code entries} - 1. They may be more than planned if not all are full.
+   */
   public void growTo(int entries) {
     links.growTo(entries);
     if (entries > plannedEntries + plannedEntries / 2) {

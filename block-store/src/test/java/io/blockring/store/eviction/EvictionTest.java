@@ -17,6 +17,10 @@ class EvictionTest {
   private final Eviction eviction =
       new Eviction(ENTRIES, 1, List.of(Eviction.Share.UNLIMITED), 0, entry -> held[entry]);
 
+  EvictionTest() {
+    eviction.growTo(ENTRIES);
+  }
+
   private static long fingerprint(long block) {
     return block * 0x9E3779B97F4A7C15L;
   }

@@ -6,6 +6,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.units.ByteSize;
+import io.blockring.store.StoreSettings;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +38,7 @@ public record NodeSettings(
 
   private static final int FILES_PER_DISK = 64;
 
-  /** The size of a disk's files. They stay open, each with two descriptors. */
+  /** The least size of a disk's files. They stay open, each with two descriptors. */
   private static final long SEGMENT_BYTES = 2L << 30;
 
   /** All floors together may take this share. The rest is for volumes without a floor. */
@@ -163,7 +164,8 @@ public record NodeSettings(
             .mapToLong(VolumeOrigin::maxConcurrentRequests)
             .sum();
     long disks = store.disksOr(node).size();
-    long segments = store.budgetBytes(node) / SEGMENT_BYTES;
+    long segments =
+        Math.min(store.budgetBytes(node) / SEGMENT_BYTES, StoreSettings.FILES_PER_DISK * disks);
     long connections = limits.portDescriptors();
     return OWN_FILES + connections + requests + FILES_PER_DISK * disks + 2 * segments;
   }

@@ -72,6 +72,10 @@ enum Diagnosis {
       Severity.WARNING,
       "Lower the budget in store.disks, or free space. The node's weight counts on the"
           + " whole budget."),
+  INDEX_FULL(
+      Severity.WARNING,
+      "Give the node more memory: the index may take half of its heap, at 32 bytes a block. Objects"
+          + " below 3 KB need a larger budget in store.disks instead."),
   DISK_NOT_LOCAL(
       Severity.WARNING,
       "Use a directory on a local SSD with ext4 or XFS; in a container, a volume of the"

@@ -30,6 +30,16 @@ public final class DiskChecks {
             .computeIfAbsent(Files.getFileStore(Path.of(disk.path())), _ -> new ArrayList<>())
             .add(disk);
       }
+      if (disk.isIndexFull()) {
+        findings.add(
+            Diagnosis.INDEX_FULL.of(
+                "store.disks",
+                "the block index, not the budget, makes %s evict: it holds %s of a budget of %s"
+                    .formatted(
+                        disk.path(),
+                        ByteSize.rounded(disk.bytes()),
+                        ByteSize.rounded(disk.budgetBytes()))));
+      }
     }
     double fill = (double) store.usedBytes() / Math.max(1, store.capacityBytes());
     for (var shared : byFileSystem.entrySet()) {

@@ -238,7 +238,20 @@ public final class Handoff implements AutoCloseable {
     if (store.statistics().copyBlocks() == 0) {
       return;
     }
-    BlockWalk walk = store.walk();
+    List<Integer> replicas = volumes.replicaCounts();
+    BlockWalk walk =
+        store.walk(
+            (first, last, isCopy) -> {
+              ClusterView view = view();
+              return isCopy
+                  && Targets.anySlot(
+                      view.ring(),
+                      first,
+                      last,
+                      replicas,
+                      (slot, count) ->
+                          Targets.owners(view.ring(), slot, count).contains(view.selfId()));
+            });
     for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
       if (block.isCopy()
           && Targets.isOwnByRing(

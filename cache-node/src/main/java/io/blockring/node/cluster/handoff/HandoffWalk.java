@@ -103,7 +103,19 @@ final class HandoffWalk {
 
   /** Offers the blocks. Returns early when the walk is stopped. */
   void run() throws InterruptedException {
-    BlockWalk blocks = handoff.store.walk();
+    List<Integer> replicas = handoff.volumes.replicaCounts();
+    BlockWalk blocks =
+        handoff.store.walk(
+            (first, last, isCopy) -> {
+              ClusterView view = handoff.view();
+              return !isCopy
+                  && Targets.anySlot(
+                      view.ring(),
+                      first,
+                      last,
+                      replicas,
+                      (slot, count) -> isDue(view, slot, count));
+            });
     for (BlockWalk.KeptBlock block = blocks.next();
         block != null && !handoff.isStopped();
         block = blocks.next()) {
@@ -166,11 +178,11 @@ final class HandoffWalk {
     int slot = view.ring().slotOf(hash);
     long volume = block.home().volume();
     int replicas = handoff.volumes.replicasOf(volume);
-    List<String> owners = Targets.owners(view.ring(), slot, replicas);
-    boolean isKept = owners.contains(view.selfId());
-    if ((isKept && replicas == 1) || !isDue(view, slot, replicas)) {
+    if (!isDue(view, slot, replicas)) {
       return;
     }
+    List<String> owners = Targets.owners(view.ring(), slot, replicas);
+    boolean isKept = owners.contains(view.selfId());
     List<Member> targets = Targets.of(view, hash, replicas);
     int others = owners.size() - (isKept ? 1 : 0);
     if (targets.isEmpty() ? others > 0 : targets.size() < others && !Targets.isLeaving(view)) {
@@ -191,9 +203,12 @@ final class HandoffWalk {
 
   /**
    * A block is offered only if this node holds its slot, the slot has a new owner, or this node is
-   * leaving. So what was handed over long ago is not offered again.
+   * leaving. So what was handed over long ago is not offered again. The only owner offers nothing.
    */
   private boolean isDue(ClusterView view, int slot, int replicas) {
+    if (replicas == 1 && Targets.owners(view.ring(), slot, 1).contains(view.selfId())) {
+      return false;
+    }
     return held.contains(slot)
         || handoff.hasNewOwner(view.ring(), slot, replicas)
         || Targets.isLeaving(view);

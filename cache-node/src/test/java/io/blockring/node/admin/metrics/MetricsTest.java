@@ -279,8 +279,10 @@ class MetricsTest {
         8,
         9,
         List.of(
-            new StoreStatistics.Disk("/disk0", DiskState.HEALTHY, "", 1, 2, 3, 0, false, 4, 5),
-            new StoreStatistics.Disk("/disk1", DiskState.DOWN, "EIO", 1, 2, 3, 0, false, 4, 5)));
+            new StoreStatistics.Disk(
+                "/disk0", DiskState.HEALTHY, "", 1, 2, 3, 0, false, false, 4, 5),
+            new StoreStatistics.Disk(
+                "/disk1", DiskState.DOWN, "EIO", 1, 2, 3, 0, false, false, 4, 5)));
   }
 
   private static Permits adminRequests() {

@@ -29,6 +29,7 @@ import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
+import io.blockring.store.BlockWalk;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.store.StoreSettings;
 import io.blockring.store.VolumeKeeping;
@@ -70,6 +71,10 @@ final class HandoffNode implements AutoCloseable {
   final FakeMember service = new FakeMember();
   final Cluster cluster;
   final Handoff handoff;
+
+  /** The blocks whose headers the handoff has asked its store to read. */
+  final AtomicInteger walkedBlocks = new AtomicInteger();
+
   private final Path folder;
   private final List<AutoCloseable> parts = new CopyOnWriteArrayList<>();
   private final ControlServer server;
@@ -107,7 +112,7 @@ final class HandoffNode implements AutoCloseable {
     handoff =
         new Handoff(
             cluster,
-            store,
+            countingWalks(),
             () -> volumes,
             (member, blocks) ->
                 client.offer(member.address().control(), plan.id(), blocks, Duration.ofSeconds(10)),
@@ -146,6 +151,25 @@ final class HandoffNode implements AutoCloseable {
                     folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)))
         .withVolumes(
             Map.of(PACKING, VolumeKeeping.DEFAULT.withCompression(VolumeKeeping.Compression.LZ4)));
+  }
+
+  private BlockStore countingWalks() {
+    return (BlockStore)
+        Proxy.newProxyInstance(
+            BlockStore.class.getClassLoader(),
+            new Class<?>[] {BlockStore.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("walk")
+                    ? store.walk(counting((BlockWalk.Filter) arguments[0]))
+                    : method.invoke(store, arguments));
+  }
+
+  private BlockWalk.Filter counting(BlockWalk.Filter filter) {
+    return (first, last, isCopy) -> {
+      boolean isWanted = filter.isWanted(first, last, isCopy);
+      walkedBlocks.addAndGet(isWanted ? 1 : 0);
+      return isWanted;
+    };
   }
 
   /** A store that takes so many blocks, then none. */

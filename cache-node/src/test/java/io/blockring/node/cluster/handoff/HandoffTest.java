@@ -182,6 +182,29 @@ class HandoffTest {
   }
 
   @Test
+  void a_ring_change_reads_only_the_headers_of_the_blocks_that_move() throws Exception {
+    HandoffNode first = start(HandoffNode.Plan.of("a", 90));
+    // With two replicas, every block would have a new second owner.
+    first.volumes = HandoffNode.volumes().stream().filter(one -> one.replicas() == 1).toList();
+    List<Block> blocks = new ArrayList<>();
+    for (int i = 0; i < 400; i++) {
+      blocks.add(Block.of(4 * i + 1));
+      blocks.getLast().putInto(first);
+    }
+    HandoffNode joined = start(HandoffNode.Plan.of("b", 10));
+    awaitAllAtTheirOwners(blocks);
+    awaitNothingHeld();
+
+    int moved = (int) blocks.stream().filter(block -> owner(block) == joined).count();
+    assertThat(moved).isBetween(10, 80);
+    // A walk that meets a receiver with an older ring is repeated.
+    long failed = first.handoff.counters().failedBlocks.sum();
+    long offered =
+        first.handoff.counters().givenBlocks.sum() + first.handoff.counters().hadBlocks.sum();
+    assertThat(first.walkedBlocks.get()).isBetween(moved, (int) (offered + failed));
+  }
+
+  @Test
   void a_block_that_was_handed_over_is_a_copy_until_the_ring_gives_it_back() throws Exception {
     HandoffNode first = start(HandoffNode.Plan.of("a", 10));
     List<Block> blocks = fillOwners(12);
@@ -252,7 +275,7 @@ class HandoffTest {
     awaitAllAtTheirOwners(blocks);
     assertThat(nodes.stream().skip(1).mapToLong(n -> n.store.statistics().pinnedBytes()).sum())
         .isPositive();
-    BlockWalk kept = leaving.store.walk();
+    BlockWalk kept = leaving.store.walk(BlockWalk.Filter.ALL);
     for (KeptBlock one = kept.next(); one != null; one = kept.next()) {
       assertThat(one.isPinned()).as("one pin in the cluster is enough").isFalse();
     }

@@ -154,7 +154,7 @@ public final class FakeStore implements BlockStore {
   }
 
   @Override
-  public BlockWalk walk() {
+  public BlockWalk walk(BlockWalk.Filter filter) {
     throw new UnsupportedOperationException("not needed here");
   }
 
