@@ -26,6 +26,11 @@ public interface BlockLease extends StoredBytes, AutoCloseable {
    */
   boolean isWorthWaitingFor(int offset, int length);
 
+  /** Whether so many reads wait for the block's disk that nothing should be loaded ahead. */
+  default boolean isDiskBusy() {
+    return false;
+  }
+
   /** Like {@link #load}, and waits for the result. */
   default void awaitLoad(int offset, int length) throws IOException {
     try {

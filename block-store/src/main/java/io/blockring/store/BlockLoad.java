@@ -10,8 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One range of a leased block on its way into the page cache, on the disk's own threads. The disk
- * is judged by how long the load waits for the device, so its times are those of the device clock.
+ * One range of a leased block on its way into the page cache, on the disk's own threads, which
+ * verify a plain block on the way. The disk is judged by how long the load waits for the device, so
+ * its times are those of the device clock.
  */
 final class BlockLoad {
   /** A load ends after this many read deadlines by the wall clock, whatever delays it. */
@@ -128,10 +129,23 @@ final class BlockLoad {
       return;
     }
     disk.verifiedCells.forget(place);
+    VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
     // Verifying reads whole cells, and the cells of a small block straddle pages.
     int start = offset / Blocks.CELL_BYTES * Blocks.CELL_BYTES;
     int end = Math.min(place.length(), Blocks.cells(offset + length) * Blocks.CELL_BYTES);
-    readToCache(block.position() + start, end - start);
+    if (end > start && mayGoOn()) {
+      block.file.readAhead(block.position() + start, end - start);
+      // Only a read waits for the pages. Verifying its copy lets the bytes leave by sendfile.
+      if (block.verify(start, end, this::mayGoOn) && verified != null) {
+        verified.add(start, end - start);
+      }
+    }
+  }
+
+  /** Notes that the device has answered, and returns whether anybody still waits. */
+  private boolean mayGoOn() {
+    reads.begins();
+    return !done.isDone();
   }
 
   /** Bytes beyond the end of a file that was cut off are found missing when they are verified. */
@@ -142,8 +156,7 @@ final class BlockLoad {
     ByteBuffer buffer = disk.buffers.take();
     try {
       block.file.readAhead(from, length);
-      for (int at = 0; at < length && !done.isDone(); at += buffer.capacity()) {
-        reads.begins();
+      for (int at = 0; at < length && mayGoOn(); at += buffer.capacity()) {
         block.readFromDisk(
             buffer.clear().limit(Math.min(buffer.capacity(), length - at)), from + at);
       }

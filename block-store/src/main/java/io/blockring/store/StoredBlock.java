@@ -14,6 +14,7 @@ import java.nio.channels.FileChannel;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,6 +135,11 @@ final class StoredBlock implements BlockLease {
     return disk.health.isAnswering() || isInPageCache(offset, length);
   }
 
+  @Override
+  public boolean isDiskBusy() {
+    return disk.readers.queued() > disk.settings.queueBound() / 16 || !disk.health.isAnswering();
+  }
+
   /** Returns where the block belongs in the cluster. May wait for the disk. */
   BlockHome home() throws IOException {
     return Objects.requireNonNull(header(true), "it may wait").home();
@@ -207,13 +213,22 @@ final class StoredBlock implements BlockLease {
     }
   }
 
-  /** Reads all of the block, and verifies it. May wait for the disk. */
-  void verify() throws IOException {
+  /**
+   * Reads whole cells and verifies them. May wait for the disk.
+   *
+   * @param mayGoOn is asked before each piece
+   * @return false when it said no
+   */
+  boolean verify(int start, int end, BooleanSupplier mayGoOn) throws IOException {
     ByteBuffer bytes = disk.buffers.take();
     try {
-      for (int at = 0; at < length(); at += bytes.capacity()) {
-        copy(at, bytes.clear().limit(Math.min(bytes.capacity(), length() - at)), true);
+      for (int at = start; at < end; at += bytes.capacity()) {
+        if (!mayGoOn.getAsBoolean()) {
+          return false;
+        }
+        copy(at, bytes.clear().limit(Math.min(bytes.capacity(), end - at)), true);
       }
+      return true;
     } finally {
       disk.buffers.giveBack(bytes);
     }

@@ -34,7 +34,7 @@ public interface StoredBytes {
 
   /**
    * Brings bytes into the page cache on one of the disk's own threads. The future fails when the
-   * disk fails or its queue is full.
+   * disk fails, its queue is full, or the bytes are wrong.
    */
   CompletableFuture<Void> load(int offset, int length);
 

@@ -86,8 +86,7 @@ public final class NodeReads implements BlockSource {
     }
     try (BlockLease lease = StoreSource.lease(store, range)) {
       if (lease != null) {
-        boolean isInMemory = lease.isPlain() && lease.isInPageCache(range.offset(), range.length());
-        return isInMemory ? Prefetch.NONE : null;
+        return lease.isPlain() ? StoreSource.prefetch(lease, range) : null;
       }
     }
     boolean isCopied = shouldCopy(range, scope);

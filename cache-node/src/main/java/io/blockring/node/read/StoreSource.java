@@ -5,12 +5,16 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +55,25 @@ public final class StoreSource implements BlockSource {
     return null;
   }
 
+  /** Loads a plain block into the page cache, where its reader needs no buffer for it. */
+  static Prefetch prefetch(BlockLease lease, BlockRange range) {
+    if (lease.isInPageCache(range.offset(), range.length()) || lease.isDiskBusy()) {
+      return Prefetch.NONE;
+    }
+    CompletableFuture<Void> load = lease.load(range.offset(), range.length());
+    return (_, _) -> {
+      try {
+        load.get();
+        return new Answer.Absent("loaded for the reader to read");
+      } catch (ExecutionException e) {
+        return new Answer.Failed(String.valueOf(e.getMessage()));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while waiting for " + range);
+      }
+    };
+  }
+
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     try (BlockLease lease = lease(store, range)) {
@@ -75,17 +98,26 @@ public final class StoreSource implements BlockSource {
     TierName tier = reportedTier.apply(range.key());
     int end = range.offset() + range.length();
     int at = range.offset() + sink.transfer(lease, range, tier);
+    boolean isLoaded = false;
     while (at < end) {
       ByteBuffer room = sink.claim(Math.min(end - at, STEP_BYTES));
       int count = Math.min(room.remaining(), end - at);
+      boolean isRead;
       try {
-        if (!lease.readNonBlocking(at, room.slice(room.position(), count), true)) {
+        isRead = lease.readNonBlocking(at, room.slice(room.position(), count), true);
+        if (!isRead && isLoaded) {
+          lease.readVerified(at, room.slice(room.position(), count));
+        } else if (!isRead) {
           // The kernel does not read ahead, so the whole rest is asked for in one load.
           lease.awaitLoad(at, end - at);
-          lease.readVerified(at, room.slice(room.position(), count));
         }
       } catch (IOException e) {
         return new Answer.Failed(String.valueOf(e.getMessage()));
+      }
+      if (!isRead && !isLoaded) {
+        isLoaded = true;
+        at += sink.transfer(lease, range.after(at - range.offset()), tier);
+        continue;
       }
       sink.commit(count, tier);
       at += count;

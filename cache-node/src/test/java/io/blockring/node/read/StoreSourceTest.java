@@ -11,6 +11,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes;
 import io.blockring.client.read.TierName;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore.Reservation;
@@ -22,6 +23,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node's own SSD as a tier. */
 @Timeout(120)
@@ -115,20 +119,64 @@ class StoreSourceTest {
   }
 
   @Test
-  void bytes_stay_verified_while_their_pages_stay_and_only_a_verifying_read_renews_that()
-      throws Exception {
+  void bytes_stay_verified_while_their_pages_stay_and_a_load_verifies_its_cells() throws Exception {
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       assertThat(lease.isVerified(0, BLOCK)).as("as written").isTrue();
       dropPages(lease);
-      lease.awaitLoad(0, BLOCK);
-      assertThat(lease.isVerified(0, 1)).as("loaded for a reader that verifies").isFalse();
-      read(5_000, 5_000);
+      lease.awaitLoad(5_000, 5_000);
       assertThat(lease.isVerified(4_096, 8_192)).isTrue();
       assertThat(lease.isVerified(4_095, 2)).isFalse();
       assertThat(lease.isVerified(4_096, 8_193)).isFalse();
       dropPages(lease);
       assertThat(lease.isVerified(4_096, 8_192)).isFalse();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_block_from_the_device_reaches_the_sink_without_a_copy(boolean isAhead) throws Exception {
+    BlockRange whole = BlockRange.whole(version, 0);
+    List<BlockRange> transferred = new ArrayList<>();
+    ByteSink socket =
+        new ByteSink() {
+          @Override
+          public ByteBuffer claim(int maxBytes) {
+            return ByteBuffer.allocateDirect(maxBytes);
+          }
+
+          @Override
+          public void commit(int bytes, TierName tier) {
+            throw new AssertionError(bytes + " bytes were copied");
+          }
+
+          @Override
+          public int transfer(StoredBytes block, BlockRange range, TierName tier) {
+            boolean isSent =
+                block.isVerified(range.offset(), range.length()) && transferred.add(range);
+            return isSent ? range.length() : 0;
+          }
+        };
+    try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
+      dropPages(lease);
+      if (isAhead) {
+        StoreSource.prefetch(lease, whole).copyTo(socket, ReadScope.forReader(20_000));
+        assertThat(lease.isVerified(0, BLOCK)).isTrue();
+      }
+    }
+    assertThat(new StoreSource(store).read(whole, socket, ReadScope.forReader(20_000)))
+        .isInstanceOf(Answer.Complete.class);
+    assertThat(transferred).containsExactly(whole);
+  }
+
+  @Test
+  void a_load_of_damaged_bytes_fails_and_verifies_nothing() throws Exception {
+    flipOneBit(BLOCK - 1);
+    try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
+      dropPages(lease);
+      assertThat(lease.load(0, BLOCK)).failsWithin(60, TimeUnit.SECONDS);
+      assertThat(lease.isVerified(BLOCK - 1, 1)).isFalse();
+    }
+    assertThat(store.contains(version.block(0))).isFalse();
   }
 
   @Test

@@ -4,7 +4,7 @@ import io.blockring.client.flow.Permits;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** What the replies of one port share: permits for their threads, send buffers and counters. */
 public final class RequestRunner {
@@ -12,8 +12,11 @@ public final class RequestRunner {
   final Limits limits;
   final RequestCounters counters;
 
-  /** The segments that no reply uses. */
-  final Queue<ByteBuffer> idleSegments;
+  /**
+   * The segments that no reply uses. A segment is made only when none is here, so {@link #reads}
+   * bounds their number. Hits over TLS pass here, so the queue has no lock.
+   */
+  final Queue<ByteBuffer> idleSegments = new ConcurrentLinkedQueue<>();
 
   final Permits reads;
   private volatile boolean keepsConnections = true;
@@ -46,7 +49,6 @@ public final class RequestRunner {
     this.limits = limits;
     this.counters = counters;
     this.reads = new Permits(name + "-reads", limits.maxRequests());
-    this.idleSegments = new ArrayBlockingQueue<>(limits.maxRequests() * HttpReply.WINDOW);
   }
 
   /** Returns the pool of the reads that left the event loop, for metrics and status. */
