@@ -33,12 +33,10 @@ LABEL org.opencontainers.image.title="Blockring" \
 RUN groupadd --gid 10001 blockring && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/lib/blockring --shell /usr/sbin/nologin blockring
 RUN install -d -o 10001 -g 10001 -m 0750 /var/lib/blockring /var/cache/blockring
 RUN --mount=type=bind,from=release,target=/release tar -C /opt -xzf /release/blockring-*-linux-"$(uname -m)".tar.gz
-# A quarter of the container's memory is heap; direct memory holds memory.size and limits.bytesInFlight (256 and 512 MiB by
-# default) with room for the network. So 2 GiB is the least; the rest is page cache, which is where hits come from.
+# The launcher and the node size themselves by the container's limits: see docs/operate/limits.md.
 ENV PATH="/opt/blockring/bin:${PATH}" \
     HOME=/var/lib/blockring \
-    BLOCKRING_NODE_STATE_DIR=/var/lib/blockring \
-    BLOCKRING_JAVA_OPTIONS="-XX:MaxRAMPercentage=25"
+    BLOCKRING_NODE_STATE_DIR=/var/lib/blockring
 USER 10001:10001
 # The node's id and cluster state; blocks. Both must outlive the container.
 VOLUME ["/var/lib/blockring", "/var/cache/blockring"]

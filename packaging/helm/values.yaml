@@ -36,7 +36,8 @@ stateDir: /var/lib/blockring-pods
 settings: {}
 
 node:
-  # A memory limit also bounds the page cache, which serves the fastest hits.
+  # A node takes its share of the limits, or of the server without them: see docs/operate/limits.md. On a server with
+  # 1 TiB it may take 25Gi, so request more there. A memory limit also bounds the page cache, which serves the fastest hits.
   resources:
     requests: {cpu: "1", memory: 2Gi}
   javaOptions: ""

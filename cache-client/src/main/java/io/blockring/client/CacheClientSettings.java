@@ -2,6 +2,7 @@ package io.blockring.client;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.flow.HostShare;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.peer.PeerSettings;
 import java.util.List;
@@ -50,13 +51,19 @@ public record CacheClientSettings(
         nodes, memoryBytes, segmentBytes, bytesInFlight, parallelBlocks, peers, shown, zone);
   }
 
-  /** Returns the defaults: no local memory, 64 MiB in flight, and 8 concurrent blocks. */
+  /**
+   * Returns the defaults: no local memory, and 8 concurrent blocks. The bytes in flight are a
+   * quarter of the {@link HostShare}, so 64 MiB to 1 GiB, and beyond 64 MiB at most a quarter of
+   * the heap.
+   */
   public static CacheClientSettings of(ControlAddress... nodes) {
+    // By default, a JVM allows as much direct memory as heap.
+    long heapBytes = Math.max(HostShare.BASE_BUFFER_BYTES, Runtime.getRuntime().maxMemory());
     return new CacheClientSettings(
         List.of(nodes),
         0,
         64 * 1024,
-        64L * 1024 * 1024,
+        Math.min(HostShare.current().bufferBytes(), heapBytes) / 4,
         8,
         PeerSettings.defaults(),
         PeerCredentials.none(),

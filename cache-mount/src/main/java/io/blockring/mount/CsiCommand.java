@@ -48,6 +48,7 @@ final class CsiCommand implements Callable<Integer> {
           e);
     }
     Runtime.getRuntime().addShutdownHook(new Thread(plugin::close, "csi-stop"));
+    SmallHeap.start();
     String refusal = plugin.run();
     throw new MountFailure(MountFailure.UNAVAILABLE, "the kubelet refuses the plugin: " + refusal);
   }

@@ -1,6 +1,7 @@
 package io.blockring.mount;
 
 import io.blockring.client.CacheClient;
+import io.blockring.client.flow.HostShare;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +37,9 @@ final class Daemon {
   /** The largest read that the kernel sends: 256 pages. */
   private static final int MAX_READ_BYTES = 1 << 20;
 
-  private static final int BACKGROUND_READS = 64;
-  private static final int CHANNELS = 4;
+  private static final int PROCESSORS = HostShare.current().processors();
+  private static final int BACKGROUND_READS = HostShare.scale(64, PROCESSORS);
+  private static final int CHANNELS = Math.min(PROCESSORS, HostShare.scale(4, PROCESSORS));
 
   private final MountOptions options;
   private final @Nullable MountState state;
@@ -48,6 +51,11 @@ final class Daemon {
   Daemon(MountOptions options, @Nullable MountState state) {
     this.options = options;
     this.state = state;
+    // The JVM and Netty read these at their first use, which comes later.
+    Properties pools = System.getProperties();
+    pools.putIfAbsent("jdk.virtualThreadScheduler.parallelism", "" + PROCESSORS);
+    pools.putIfAbsent("io.netty.availableProcessors", "" + PROCESSORS);
+    pools.putIfAbsent("io.netty.eventLoopThreads", "" + CHANNELS);
   }
 
   /** Mounts, and serves until the directory is unmounted. */
@@ -172,7 +180,7 @@ final class Daemon {
     FileSystem files =
         new FileSystem(cluster, cluster.folders(), settings(), backing, System::nanoTime);
     List<FuseDevice> channels = new ArrayList<>(List.of(device));
-    while (channels.size() < Math.min(CHANNELS, Runtime.getRuntime().availableProcessors())) {
+    while (channels.size() < CHANNELS) {
       channels.add(device.another());
     }
     if (state != null) {

@@ -1,5 +1,6 @@
 package io.blockring.mount;
 
+import io.blockring.client.flow.HostShare;
 import io.blockring.client.units.ByteSize;
 import io.blockring.mount.kernel.Ownership;
 import io.blockring.mount.kernel.ThisProcess;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Parameters;
 final class MountOptions {
   private static final long MAX_ID = 0xFFFF_FFFEL;
   private static final long MIN_MEMORY = 16L << 20;
-  private static final long MAX_MEMORY = 1L << 30;
+  private static final long MAX_MEMORY = 32L << 30;
 
   @Parameters(
       index = "0",
@@ -89,9 +90,11 @@ final class MountOptions {
   @Option(
       names = "--memory",
       paramLabel = "SIZE",
-      defaultValue = "128MiB",
-      description = "Buffers for reads, outside the page cache. Default: 128MiB.")
-  ByteSize memory = new ByteSize(0);
+      description = {
+        "Buffers for reads, outside the page cache.",
+        "Default: 1/512 of the host's memory, from 128MiB to 2GiB."
+      })
+  ByteSize memory = new ByteSize(HostShare.current().bufferBytes() / 2);
 
   @Option(
       names = "--read-ahead",
@@ -151,7 +154,7 @@ final class MountOptions {
       throw wrong("--freshness is " + freshness.toSeconds() + " s, but must be at most 60m");
     }
     if (memory.bytes() < MIN_MEMORY || memory.bytes() > MAX_MEMORY) {
-      throw wrong("--memory is " + memory + ", but must be from 16MiB to 1GiB");
+      throw wrong("--memory is " + memory + ", but must be from 16MiB to 32GiB");
     }
     if (readAhead.bytes() > memory.bytes()) {
       throw wrong("--read-ahead is " + readAhead + ", but --memory only " + memory);

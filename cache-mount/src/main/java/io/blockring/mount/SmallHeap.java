@@ -9,8 +9,11 @@ import java.time.Duration;
  * a daemon with very many open files.
  */
 final class SmallHeap {
-  private static final long MIN_GARBAGE_BYTES = 24 << 20;
+
   private static final Duration INTERVAL = Duration.ofMillis(500);
+
+  /** This is twice the young generation, as the launcher sizes it. */
+  private final long minGarbageBytes = Runtime.getRuntime().totalMemory() / 4 * 3;
 
   private long liveBytes = usedBytes();
 
@@ -21,7 +24,7 @@ final class SmallHeap {
   }
 
   private void collectIfDue() {
-    if (usedBytes() > liveBytes + Math.max(MIN_GARBAGE_BYTES, liveBytes / 2)) {
+    if (usedBytes() > liveBytes + Math.max(minGarbageBytes, liveBytes / 2)) {
       System.gc();
       liveBytes = usedBytes();
     }

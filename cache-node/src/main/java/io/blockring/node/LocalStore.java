@@ -3,6 +3,7 @@ package io.blockring.node;
 import io.blockring.client.names.VolumeId;
 import io.blockring.node.config.Amount;
 import io.blockring.node.config.LimitSettings.Pool;
+import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.VolumeSettings;
@@ -39,7 +40,7 @@ final class LocalStore {
                       .store()
                       .localCopies()
                       .fractionOf(settings.store().budgetBytes(settings.node())),
-                  Runtime.getRuntime().maxMemory() / INDEX_SHARE_OF_HEAP)
+                  MemoryPlan.of(settings).heapBytes() / INDEX_SHARE_OF_HEAP)
               .withVolumes(keepings(settings)));
     } catch (IOException | IllegalArgumentException e) {
       throw new StartException("store.disks: " + e.getMessage(), e);

@@ -1,6 +1,5 @@
 package io.blockring.node;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.peer.PeerClient;
@@ -61,7 +60,6 @@ import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.store.SsdBlockStore;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
@@ -133,7 +131,7 @@ final class NodeParts {
 
     // Take this host's memory and disks.
     metrics = closing(new Metrics());
-    memoryPlan = memoryPlan();
+    memoryPlan = MemoryPlan.of(settings).requireFit();
     state = closing(StateDirectory.open(settings.node().stateDir(), settings.node().id()));
     nodeId = state.nodeId();
     security = NodeSecurity.open(settings.security(), settings.advertisedHost());
@@ -197,14 +195,6 @@ final class NodeParts {
     cluster.onChange(listener);
   }
 
-  private MemoryPlan memoryPlan() throws StartException {
-    // In a container, the JVM reports the container's limit.
-    long hostBytes =
-        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
-    return MemoryPlan.divide(
-        settings.limits(), settings.memory(), hostBytes, Runtime.getRuntime().maxMemory());
-  }
-
   private static int largestBlock(NodeSettings settings) {
     return (int)
         settings.volumes().values().stream()
@@ -236,9 +226,9 @@ final class NodeParts {
   }
 
   private PeerClient peers() {
-    PeerSettings timeouts = PeerSettings.of(settings.timeouts().peer());
+    PeerSettings limits = PeerSettings.of(settings.timeouts().peer(), memoryPlan.inFlightBytes());
     return PeerClient.ofMember(
-        nodeId, timeouts, security.credentials(), (_, _) -> cluster.mergeSoon());
+        nodeId, limits, security.credentials(), (_, _) -> cluster.mergeSoon());
   }
 
   private Fills fills() {

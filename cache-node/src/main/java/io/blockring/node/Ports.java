@@ -145,7 +145,7 @@ final class Ports {
             settings.s3().domain(),
             settings.s3().region(),
             hostNames().withDomain(settings.s3().domain()),
-            S3Settings.Limits.of(threads(Pool.S3_LOOPS)));
+            S3Settings.Limits.of(settings.limits()));
     return new S3Endpoint(
         s3, node.security.tls(), node.namespace, Buckets.of(node.volumes), node.writes);
   }

@@ -240,14 +240,14 @@ class ArchitectureTest {
   void only_the_limits_count_processors() {
     check(
         noClasses()
-            .that(areIn("node", "warmup", "mirror", "origin", "store", "client"))
+            .that(areIn("node", "warmup", "mirror", "origin", "store", "client", "mount"))
             .and()
-            .doNotHaveFullyQualifiedName(OURS + "node.config.LimitSettings")
+            .doNotHaveFullyQualifiedName(OURS + "client.flow.HostShare")
             .should()
             .accessTargetWhere(
                 describe(
                     "it counts processors", use -> use.getName().equals("availableProcessors")))
-            .because("limits.cpu sizes every pool of a node; see LimitSettings.Pool"),
+            .because("one rule sizes every pool; see HostShare and LimitSettings.Pool"),
         "PortThatCountsProcessors");
   }
 

@@ -9,6 +9,9 @@ import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import io.blockring.demo.SampleFiles;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -48,6 +51,34 @@ class LocalClusterIT {
       node.awaitReady(READY);
 
       assertThat(node.terminate(READY)).isIn(0, 143);
+    }
+  }
+
+  @Test
+  void a_node_sizes_its_pools_for_the_host_that_its_jvm_sees(@TempDir Path directory)
+      throws Exception {
+    ClusterPlan plan =
+        ClusterPlan.ofWeights(1)
+            .withVolume(
+                "data",
+                new VolumePlan("s3://data", Map.of("origin.endpoint", "http://127.0.0.1:1")))
+            .withStoreBudget("256MiB")
+            .withSetting("limits.bytesInFlight", "auto")
+            .withSetting("limits.connections", "2048")
+            .withJvmFlags(NodeArchive.flags())
+            .withJvmFlags("-XX:ActiveProcessorCount=128", "-XX:MaxRAM=2t");
+    try (LocalCluster cluster = LocalCluster.start(directory, plan);
+        HttpClient http = HttpClient.newHttpClient()) {
+      cluster.awaitReady(READY);
+      HttpRequest scrape =
+          HttpRequest.newBuilder(cluster.node(1).adminEndpoint().resolve("/metrics"))
+              .timeout(READY)
+              .build();
+      assertThat(http.send(scrape, HttpResponse.BodyHandlers.ofString()).body())
+          .containsPattern("pool_limit.*\"buffers-spare\".* 768\\.0")
+          .containsPattern("pool_limit.*\"s3-reads\".* 512\\.0")
+          .containsPattern("pool_limit.*\"block-sends\".* 64\\.0")
+          .containsPattern("origin_concurrency_limit.* 1024\\.0");
     }
   }
 

@@ -7,13 +7,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** packaging/bin/cachectl in an installation whose {@code java} only prints its arguments. */
 class LauncherTest {
+  private static final String LARGE_HOST = "-XX:ActiveProcessorCount=128 -XX:MaxRAM=2t";
+
   private Path home;
 
   @BeforeEach
@@ -48,6 +54,56 @@ class LauncherTest {
     write("runtime/release", "JAVA_VERSION=\"17.0.2\"\n");
 
     assertThat(serve()).containsExactly("the other one");
+  }
+
+  @Test
+  void the_heap_follows_the_host_and_the_cache_fits_every_size() throws IOException {
+    assertThat(flags("serve", "-XX:ActiveProcessorCount=1 -XX:MaxRAM=512m"))
+        .containsEntry("MaxHeapSize", "" + (128L << 20))
+        .containsEntry("UseG1GC", "true");
+    assertThat(flags("serve", "-XX:ActiveProcessorCount=2 -XX:MaxRAM=24g"))
+        .containsEntry("MaxHeapSize", "" + (6L << 30))
+        .containsEntry("ParallelGCThreads", "2");
+    assertThat(flags("serve", LARGE_HOST))
+        .containsEntry("MaxHeapSize", "" + (16L << 30))
+        .containsEntry("InitialHeapSize", "" + (128L << 20))
+        .containsEntry("UseCompressedOops", "true")
+        .containsEntry("ParallelGCThreads", "8")
+        .containsEntry("CICompilerCount", "4");
+  }
+
+  @Test
+  void the_operator_may_choose_heap_and_collector() throws IOException {
+    assertThat(flags("serve", LARGE_HOST + " -Xmx20g -XX:+UseZGC"))
+        .containsEntry("MaxHeapSize", "" + (20L << 30))
+        .containsEntry("UseZGC", "true");
+  }
+
+  @Test
+  void a_mount_follows_the_same_rule() throws IOException {
+    write("cache-mount.jar", "");
+    assertThat(flags("mount", LARGE_HOST))
+        .containsEntry("MaxHeapSize", "" + (16L << 30))
+        .containsEntry("MaxNewSize", "" + (48L << 20))
+        .containsEntry("UseCompressedOops", "true");
+    assertThat(flags("mount", "-XX:ActiveProcessorCount=2"))
+        .containsEntry("MaxNewSize", "" + (12L << 20))
+        .containsEntry("InitialHeapSize", "" + (32L << 20));
+  }
+
+  /** Returns what a real JVM makes of the launcher's flags. */
+  private Map<String, String> flags(String command, String options) throws IOException {
+    List<String> java = new ArrayList<>(List.of(Programs.ofJdk("java"), "-XX:+PrintFlagsFinal"));
+    Programs.run("env", "BLOCKRING_JAVA_OPTIONS=" + options, "sh", home + "/bin/cachectl", command)
+        .lines()
+        .takeWhile(flag -> !flag.equals("-jar"))
+        .filter(flag -> !flag.contains("AOTCache"))
+        .forEach(java::add);
+    java.add("-version");
+    return Pattern.compile("(\\w+) += (\\S*) ")
+        .matcher(Programs.run(java.toArray(String[]::new)))
+        .results()
+        .collect(Collectors.toMap(flag -> flag.group(1), flag -> flag.group(2)));
   }
 
   private List<String> serve() throws IOException {

@@ -12,6 +12,7 @@
  *   <li>{@link WorkerPool} runs tasks on a few threads, behind a bounded queue.
  *   <li>{@link BoundedThreads} works on many items at the same time, for a caller who waits.
  *   <li>{@link OncePerMinute} keeps a warning from filling the log.
+ *   <li>{@link HostShare} says how large the limits are on this host.
  * </ul>
  *
  * <p>Nothing here knows of blocks, origins or members, or imports another package of ours. The

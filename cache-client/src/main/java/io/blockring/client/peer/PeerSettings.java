@@ -1,5 +1,6 @@
 package io.blockring.client.peer;
 
+import io.blockring.client.flow.HostShare;
 import java.time.Duration;
 
 /**
@@ -49,10 +50,17 @@ public record PeerSettings(
 
   /** Returns the defaults with another silence, which is also the timeout for connecting. */
   public static PeerSettings of(Duration silence) {
+    return of(silence, HostShare.current().bufferBytes());
+  }
+
+  /** Like {@link #of(Duration)}, for a process that may have this many bytes in flight. */
+  public static PeerSettings of(Duration silence, long bytesInFlight) {
+    // One peer gets a quarter of the blocks in flight, so that a slow one cannot hold all buffers.
+    int connections = Math.max(32, HostShare.requests(bytesInFlight) / 4);
     return new PeerSettings(
         silence,
         silence,
-        32,
+        connections,
         Duration.ofMillis(100),
         Duration.ofSeconds(30),
         3,

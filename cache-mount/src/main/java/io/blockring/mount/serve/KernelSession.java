@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.flow.HostShare;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
-  private static final int MAX_CONCURRENT = 512;
+  private static final int MAX_CONCURRENT = HostShare.scale(512, HostShare.current().processors());
   private static final long LOOK_AGAIN_MILLIS = 100;
   private static final long SIGKILL_BIT = 1L << 8;
 

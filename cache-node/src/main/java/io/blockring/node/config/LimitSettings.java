@@ -2,6 +2,7 @@ package io.blockring.node.config;
 
 import static io.blockring.node.config.Settings.check;
 
+import io.blockring.client.flow.HostShare;
 import io.blockring.client.units.ByteSize;
 import java.util.function.IntUnaryOperator;
 
@@ -13,8 +14,8 @@ public record LimitSettings(
     int connections,
     ByteSize metadata,
     ByteSize uploadSpool) {
-  /** The limit of the S3 port. No setting changes it. */
-  public static final int S3_CONNECTIONS = 1024;
+  /** The limit of the S3 port with up to 8 processors. */
+  public static final int BASE_S3_CONNECTIONS = 1024;
 
   /** The limit of the admin port. No setting changes it. */
   public static final int ADMIN_CONNECTIONS = 256;
@@ -33,7 +34,13 @@ public record LimitSettings(
   /** Returns how many file descriptors the four ports hold under a flood. */
   long portDescriptors() {
     long beyondLimit = PENDING_CONNECTIONS + CLOSING_CONNECTIONS;
-    return 2L * connections + S3_CONNECTIONS + ADMIN_CONNECTIONS + 4 * beyondLimit;
+    return 2L * connections + s3Connections() + ADMIN_CONNECTIONS + 4 * beyondLimit;
+  }
+
+  /** Returns the limit of the S3 port. It grows with the processors, up to {@code connections}. */
+  public int s3Connections() {
+    int scaled = HostShare.scale(BASE_S3_CONNECTIONS, processors());
+    return Math.max(BASE_S3_CONNECTIONS, Math.min(scaled, connections));
   }
 
   /** How many threads a pool has. */
@@ -43,13 +50,18 @@ public record LimitSettings(
 
   /** Processors to size pools for, at least 1. */
   public int processors() {
-    return cpu > 0 ? cpu : Math.min(8, Runtime.getRuntime().availableProcessors());
+    return processors(HostShare.current());
+  }
+
+  /** A set {@code memory} bounds the threads as a container of that size would. */
+  public int processors(HostShare host) {
+    long bytes = memory.bytes(host.hostBytes(), host.hostBytes());
+    return cpu > 0 ? cpu : new HostShare(host.hostProcessors(), bytes).processors();
   }
 
   /**
    * What a node divides its processors over. Every pool whose threads compute or move bytes is
-   * here, and nothing else asks how many processors there are: {@link LimitSettings#threads} says
-   * how many threads a pool has.
+   * here. {@link LimitSettings#threads} says how many threads a pool has.
    */
   public enum Pool {
     REQUESTS("requests and fills (carriers of virtual threads)", "as many", 1, cpus -> cpus),

@@ -4,13 +4,16 @@ import static io.blockring.node.config.Settings.check;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.flow.HostShare;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.units.ByteSize;
+import io.blockring.origin.OriginLimits;
 import io.blockring.store.StoreSettings;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -158,11 +161,17 @@ public record NodeSettings(
 
   /** How many files may be open at the same time. */
   public long openFilesNeeded() {
+    List<VolumeOrigin> origins =
+        volumes.values().stream().flatMap(volume -> volume.places().stream()).toList();
+    // Origins without a limit of their own share the buffers, so only one is at its limit.
+    int usual = OriginLimits.DEFAULT.maxConcurrentRequests();
     long requests =
-        volumes.values().stream()
-            .flatMap(volume -> volume.places().stream())
-            .mapToLong(VolumeOrigin::maxConcurrentRequests)
-            .sum();
+        origins.stream()
+                .mapToLong(VolumeOrigin::maxConcurrentRequests)
+                .map(set -> set > 0 ? set : usual)
+                .sum()
+            + HostShare.requests(MemoryPlan.of(this).inFlightBytes())
+            - usual;
     long disks = store.disksOr(node).size();
     long segments =
         Math.min(store.budgetBytes(node) / SEGMENT_BYTES, StoreSettings.FILES_PER_DISK * disks);

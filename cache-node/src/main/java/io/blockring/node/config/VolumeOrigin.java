@@ -1,6 +1,7 @@
 package io.blockring.node.config;
 
 import com.fasterxml.jackson.annotation.JsonAnySetter;
+import io.blockring.client.flow.HostShare;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginLocation;
@@ -37,7 +38,12 @@ public record VolumeOrigin(
     if (!url.isEmpty()) {
       var _ = settings(url, endpoint, options);
     }
-    var _ = limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter);
+    Settings.check(
+        maxConcurrentRequests >= 0 && maxConcurrentRequests <= 10_000,
+        "maxConcurrentRequests",
+        maxConcurrentRequests,
+        "between 0 and 10000");
+    var _ = limits(1, connectTimeout, requestTimeout, hedgeAfter);
   }
 
   private static OriginSettings settings(String url, String endpoint, Map<String, String> options) {
@@ -71,7 +77,18 @@ public record VolumeOrigin(
     return plainSettings()
         .withCredentials(credentials.resolve(node).forProvider())
         .withIdentityMode(volume.identity())
-        .withLimits(limits(maxConcurrentRequests, connectTimeout, requestTimeout, hedgeAfter));
+        .withLimits(limits(requests(node), connectTimeout, requestTimeout, hedgeAfter));
+  }
+
+  /** Returns how many requests a node sends to this origin at the same time. */
+  public int requests(NodeSettings node) {
+    if (maxConcurrentRequests > 0) {
+      return maxConcurrentRequests;
+    }
+    // Each request to a directory takes a platform thread.
+    return location().url().startsWith("file:")
+        ? HostShare.scale(OriginLimits.DEFAULT.maxConcurrentRequests(), node.limits().processors())
+        : HostShare.requests(MemoryPlan.of(node).inFlightBytes());
   }
 
   /** Returns whether the volume has this origin. */

@@ -109,7 +109,7 @@ public final class VolumeFactory {
         copies,
         new Breaker(FIRST_PAUSE, LONGEST_PAUSE, System::nanoTime),
         timeout,
-        set.origin().maxConcurrentRequests(),
+        limits.maxConcurrentRequests(),
         System::nanoTime);
   }
 

@@ -153,7 +153,7 @@ store:
 # Blocks in the node's memory.
 memory:
   # Bytes of other members' blocks kept in memory, or a share of limits.memory: 25%. 0 keeps none.
-  # auto: what heap, JVM and limits.bytesInFlight leave of limits.memory, at most 256MiB.
+  # auto: what heap, JVM and limits.bytesInFlight leave of limits.memory, at most 1/256 of the host's memory (256MiB to 4GiB).
   size: auto
 
   # Unit in which blocks are kept and evicted there.
@@ -162,18 +162,20 @@ memory:
 # What the node may take from its host.
 limits:
   # What the process may take of memory, heap and all, or a share of what the host or container has: 50%. Page cache
-  # is not in it. auto: what the heap (-Xmx), the JVM and 512MiB of blocks need, at most 75%.
+  # is not in it. auto: what the heap, the JVM, bytesInFlight and memory.size need, at most 75%.
   memory: auto
 
   # Bytes of replies and fills in flight in the whole process, or a share of limits.memory. Requests beyond it wait,
-  # then are answered 503. auto: half of what heap and JVM leave of limits.memory, at most 256MiB.
+  # then are answered 503. auto: half of what heap and JVM leave of limits.memory, at most 1/256 of the host's memory
+  # (256MiB to 4GiB). The requests to an origin and the connections to a member follow it.
   bytesInFlight: auto
 
-  # Processors to size every pool of threads for, see Threads below. 0: as many as the JVM sees, at most 8.
-  # The JVM's own threads (collector, compilers) follow -XX:ActiveProcessorCount.
+  # Processors to size every pool of threads for, see Threads below. 0: a quarter of those that the JVM sees, but all up
+  # to 8. Beyond 8, the limits of the S3 port and the concurrent sends of the block port grow with it.
   cpu: 0                        # at least 0
 
   # Connections of the block port, and again of the control port. Members can always have half of a full port.
+  # The S3 port has 128 for each processor of cpu, up to this many, and always at least 1024.
   connections: 4096             # at least 1
 
   # What this node's pages of the metadata cache may take of the disk with node.stateDir. A name takes about 80 bytes on
@@ -239,8 +241,9 @@ volumes:
       # How to sign requests: the keys of section credentials.
       credentials: *credentials
 
-      # Requests to this place at the same time.
-      maxConcurrentRequests: 64 # 1 to 10000
+      # Requests to this place at the same time, from each node. 0: one for each 4MiB of limits.bytesInFlight; for a
+      # directory, 8 for each processor of limits.cpu; in both cases at least 64.
+      maxConcurrentRequests: 0  # 0 to 10000
 
       # Longest wait for a connection.
       connectTimeout: 3s        # 1ms to 10m

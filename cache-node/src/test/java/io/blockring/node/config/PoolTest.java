@@ -2,6 +2,7 @@ package io.blockring.node.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.flow.HostShare;
 import io.blockring.node.config.LimitSettings.Pool;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ class PoolTest {
   @Test
   void without_a_limit_no_pool_that_readers_wait_for_is_alone() throws Exception {
     LimitSettings limits = limits(0);
-    assertThat(limits.processors()).isBetween(1, 8);
+    assertThat(limits.processors()).isEqualTo(HostShare.current().processors());
     assertThat(limits.threads(Pool.BLOCK_LOOPS)).isGreaterThanOrEqualTo(2);
     assertThat(limits.threads(Pool.S3_LOOPS)).isGreaterThanOrEqualTo(2);
     assertThat(limits.threads(Pool.DISK_READS)).isGreaterThanOrEqualTo(4);

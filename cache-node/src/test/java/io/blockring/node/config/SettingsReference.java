@@ -43,16 +43,16 @@ final class SettingsReference {
 
       ## Threads
 
-      `limits.cpu` sizes every pool whose threads compute or move bytes. Without it a node takes as many processors as the
-      JVM sees, at most 8, and has at least two event loops for each port of readers, four readers and two writers for each
-      disk.
+      `limits.cpu` sizes every pool whose threads compute or move bytes. Without it a node takes
+      [its share of the host](../operate/limits.md#the-default-share), and has at least two event loops for each port of
+      readers, four readers and two writers for each disk.
 
       Other threads mostly sleep: about twenty of Hazelcast; three of each disk (flush, scrub, pages); one each for the
       admin port, membership, the cluster state, alarms of buckets and peers, and files of the state directory. A volume on a
       directory has as many threads as `origin.maxConcurrentRequests`, which wait for its file system.
       """;
 
-  private static final int[] CPUS = {2, 16, 64};
+  private static final int[] CPUS = {2, 8, 32};
 
   private SettingsReference() {}
 

@@ -186,7 +186,7 @@ class SettingsTest {
             volumes:
               m: {origin: {url: ftp://x}, blockBytes: 3MiB, replicas: 4, importSchedule: 0 25 * * *}
               n: {freshness: always, blockBytes: 8MiB}
-              o: {origin: {region: eu}, source: {url: s3://dd, maxConcurrentRequests: 0}}
+              o: {origin: {region: eu}, source: {url: s3://dd, maxConcurrentRequests: -1}}
               p: {origin: {url: s3://bb}, source: {url: "s3://bb/"}}
               q: {origin: s3://bb}
               r: {origin: {url: file:///bb}, source: {url: s3://cc}, mirror: {rate: 1KiB}}
@@ -210,7 +210,8 @@ class SettingsTest {
         .anySatisfy(p -> assertThat(p).contains(":6: volumes.n.blockBytes: 8MiB", "and 4MiB"))
         .anySatisfy(p -> assertThat(p).contains(":6: volumes.n.origin.url: is not set, nor"))
         .anySatisfy(p -> assertThat(p).contains(":7: volumes.o.origin.url: is not set, but other"))
-        .anySatisfy(p -> assertThat(p).contains("o.source.maxConcurrentRequests: 0 is not between"))
+        .anySatisfy(
+            p -> assertThat(p).contains("o.source.maxConcurrentRequests: -1 is not between"))
         .anySatisfy(p -> assertThat(p).contains(":8: volumes.p.origin.url: s3://bb", "overlap"))
         .anySatisfy(p -> assertThat(p).contains(":9: volumes.q.origin takes keys and values (url,"))
         .anySatisfy(p -> assertThat(p).contains("file:///bb cannot be a mirror's own bucket"))

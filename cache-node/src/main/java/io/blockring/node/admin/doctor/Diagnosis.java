@@ -88,6 +88,8 @@ enum Diagnosis {
   MEMORY_LOW(
       Severity.WARNING, "Give the node's container or unit more memory, or lower limits.memory."),
   PROCESSORS_LOW(Severity.WARNING, "Lower limits.cpu, or raise the node's CPU quota."),
+  HOST_HELD_BACK(
+      Severity.NOTE, "Raise or remove that limit, unless the node is meant to take so little."),
   KERNEL_OLD(
       Severity.NOTE,
       "Upgrade hosts that run cachectl mount to Linux 6.9 or later. Nodes do not need that."),

@@ -1,7 +1,9 @@
 package io.blockring.node.admin.doctor;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.blockring.client.flow.HostShare;
 import io.blockring.client.units.ByteSize;
+import io.blockring.node.config.Amount;
 import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.serve.http.HttpPort;
@@ -13,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,10 +25,12 @@ public final class HostChecks {
   private static final Pattern RELEASE = Pattern.compile("(\\d+)\\.(\\d+)");
   private static final int[] RELEASE_FOR_MOUNTS = {6, 9};
 
+  private static final String CONTAINER = "the limit of the node's container or unit";
+
   private HostChecks() {}
 
   /** Checks open files, memory and processors. The JVM takes cgroups into account. */
-  public static List<Finding> limits(NodeSettings settings, MemoryPlan memory) {
+  public static List<Finding> limits(NodeSettings settings, MemoryPlan memory) throws IOException {
     UnixOperatingSystemMXBean system =
         ManagementFactory.getPlatformMXBean(UnixOperatingSystemMXBean.class);
     List<Finding> findings = new ArrayList<>();
@@ -37,8 +42,8 @@ public final class HostChecks {
               "",
               "the node may open %d files, but may need %d".formatted(allowedFiles, neededFiles)));
     }
-    long hostBytes = system.getTotalMemorySize();
-    long nodeBytes = memory.totalBytes(Runtime.getRuntime().maxMemory());
+    long hostBytes = HostShare.current().hostBytes();
+    long nodeBytes = memory.totalBytes();
     if (nodeBytes > hostBytes / 4 * 3) {
       findings.add(
           Diagnosis.MEMORY_LOW.of(
@@ -54,7 +59,70 @@ public final class HostChecks {
               "limits.cpu is %d, but the node gets only %d"
                   .formatted(settings.limits().cpu(), processors)));
     }
+    findings.addAll(heldBack(settings, memory, HostShare.current(), wholeHost()));
     return findings;
+  }
+
+  /**
+   * Names each limit that leaves the node at most half of its default share of a large host.
+   *
+   * @param seen what the JVM sees
+   * @param whole what the host has outside a container
+   */
+  static List<Finding> heldBack(
+      NodeSettings settings, MemoryPlan memory, HostShare seen, HostShare whole) {
+    List<Finding> findings = new ArrayList<>();
+    int processors = settings.limits().processors(seen);
+    if (whole.processors() > HostShare.BASE_PROCESSORS && processors <= whole.processors() / 2) {
+      boolean isSet = settings.limits().cpu() > 0;
+      findings.add(
+          heldBack(
+              isSet ? "limits.cpu" : processors < seen.processors() ? "limits.memory" : CONTAINER,
+              "threads for %d processors".formatted(processors),
+              whole.processors()));
+    }
+    if (whole.bufferBytes() <= HostShare.BASE_BUFFER_BYTES) {
+      return findings;
+    }
+    if (memory.inFlightBytes() <= whole.bufferBytes() / 2) {
+      boolean isSet = settings.limits().bytesInFlight().unit() != Amount.Unit.AUTO;
+      boolean isSqueezed = memory.inFlightBytes() < seen.bufferBytes();
+      findings.add(
+          heldBack(
+              isSet ? "limits.bytesInFlight" : isSqueezed ? "limits.memory" : CONTAINER,
+              ByteSize.rounded(memory.inFlightBytes()) + " in flight",
+              ByteSize.rounded(whole.bufferBytes())));
+    }
+    int requests = HostShare.requests(whole.bufferBytes());
+    new TreeMap<>(settings.volumes())
+        .forEach(
+            (name, volume) -> {
+              int set = volume.authoritativeOrigin().maxConcurrentRequests();
+              if (set > 0 && set <= requests / 2) {
+                String limit = "maxConcurrentRequests of /" + name;
+                findings.add(heldBack(limit, set + " requests to the origin", requests));
+              }
+            });
+    return findings;
+  }
+
+  private static Finding heldBack(String limit, String allowed, Object usual) {
+    return Diagnosis.HOST_HELD_BACK.of(
+        limit,
+        "%s allows %s, but the default share of this host is %s".formatted(limit, allowed, usual));
+  }
+
+  /** Linux shows a container the processors and the memory of its host in these files. */
+  private static HostShare wholeHost() throws IOException {
+    long processors =
+        Files.readAllLines(Path.of("/proc/stat")).stream()
+            .filter(line -> line.matches("cpu\\d.*"))
+            .count();
+    String total = Files.readAllLines(Path.of("/proc/meminfo")).getFirst();
+    long bytes = 1024 * Long.parseLong(total.replaceAll("\\D", ""));
+    HostShare seen = HostShare.current();
+    return new HostShare(
+        Math.max((int) processors, seen.hostProcessors()), Math.max(bytes, seen.hostBytes()));
   }
 
   /** Checks the kernel's release and settings. */

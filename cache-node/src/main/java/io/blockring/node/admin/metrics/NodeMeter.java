@@ -243,7 +243,8 @@ public enum NodeMeter {
   BLOCK_PORT_CONNECTIONS(Type.GAUGE, "Connections open on the block port."),
   BLOCK_PORT_IN_FLIGHT(Type.GAUGE, "Requests being answered on the block port."),
   BLOCK_PORT_QUEUED(
-      Type.GAUGE, "Requests that wait because the block port is sending 16 whole blocks."),
+      Type.GAUGE,
+      "Requests that wait because the block port sends as many whole blocks as it may."),
   BLOCK_PORT_SHED(
       Type.COUNTER, "Connections and requests refused there because a limit was reached."),
   BLOCK_PORT_BROKEN_OFF(Type.COUNTER, "Replies broken off after their head had left."),

@@ -27,10 +27,7 @@ import java.util.function.Supplier;
  * blocks from {@link ServedBlocks}.
  */
 public final class BlockPort implements AutoCloseable {
-  /**
-   * SO_SNDBUF is bounded, because the kernel's own growth doubles the CPU per byte. It must be at
-   * least the bandwidth times the round trip of one connection.
-   */
+  /** See {@link HttpPort}. */
   private static final int SEND_BUFFER_BYTES = 256 * 1024;
 
   private final BlockPortSettings settings;
@@ -81,7 +78,7 @@ public final class BlockPort implements AutoCloseable {
             counters,
             verifier,
             new Permits("block-checks", settings.verifyThreads() + settings.verifyQueue()),
-            new SendQueue(settings.permitTimeout(), counters.queued),
+            new SendQueue(settings.eventLoops(), settings.permitTimeout(), counters.queued),
             new ConnectionLimit("block", settings.maxConnections(), counters.shed),
             new ReadLog(),
             ringFingerprint,

@@ -15,13 +15,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a port send 16 whole blocks concurrently; further replies wait, in fair shares. The first
- * readers of a crowd finish early and go on to other owners, so the crowd does not walk in step
- * behind one network link. The port's connection limit bounds the queue. See ADR 0028. Safe for
- * many threads.
+ * Lets a port send a bounded number of whole blocks concurrently; further replies wait, in fair
+ * shares. The first readers of a crowd finish early and go on to other owners, so the crowd does
+ * not walk in step behind one network link. The port's connection limit bounds the queue. See ADR
+ * 0028. Safe for many threads.
  */
 final class SendQueue {
-  static final int MAX_CONCURRENT = 16;
+  private static final int MIN_CONCURRENT = 16;
+  private static final int CONCURRENT_PER_LOOP = 4;
 
   /** A reply waits this many permit timeouts at most, however many slow readers are ahead of it. */
   private static final int LONGEST_WAIT = 20;
@@ -35,7 +36,7 @@ final class SendQueue {
   private final LongAdder queued;
   private volatile long smallRangeNanos = System.nanoTime() - SMALL_RANGES_NANOS;
 
-  private final Permits sending = new Permits("block-sends", MAX_CONCURRENT);
+  private final Permits sending;
 
   /** The members that last received a block while other replies waited. */
   private final ConcurrentMap<BlockKey, List<String>> copies =
@@ -46,7 +47,9 @@ final class SendQueue {
           .<BlockKey, List<String>>build()
           .asMap();
 
-  SendQueue(Duration permitTimeout, LongAdder queued) {
+  SendQueue(int eventLoops, Duration permitTimeout, LongAdder queued) {
+    this.sending =
+        new Permits("block-sends", Math.max(MIN_CONCURRENT, CONCURRENT_PER_LOOP * eventLoops));
     this.timeoutNanos = permitTimeout.toNanos();
     this.queued = queued;
   }

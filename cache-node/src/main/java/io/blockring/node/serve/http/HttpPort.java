@@ -8,6 +8,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.socket.SocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -44,7 +45,7 @@ public final class HttpPort<C extends HttpConnection> {
 
   /**
    * @param loops are closed with the port
-   * @param sendBufferBytes {@code SO_SNDBUF} of each connection
+   * @param sendBufferBytes how many bytes of a connection may wait in the kernel to be sent
    * @param accept adds TLS to a new socket where needed, then makes its connection
    */
   public HttpPort(
@@ -63,7 +64,6 @@ public final class HttpPort<C extends HttpConnection> {
             .childOption(ChannelOption.ALLOCATOR, allocator)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-            .childOption(ChannelOption.SO_SNDBUF, sendBufferBytes)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
                 new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES)
@@ -75,6 +75,7 @@ public final class HttpPort<C extends HttpConnection> {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel accepted) {
+                    boundUnsent(accepted, sendBufferBytes);
                     C connection = accept.apply(accepted);
                     connections.add(connection);
                     accepted.closeFuture().addListener(_ -> closed(connection));
@@ -84,6 +85,22 @@ public final class HttpPort<C extends HttpConnection> {
                     }
                   }
                 });
+  }
+
+  /**
+   * On this host the send buffer is fixed, because the kernel's own growth doubles the CPU per
+   * byte. Over a network it must hold a round trip's bytes, so the kernel tunes it. Only the unsent
+   * bytes are bounded there, so that a slow reader still shows at once.
+   */
+  private static void boundUnsent(Channel socket, int bytes) {
+    if (socket.remoteAddress() instanceof InetSocketAddress reader
+        && socket.localAddress() instanceof InetSocketAddress own
+        && !reader.getAddress().isLoopbackAddress()
+        && !reader.getAddress().equals(own.getAddress())) {
+      socket.config().setOption(EpollChannelOption.TCP_NOTSENT_LOWAT, (long) bytes);
+    } else {
+      socket.config().setOption(ChannelOption.SO_SNDBUF, bytes);
+    }
   }
 
   /**

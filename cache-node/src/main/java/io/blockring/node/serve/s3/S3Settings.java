@@ -35,7 +35,7 @@ public record S3Settings(
    *     send buffers
    * @param maxHeaderBytes the limit for the request line and all headers together
    * @param eventLoops threads that move bytes between buffers and sockets
-   * @param sendBufferBytes of each socket ({@code SO_SNDBUF})
+   * @param sendBufferBytes see {@link io.blockring.node.serve.http.HttpPort}
    */
   public record Limits(
       int maxConnections,
@@ -48,11 +48,20 @@ public record S3Settings(
       int sendBufferBytes)
       implements RequestRunner.Limits {
 
-    /** The limits of a node. No setting changes them. */
+    /** Returns the limits of a node with these settings. */
+    public static Limits of(LimitSettings node) {
+      return of(node.threads(LimitSettings.Pool.S3_LOOPS), node.s3Connections());
+    }
+
+    /** Returns the limits of a node with up to 8 processors. */
     public static Limits of(int eventLoops) {
+      return of(eventLoops, LimitSettings.BASE_S3_CONNECTIONS);
+    }
+
+    private static Limits of(int eventLoops, int connections) {
       return new Limits(
-          LimitSettings.S3_CONNECTIONS,
-          256,
+          connections,
+          connections / 4,
           Duration.ofSeconds(30),
           16 * 1024,
           Duration.ofSeconds(30),

@@ -146,7 +146,7 @@ class SendQueueTest {
   @Test
   void chunks_are_small_while_a_crowd_waits_or_small_ranges_come() {
     LongAdder queued = new LongAdder();
-    SendQueue queue = new SendQueue(Duration.ofHours(1), queued);
+    SendQueue queue = new SendQueue(1, Duration.ofHours(1), queued);
     long now = System.nanoTime();
     assertThat(queue.chunkBytes(now)).isEqualTo(BlockTransfer.LARGE_CHUNK_BYTES);
 

@@ -1,0 +1,90 @@
+package io.blockring.node.serve.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.socket.SocketChannel;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Test;
+
+class HttpPortTest {
+  private static final int BYTES = 50_000;
+
+  private record Buffers(int sendBytes, long unsentBytes) {}
+
+  private static final class Silent extends HttpConnection {
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    Silent(SocketChannel channel, ConnectionLimit limit) {
+      super(channel, new Limits(1024, LONG, LONG, LONG), limit);
+    }
+
+    @Override
+    protected void onRequest(byte[] head) {}
+
+    @Override
+    protected void onBadHead(BadHead kind, String message) {}
+
+    @Override
+    protected void onTick(long nowNanos, boolean isStalled) {}
+
+    @Override
+    protected void onClosed() {}
+  }
+
+  @Test
+  void a_reader_on_loopback_gets_a_fixed_send_buffer() throws Exception {
+    // Linux doubles the value.
+    assertThat(buffersFor(InetAddress.getLoopbackAddress())).isEqualTo(new Buffers(2 * BYTES, 0));
+  }
+
+  @Test
+  void the_kernel_tunes_the_buffer_of_another_host() throws Exception {
+    Optional<InetAddress> other =
+        NetworkInterface.networkInterfaces()
+            .flatMap(NetworkInterface::inetAddresses)
+            .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
+            .findFirst();
+    assumeTrue(other.isPresent(), "this host has only loopback");
+    Buffers buffers = buffersFor(other.get());
+    assertThat(buffers.sendBytes()).isNotEqualTo(2 * BYTES);
+    assertThat(buffers.unsentBytes()).isEqualTo(BYTES);
+  }
+
+  private static Buffers buffersFor(InetAddress reader) throws Exception {
+    assumeTrue(Epoll.isAvailable(), "no epoll");
+    CompletableFuture<Buffers> seen = new CompletableFuture<>();
+    ConnectionLimit limit = new ConnectionLimit("test", 8, new LongAdder());
+    HttpPort<Silent> port =
+        new HttpPort<>(
+            new EventLoops("test", 1, true),
+            limit,
+            ByteBufAllocator.DEFAULT,
+            BYTES,
+            socket -> {
+              seen.complete(
+                  new Buffers(
+                      socket.config().getOption(ChannelOption.SO_SNDBUF),
+                      socket.config().getOption(EpollChannelOption.TCP_NOTSENT_LOWAT)));
+              return new Silent(socket, limit);
+            });
+    try (Socket _ =
+        new Socket(InetAddress.getLoopbackAddress(), port.bind("127.0.0.1", 0), reader, 0)) {
+      return seen.get(1, TimeUnit.MINUTES);
+    } finally {
+      port.close(Duration.ZERO);
+    }
+  }
+}
