@@ -100,6 +100,7 @@ seccompProfile: {type: RuntimeDefault}
 {{/* The node's own folders on its server. */}}
 {{- define "blockring.folders" -}}
 - {name: state, mountPath: /var/lib/blockring, subPath: {{ include "blockring.uniqueName" . }}}
+- {name: run, mountPath: /run/blockring}
 {{- range $index, $disk := .Values.disks }}
 - {name: disk-{{ $index }}, mountPath: /disks{{ $disk.path }}, subPath: {{ include "blockring.uniqueName" $ }}}
 {{- end }}

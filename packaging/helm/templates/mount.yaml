@@ -54,6 +54,8 @@ spec:
             - {name: chart, mountPath: /etc/chart}
             - {name: credentials, mountPath: /etc/blockring}
             - {name: tmp, mountPath: /tmp}
+            # The server's node sends its blocks without encryption through a socket there.
+            - {name: run, mountPath: /run/blockring, readOnly: true}
             - {name: host, mountPath: {{ .Values.mount.hostPath }}, mountPropagation: Bidirectional}
             # The mount sets the kernel's read-ahead there. A pod's own /sys can be read-only.
             - {name: bdi, mountPath: /sys/devices/virtual/bdi}
@@ -71,6 +73,7 @@ spec:
               - {key: {{ . }}, path: {{ . }}}
               {{- end }}
         - {name: tmp, emptyDir: {}}
+        - {name: run, hostPath: {path: /run/blockring.{{ include "blockring.uniqueName" . }}, type: DirectoryOrCreate}}
         - {name: host, hostPath: {path: {{ .Values.mount.hostPath }}, type: DirectoryOrCreate}}
         - {name: bdi, hostPath: {path: /sys/devices/virtual/bdi, type: Directory}}
         {{- with $fileCache }}

@@ -1,5 +1,7 @@
 package io.blockring.node;
 
+import io.blockring.client.peer.LocalSocket;
+import io.blockring.client.peer.PeerAddress;
 import io.blockring.node.admin.http.AdminAccess;
 import io.blockring.node.admin.http.AdminServer;
 import io.blockring.node.admin.http.Route;
@@ -131,7 +133,9 @@ final class Ports {
     admin.sampler.watch(port::traces);
     PeerMeters.bindPort(node.metrics, port.counters());
     try {
-      return port.bind(host, settings.ports().blocks());
+      int number = port.bind(host, settings.ports().blocks());
+      port.bindLocal(LocalSocket.ofHost(), new PeerAddress(settings.advertisedHost(), number));
+      return number;
     } catch (IOException e) {
       throw StartException.port("block port", "ports.blocks", host, settings.ports().blocks(), e);
     }

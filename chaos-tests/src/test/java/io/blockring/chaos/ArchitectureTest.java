@@ -97,7 +97,8 @@ class ArchitectureTest {
                   // gRPC needs Netty's channel for a Unix socket. See ADR 0043.
                   "mount.csi.CsiPlugin",
                   // gRPC takes the version and the sessions of TLS only from Netty's settings.
-                  "node.serve.control.ControlServer")),
+                  "node.serve.control.ControlServer",
+                  "client.cluster.ControlChannels")),
           entry("io.micrometer", List.of("node.admin.metrics")),
           entry("net.jpountz", List.of("store.compression")),
           entry("org.bouncycastle", List.of("client.credentials.CertificateAuthority")),

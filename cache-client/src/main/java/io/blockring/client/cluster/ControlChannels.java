@@ -3,16 +3,18 @@ package io.blockring.client.cluster;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.peer.TlsEngines;
 import io.grpc.BindableService;
-import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
-import io.grpc.TlsChannelCredentials;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -20,6 +22,7 @@ import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,10 +82,12 @@ final class ControlChannels implements AutoCloseable {
     if (address.equals(ControlAddress.SELF)) {
       return InProcessChannelBuilder.forName(selfName).executor(executor).build();
     }
-    NettyChannelBuilder channel =
-        credentials instanceof PeerCredentials.Mtls(PeerTls tls)
-            ? NettyChannelBuilder.forAddress(address.host(), address.port(), encrypted(tls))
-            : NettyChannelBuilder.forAddress(address.host(), address.port()).usePlaintext();
+    NettyChannelBuilder channel = NettyChannelBuilder.forAddress(address.host(), address.port());
+    if (credentials instanceof PeerCredentials.Mtls(PeerTls tls)) {
+      channel.sslContext(encrypted(tls));
+    } else {
+      channel.usePlaintext();
+    }
     if (credentials instanceof PeerCredentials.Token token) {
       InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
           channel,
@@ -100,11 +105,13 @@ final class ControlChannels implements AutoCloseable {
         .build();
   }
 
-  private static ChannelCredentials encrypted(PeerTls tls) {
-    return TlsChannelCredentials.newBuilder()
-        .keyManager(tls.identity())
-        .trustManager(tls.authority())
-        .build();
+  /** gRPC would choose BoringSSL by itself, even for a key that BoringSSL does not take. */
+  private static SslContext encrypted(PeerTls tls) {
+    try {
+      return GrpcSslContexts.configure(TlsEngines.forClient(tls), SslProvider.JDK).build();
+    } catch (SSLException e) {
+      throw new IllegalStateException("every Java platform has " + PeerTls.PROTOCOL, e);
+    }
   }
 
   @Override

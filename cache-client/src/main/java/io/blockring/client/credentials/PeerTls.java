@@ -54,7 +54,9 @@ public final class PeerTls {
     return authority;
   }
 
-  /** Creates the engine of a port, which refuses callers without a certificate of the authority. */
+  /**
+   * Creates a JDK engine for a port, which refuses callers without a certificate of the authority.
+   */
   public SSLEngine serverEngine() {
     SSLEngine engine = context.createSSLEngine();
     engine.setEnabledProtocols(PROTOCOLS);
@@ -63,7 +65,7 @@ public final class PeerTls {
     return engine;
   }
 
-  /** Creates the engine of a caller. The host and the port only name a session to resume. */
+  /** Creates a JDK engine for a caller. The host and the port only name a session to resume. */
   public SSLEngine clientEngine(String host, int port) {
     SSLEngine engine = context.createSSLEngine(host, port);
     engine.setUseClientMode(true);

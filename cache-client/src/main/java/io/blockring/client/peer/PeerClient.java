@@ -46,7 +46,7 @@ public final class PeerClient implements AutoCloseable {
   private static final int MAX_COPIES_ASKED = 3;
 
   private final PeerSettings settings;
-  private final PeerCredentials credentials;
+  private final PeerConnections.Login login;
   // Empty in a process that is no node.
   private final String memberId;
   private final OtherRing otherRing;
@@ -82,7 +82,7 @@ public final class PeerClient implements AutoCloseable {
 
   private PeerClient(
       PeerSettings settings, PeerCredentials credentials, OtherRing otherRing, String memberId) {
-    this.credentials = credentials;
+    this.login = PeerConnections.Login.of(credentials, !memberId.isEmpty());
     this.memberId = memberId;
     this.settings = settings;
     this.otherRing = otherRing;
@@ -381,7 +381,7 @@ public final class PeerClient implements AutoCloseable {
     return known != null
         ? known
         : peers.computeIfAbsent(
-            peer, p -> new PeerConnections(p, settings, credentials, names, watchdog, counters));
+            peer, p -> new PeerConnections(p, settings, login, names, watchdog, counters));
   }
 
   /** Closes all connections. Reads that are waiting fail. */

@@ -1,12 +1,14 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TokenHandshake;
 import io.blockring.client.read.ReadScope;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
 import java.nio.channels.ClosedByInterruptException;
@@ -32,7 +34,7 @@ final class PeerConnection implements Watchdog.Watched {
   private final PeerAddress peer;
   private final SocketChannel socket;
   // The socket itself, or TLS over it.
-  private ByteChannel channel;
+  private volatile ByteChannel channel;
   private final PeerConnections pool;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BlockWire.MAX_HEAD_BYTES).limit(0);
   private final AtomicLong overdueAt = new AtomicLong(NOT_WAITING);
@@ -54,12 +56,16 @@ final class PeerConnection implements Watchdog.Watched {
     this.scope = scope;
   }
 
-  static PeerConnection open(
-      PeerConnections pool, InetSocketAddress address, PeerCredentials credentials, ReadScope scope)
+  /** Connects to a block port, or to a {@link LocalSocket}. */
+  static PeerConnection open(PeerConnections pool, SocketAddress address, ReadScope scope)
       throws PeerFault {
     PeerConnection connection;
     try {
-      connection = new PeerConnection(pool, SocketChannel.open(), scope);
+      SocketChannel socket =
+          address instanceof UnixDomainSocketAddress
+              ? SocketChannel.open(StandardProtocolFamily.UNIX)
+              : SocketChannel.open().setOption(StandardSocketOptions.TCP_NODELAY, true);
+      connection = new PeerConnection(pool, socket, scope);
     } catch (IOException e) {
       throw new PeerFault(
           PeerFault.Kind.GIVEN_UP, "no socket for " + pool.peer + ": " + e.getMessage());
@@ -67,7 +73,7 @@ final class PeerConnection implements Watchdog.Watched {
     pool.opened(connection);
     pool.watchdog.began();
     try {
-      connection.connect(address, credentials);
+      connection.connect(address);
       return connection;
     } catch (PeerFault e) {
       connection.close();
@@ -77,27 +83,34 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  private void connect(InetSocketAddress address, PeerCredentials credentials) throws PeerFault {
+  private void connect(SocketAddress address) throws PeerFault {
     long timeout = pool.settings.connectTimeout().toNanos();
-    await(
-        "connecting to",
-        timeout,
-        () -> socket.setOption(StandardSocketOptions.TCP_NODELAY, true).connect(address));
+    await("connecting to", timeout, () -> socket.connect(address));
     // A handshake gets more time: both sides compute, perhaps for many connections at once.
-    if (credentials instanceof PeerCredentials.Mtls(PeerTls tls)) {
-      await("the TLS handshake with", 3 * timeout, () -> handshake(tls));
-    } else if (credentials instanceof PeerCredentials.Token token) {
+    TlsEngines tls = pool.login.tls();
+    if (tls != null) {
+      boolean isLocal = address instanceof UnixDomainSocketAddress;
+      await("the TLS handshake with", 3 * timeout, () -> handshake(tls, isLocal));
+    } else if (pool.login.credentials() instanceof PeerCredentials.Token token) {
       await(
           "the token handshake with",
           3 * timeout,
-          () -> handshake(token.connect(peer.host(), address)));
+          () -> handshake(token.connect(peer.host(), (InetSocketAddress) address)));
     }
   }
 
-  private void handshake(PeerTls tls) throws IOException {
-    TlsChannel encrypted = new TlsChannel(socket, tls.clientEngine(peer.host(), peer.port()));
-    encrypted.handshake();
+  private void handshake(TlsEngines tls, boolean isLocal) throws IOException {
+    TlsChannel encrypted = new TlsChannel(socket, tls.newEngine());
     channel = encrypted;
+    encrypted.handshake();
+    if (isLocal) {
+      ByteBuffer last = ByteBuffer.allocate(1);
+      if (encrypted.read(last) != 1 || last.get(0) != LocalSocket.PLAIN_FROM_HERE) {
+        throw new IOException("the local socket has not accepted this reader");
+      }
+      channel = socket;
+      encrypted.releaseEngine();
+    }
   }
 
   private void handshake(TokenHandshake handshake) throws IOException {
@@ -403,7 +416,7 @@ final class PeerConnection implements Watchdog.Watched {
   public void close() {
     pool.closed(this);
     try {
-      socket.close();
+      channel.close();
     } catch (IOException e) {
       // The socket is not used again, so a failure to close it changes nothing.
     }

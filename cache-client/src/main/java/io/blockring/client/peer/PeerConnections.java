@@ -1,8 +1,10 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
+import java.net.UnixDomainSocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -15,9 +17,24 @@ import org.jspecify.annotations.Nullable;
  * finds no idle connection opens a new one.
  */
 final class PeerConnections {
+  /**
+   * How the connections of one client begin.
+   *
+   * @param tls null without a certificate
+   * @param local null where all connections must go to the block port
+   */
+  record Login(PeerCredentials credentials, @Nullable TlsEngines tls, @Nullable LocalSocket local) {
+    /** Members encrypt what they send each other, also on one host. */
+    static Login of(PeerCredentials credentials, boolean isMember) {
+      return credentials instanceof PeerCredentials.Mtls(PeerTls tls)
+          ? new Login(credentials, TlsEngines.ofCaller(tls), isMember ? null : LocalSocket.ofHost())
+          : new Login(credentials, null, null);
+    }
+  }
+
   final PeerAddress peer;
   final PeerSettings settings;
-  private final PeerCredentials credentials;
+  final Login login;
   private final PeerNames names;
   final Watchdog watchdog;
   private final PeerCounters counters;
@@ -29,13 +46,13 @@ final class PeerConnections {
   PeerConnections(
       PeerAddress peer,
       PeerSettings settings,
-      PeerCredentials credentials,
+      Login login,
       PeerNames names,
       Watchdog watchdog,
       PeerCounters counters) {
     this.peer = peer;
     this.settings = settings;
-    this.credentials = credentials;
+    this.login = login;
     this.names = names;
     this.watchdog = watchdog;
     this.counters = counters;
@@ -98,16 +115,30 @@ final class PeerConnections {
 
   private PeerConnection connect(ReadScope scope) throws PeerFault {
     try {
-      long timeout =
-          Math.min(settings.connectTimeout().toNanos(), scope.deadlineNanos() - System.nanoTime());
-      PeerConnection connection =
-          PeerConnection.open(this, names.resolve(peer, timeout), credentials, scope);
+      PeerConnection connection = open(scope);
       counters.connections.increment();
       return connection;
     } catch (PeerFault e) {
       counters.failedConnections.increment();
       throw e;
     }
+  }
+
+  private PeerConnection open(ReadScope scope) throws PeerFault {
+    LocalSocket local = login.local();
+    if (local != null && local.belongsTo(peer)) {
+      try {
+        return PeerConnection.open(this, UnixDomainSocketAddress.of(local.socket()), scope);
+      } catch (PeerFault fault) {
+        // A node that is silent here is silent at its port too.
+        if (fault.kind() != PeerFault.Kind.BROKEN) {
+          throw fault;
+        }
+      }
+    }
+    long timeout =
+        Math.min(settings.connectTimeout().toNanos(), scope.deadlineNanos() - System.nanoTime());
+    return PeerConnection.open(this, names.resolve(peer, timeout), scope);
   }
 
   void keep(PeerConnection connection) {

@@ -1,10 +1,15 @@
 package io.blockring.client.peer;
 
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.ReferenceCounted;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.ByteChannel;
 import java.nio.channels.SocketChannel;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -12,10 +17,15 @@ import javax.net.ssl.SSLException;
 
 /**
  * TLS over a blocking socket. A close without close_notify counts as a normal end: replies announce
- * their length, so the caller notices a short one.
+ * their length, so the caller notices a short one. Any thread may close it, which releases the
+ * engine.
  */
 public final class TlsChannel implements ByteChannel {
+  /** One system call reads up to this many records for a native engine. */
+  private static final int NATIVE_RECORDS = 8;
+
   private final SocketChannel channel;
+  private final AtomicBoolean isReleased = new AtomicBoolean();
   private final SSLEngine engine;
   private final ByteBuffer encryptedIn;
   private final ByteBuffer encryptedOut;
@@ -27,9 +37,12 @@ public final class TlsChannel implements ByteChannel {
     this.channel = channel;
     this.engine = engine;
     int packet = engine.getSession().getPacketBufferSize();
-    this.encryptedIn = ByteBuffer.allocate(2 * packet).limit(0);
-    this.encryptedOut = ByteBuffer.allocate(packet);
-    this.decrypted = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize()).limit(0);
+    // Each kind of engine copies the other kind of buffer.
+    boolean isNative = engine instanceof ReferenceCounted;
+    IntFunction<ByteBuffer> allocate = isNative ? ByteBuffer::allocateDirect : ByteBuffer::allocate;
+    this.encryptedIn = allocate.apply((isNative ? NATIVE_RECORDS : 2) * packet).limit(0);
+    this.encryptedOut = allocate.apply(packet);
+    this.decrypted = allocate.apply(packet).limit(0);
   }
 
   /** Runs the handshake, in which both sides show their certificates. */
@@ -105,11 +118,17 @@ public final class TlsChannel implements ByteChannel {
           return result.bytesProduced();
         }
         case CLOSED -> {
+          if (!channel.isOpen()) {
+            throw new AsynchronousCloseException();
+          }
           return -1;
         }
         case BUFFER_OVERFLOW ->
             throw new SSLException("a record larger than " + target.remaining() + " bytes");
         case BUFFER_UNDERFLOW -> {
+          if (result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
+            return 0;
+          }
           encryptedIn.compact();
           int received;
           try {
@@ -162,6 +181,17 @@ public final class TlsChannel implements ByteChannel {
 
   @Override
   public void close() throws IOException {
-    channel.close();
+    try {
+      channel.close();
+    } finally {
+      releaseEngine();
+    }
+  }
+
+  /** Ends TLS and leaves the socket open. */
+  void releaseEngine() {
+    if (!isReleased.getAndSet(true)) {
+      ReferenceCountUtil.release(engine);
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.blockring.node.admin.doctor;
 
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TlsIdentity;
+import io.blockring.client.peer.TlsEngines;
 import io.blockring.node.config.security.NodeSecurity;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.wire.v1.Finding;
@@ -37,10 +38,12 @@ public final class CertificateChecks {
       X509Certificate[] chain = tls.getCertificateChain("");
       checkDates(TLS, List.of(chain), now, findings);
       checkHost(chain[0], host, findings);
+      checkEngine("security.tls", tls, findings);
     }
     if (security.admission() instanceof PeerAdmission.ByCertificate(PeerTls peers)) {
       List<X509Certificate> chain = List.of(peers.identity().getCertificateChain(""));
       checkDates("security.mtls.certificate", chain, now, findings);
+      checkEngine("security.mtls", peers.identity(), findings);
       // During a rotation the file has a second authority, which this node does not need.
       X500Principal issuer = chain.getLast().getIssuerX500Principal();
       Stream.of(peers.authority().getAcceptedIssuers())
@@ -50,6 +53,15 @@ public final class CertificateChecks {
               authority -> checkDates("security.mtls.ca", List.of(authority), now, findings));
     }
     return findings;
+  }
+
+  private static void checkEngine(String setting, TlsIdentity identity, List<Finding> findings) {
+    String reason = TlsEngines.whyNotBoringSsl(identity);
+    if (reason != null) {
+      findings.add(
+          Diagnosis.TLS_SLOW.of(
+              setting, setting + " uses the JDK's engine, which takes twice the CPU: " + reason));
+    }
   }
 
   private static void checkDates(

@@ -108,7 +108,11 @@ enum Diagnosis {
   CERTIFICATE_LACKS_HOST(
       Severity.NOTE,
       "Clients must use one of the certificate's names. Otherwise issue it again with"
-          + " --host.");
+          + " --host."),
+  TLS_SLOW(
+      Severity.WARNING,
+      "If /tmp is mounted noexec, put -Dio.netty.native.workdir=DIR into BLOCKRING_JAVA_OPTIONS. If"
+          + " the key is the cause, issue a certificate with cachectl ca issue.");
 
   private final Severity severity;
   private final String remedy;

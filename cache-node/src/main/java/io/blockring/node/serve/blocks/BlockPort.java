@@ -3,6 +3,9 @@ package io.blockring.node.serve.blocks;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.WorkerPool;
+import io.blockring.client.peer.LocalSocket;
+import io.blockring.client.peer.PeerAddress;
+import io.blockring.client.peer.TlsEngines;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.ReadLog;
 import io.blockring.node.read.ServedBlocks;
@@ -13,14 +16,24 @@ import io.blockring.node.serve.http.ReadTrace;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The server side of the block port. Bind it once; it answers until it is closed. It gets its
@@ -30,11 +43,16 @@ public final class BlockPort implements AutoCloseable {
   /** See {@link HttpPort}. */
   private static final int SEND_BUFFER_BYTES = 256 * 1024;
 
+  private static final Logger LOG = LoggerFactory.getLogger(BlockPort.class);
+
   private final BlockPortSettings settings;
   private final BlockPortCounters counters = new BlockPortCounters();
   private final WorkerPool verifier;
   private final PortContext context;
+  private final @Nullable TlsEngines engines;
   private final HttpPort<Connection> http;
+  private final boolean isEpoll;
+  private @Nullable FileChannel localLock;
 
   /**
    * @param admission what readers must show
@@ -66,6 +84,11 @@ public final class BlockPort implements AutoCloseable {
       boolean isEpoll,
       ByteBufAllocator allocator) {
     this.settings = settings;
+    this.isEpoll = isEpoll;
+    this.engines =
+        admission instanceof PeerAdmission.ByCertificate(PeerTls tls)
+            ? TlsEngines.ofBlockPort(tls)
+            : null;
     this.verifier =
         WorkerPool.onPlatformThreads(
                 "blockport-verify-", settings.verifyThreads(), settings.verifyQueue())
@@ -103,9 +126,39 @@ public final class BlockPort implements AutoCloseable {
     return http.bind(host, port);
   }
 
-  private Connection accept(SocketChannel accepted) {
-    if (context.admission() instanceof PeerAdmission.ByCertificate(PeerTls tls)) {
-      SslHandler handler = new SslHandler(tls.serverEngine());
+  /**
+   * Also listens on the local socket, if the port has TLS, the folder is safe and writable, and no
+   * other node has it. Otherwise the readers of this host use the port like all others.
+   *
+   * @param published the address under which readers know the port
+   */
+  public void bindLocal(LocalSocket local, PeerAddress published) {
+    if (engines == null || !isEpoll || !local.isSafe() || !Files.isWritable(local.folder())) {
+      return;
+    }
+    try {
+      // A user who could open the file could lock it.
+      localLock =
+          FileChannel.open(
+              local.folder().resolve("lock"),
+              Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      if (localLock.tryLock() != null) {
+        http.bindLocal(local.socket(), InetAddress.getByName(published.host()));
+        Files.setPosixFilePermissions(local.socket(), PosixFilePermissions.fromString("rw-rw-rw-"));
+        Files.setPosixFilePermissions(
+            Files.writeString(local.addressFile(), published.toString()),
+            PosixFilePermissions.fromString("rw-r--r--"));
+        LOG.info("readers on this host get blocks without encryption from {}", local.socket());
+      }
+    } catch (IOException | OverlappingFileLockException e) {
+      LOG.warn("readers on this host use TLS, because {} failed: {}", local.socket(), e.toString());
+    }
+  }
+
+  private Connection accept(DuplexChannel accepted) {
+    if (engines != null) {
+      SslHandler handler = engines.newHandler(accepted.alloc());
       handler.setHandshakeTimeoutMillis(settings.headTimeout().toMillis());
       accepted.pipeline().addLast(handler);
     }
@@ -149,5 +202,12 @@ public final class BlockPort implements AutoCloseable {
   public void close() {
     http.close(settings.drain());
     verifier.shutdown(); // No interrupt: it would close the store's file.
+    try {
+      if (localLock != null) {
+        localLock.close();
+      }
+    } catch (IOException e) {
+      // The lock ends with the process.
+    }
   }
 }

@@ -5,6 +5,7 @@ import io.blockring.client.credentials.TokenGate;
 import io.blockring.client.credentials.TokenHandshake;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.peer.HttpHead;
+import io.blockring.client.peer.LocalSocket;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.TokenHandshakeHandler;
 import io.blockring.client.peer.Trouble;
@@ -16,6 +17,7 @@ import io.blockring.node.serve.http.HttpConnection;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.time.Duration;
@@ -39,7 +41,7 @@ final class Connection extends HttpConnection {
   private @Nullable NamedVersion named;
   private boolean isMarked;
 
-  Connection(PortContext port, SocketChannel channel) {
+  Connection(PortContext port, DuplexChannel channel) {
     super(channel, port.settings().ofConnection(), port.connections());
     this.port = port;
     port.counters().openConnections.increment();
@@ -48,8 +50,11 @@ final class Connection extends HttpConnection {
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)) {
-      TokenHandshake handshake = gate.accept(channel().localAddress(), channel().remoteAddress());
+    if (!(channel() instanceof SocketChannel tcp)) {
+      SslHandler tls = context.pipeline().get(SslHandler.class);
+      tls.handshakeFuture().addListener(done -> onLoop(() -> endTls(tls, done.isSuccess())));
+    } else if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)) {
+      TokenHandshake handshake = gate.accept(tcp.localAddress(), tcp.remoteAddress());
       context
           .pipeline()
           .addBefore(
@@ -61,6 +66,16 @@ final class Connection extends HttpConnection {
                     role = shown;
                     credential = handshake.name();
                   }));
+    }
+  }
+
+  /** Goes on in plain text on the {@link LocalSocket}, where every certificate is a reader's. */
+  private void endTls(SslHandler tls, boolean isProved) {
+    if (isProved && channel().isActive()) {
+      role = Role.READER;
+      credential = Role.nameOf(tls.engine().getSession());
+      channel().writeAndFlush(buffer(1).writeByte(LocalSocket.PLAIN_FROM_HERE));
+      channel().pipeline().remove(tls);
     }
   }
 
@@ -137,9 +152,9 @@ final class Connection extends HttpConnection {
 
   /** Marks background traffic for good: readers send it on connections of its own. */
   private void mark(TrafficClass trafficClass) {
-    if (!isMarked && !trafficClass.isForReader()) {
+    if (!isMarked && !trafficClass.isForReader() && channel() instanceof SocketChannel tcp) {
       isMarked = true;
-      channel().config().setTrafficClass(BACKGROUND);
+      tcp.config().setTrafficClass(BACKGROUND);
     }
   }
 

@@ -6,6 +6,7 @@ import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.peer.TlsEngines;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.http.ConnectionLimit;
@@ -18,9 +19,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.epoll.Epoll;
-import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -119,15 +118,10 @@ public final class ControlServer implements AutoCloseable {
     this.server = builder.build();
   }
 
-  /** Returns the same TLS settings that {@link PeerTls} gives the block port. */
+  /** Returns the TLS settings of the block port, with the JDK's engine. */
   static SslContext encrypted(PeerTls tls) {
     try {
-      return GrpcSslContexts.configure(SslContextBuilder.forServer(tls.identity()), SslProvider.JDK)
-          .trustManager(tls.authority())
-          .clientAuth(ClientAuth.REQUIRE)
-          .protocols(PeerTls.PROTOCOL)
-          .sessionTimeout(PeerTls.SESSION_SECONDS)
-          .build();
+      return GrpcSslContexts.configure(TlsEngines.forServer(tls), SslProvider.JDK).build();
     } catch (SSLException e) {
       throw new IllegalStateException("every Java platform has " + PeerTls.PROTOCOL, e);
     }

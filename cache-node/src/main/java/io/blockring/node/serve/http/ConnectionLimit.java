@@ -135,9 +135,13 @@ public final class ConnectionLimit {
    * @param credential the name of what the caller has shown
    * @return false when the port is full and the holder has its share: answer with {@link #refusal}
    */
-  public synchronized boolean admit(
+  public boolean admit(
       @Nullable SocketAddress remote, @Nullable SocketAddress local, Role role, String credential) {
-    Channel channel = channels.get(new Ends(remote, local));
+    return admit(channels.get(new Ends(remote, local)), role, credential);
+  }
+
+  /** The same by the channel, because all connections of a Unix socket have the same ends. */
+  synchronized boolean admit(@Nullable Channel channel, Role role, String credential) {
     Holder stranger = pending.holders.get(channel);
     if (channel == null || stranger == null) {
       return true; // Admitted already, or closed: its request then ends by itself.

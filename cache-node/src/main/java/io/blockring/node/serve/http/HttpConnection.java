@@ -11,6 +11,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.FileRegion;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -57,7 +58,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     TOO_SLOW
   }
 
-  private final SocketChannel channel;
+  private final DuplexChannel channel;
   private final String address;
   private final Limits limits;
   private final ConnectionLimit connections;
@@ -79,13 +80,18 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   private volatile boolean isAdmitted;
   private volatile boolean isDraining;
 
-  protected HttpConnection(SocketChannel channel, Limits limits, ConnectionLimit connections) {
+  protected HttpConnection(DuplexChannel channel, Limits limits, ConnectionLimit connections) {
     this.channel = channel;
-    InetAddress client = channel.remoteAddress().getAddress();
+    InetAddress client =
+        channel instanceof SocketChannel tcp
+            ? tcp.remoteAddress().getAddress()
+            : channel.parent().attr(HttpPort.OWN_ADDRESS).get();
     this.address = client.getHostAddress();
     this.limits = limits;
     this.connections = connections;
-    this.isEncrypted = channel.pipeline().get(SslHandler.class) != null;
+    // A Unix socket has TLS only for its handshake.
+    this.isEncrypted =
+        channel instanceof SocketChannel && channel.pipeline().get(SslHandler.class) != null;
     this.trace = new ReadTrace(client, new SendState.Probe(channel), System::currentTimeMillis);
   }
 
@@ -155,7 +161,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     channel.close();
   }
 
-  public final SocketChannel channel() {
+  public final DuplexChannel channel() {
     return channel;
   }
 
@@ -177,8 +183,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   /** See {@link ConnectionLimit#admit}. Any thread may call this. */
   public final boolean admit(Role role, String credential) {
     if (!isAdmitted) {
-      isAdmitted =
-          connections.admit(channel.remoteAddress(), channel.localAddress(), role, credential);
+      isAdmitted = connections.admit(channel, role, credential);
     }
     return isAdmitted;
   }

@@ -9,9 +9,14 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.epoll.EpollServerDomainSocketChannel;
+import io.netty.channel.socket.DuplexChannel;
+import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.util.AttributeKey;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +24,10 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** The listening socket and the open connections of the S3 port or the block port. */
 public final class HttpPort<C extends HttpConnection> {
@@ -36,11 +41,15 @@ public final class HttpPort<C extends HttpConnection> {
 
   private static final int MAX_CLOSED_TRACES = 1024;
 
+  /** The listener of a Unix socket has the address that stands for its clients. */
+  static final AttributeKey<InetAddress> OWN_ADDRESS = AttributeKey.valueOf("ownAddress");
+
   private final Set<C> connections = ConcurrentHashMap.newKeySet();
   private final BlockingQueue<ReadTrace> closedTraces = new ArrayBlockingQueue<>(MAX_CLOSED_TRACES);
   private final EventLoops loops;
   private final ServerBootstrap bootstrap;
-  private @Nullable Channel listener;
+  private final ConnectionLimit limit;
+  private final List<Channel> listeners = new CopyOnWriteArrayList<>();
   private volatile boolean isClosing;
 
   /**
@@ -53,16 +62,14 @@ public final class HttpPort<C extends HttpConnection> {
       ConnectionLimit limit,
       ByteBufAllocator allocator,
       int sendBufferBytes,
-      Function<SocketChannel, C> accept) {
+      Function<DuplexChannel, C> accept) {
     this.loops = loops;
+    this.limit = limit;
     this.bootstrap =
         new ServerBootstrap()
             .group(loops.group())
-            .channelFactory(limit.guard(loops::newListener))
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
-            .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.ALLOCATOR, allocator)
-            .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
@@ -72,9 +79,9 @@ public final class HttpPort<C extends HttpConnection> {
                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                 new WriteBufferWaterMark(64 * 1024, 256 * 1024))
             .childHandler(
-                new ChannelInitializer<SocketChannel>() {
+                new ChannelInitializer<DuplexChannel>() {
                   @Override
-                  protected void initChannel(SocketChannel accepted) {
+                  protected void initChannel(DuplexChannel accepted) {
                     boundUnsent(accepted, sendBufferBytes);
                     C connection = accept.apply(accepted);
                     connections.add(connection);
@@ -111,14 +118,38 @@ public final class HttpPort<C extends HttpConnection> {
    * @throws IOException when it is taken, or the host is not this machine's
    */
   public int bind(String host, int port) throws IOException {
-    ChannelFuture bound = bootstrap.bind(host, port).awaitUninterruptibly();
-    Throwable cause = bound.cause();
+    ChannelFuture bound =
+        bootstrap
+            .clone()
+            .channelFactory(limit.guard(loops::newListener))
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .bind(host, port);
+    return ((InetSocketAddress) awaitBound(bound, host + ":" + port).localAddress()).getPort();
+  }
+
+  /**
+   * Also listens on a Unix socket, in place of any file there. The loops must use epoll.
+   *
+   * @param own counts as the address of the socket's clients
+   */
+  public void bindLocal(Path socket, InetAddress own) throws IOException {
+    ChannelFuture bound =
+        bootstrap
+            .clone()
+            .channelFactory(limit.guard(EpollServerDomainSocketChannel::new))
+            .attr(OWN_ADDRESS, own)
+            .bind(new DomainSocketAddress(socket.toString()));
+    awaitBound(bound, socket.toString());
+  }
+
+  private Channel awaitBound(ChannelFuture bound, String address) throws IOException {
+    Throwable cause = bound.awaitUninterruptibly().cause();
     if (cause != null) {
-      throw new IOException(
-          "cannot listen on " + host + ":" + port + ": " + cause.getMessage(), cause);
+      throw new IOException("cannot listen on " + address + ": " + cause.getMessage(), cause);
     }
-    listener = bound.channel();
-    return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+    listeners.add(bound.channel());
+    return bound.channel();
   }
 
   private void closed(C connection) {
@@ -151,9 +182,7 @@ public final class HttpPort<C extends HttpConnection> {
    * @return whether all connections ended in time
    */
   public boolean close(Duration drain) {
-    if (listener != null && listener.isOpen()) {
-      listener.close().awaitUninterruptibly();
-    }
+    listeners.stream().filter(Channel::isOpen).forEach(open -> open.close().awaitUninterruptibly());
     isClosing = true;
     connections.forEach(HttpConnection::drain);
     boolean isDrained = awaitEmpty(drain.toNanos());

@@ -452,10 +452,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   @Override
   public void write(ByteBuffer source, TierName tier) throws IOException {
     int bytes = source.remaining();
-    if (bytes < 2 * SEGMENT_BYTES
-        || bytes > length - committed
-        || !source.isDirect()
-        || connection.isEncrypted()) {
+    if (bytes < 2 * SEGMENT_BYTES || bytes > length - committed || !source.isDirect()) {
       ObjectResponse.Transport.super.write(source, tier);
       return;
     }
@@ -466,7 +463,12 @@ public abstract class HttpReply implements ObjectResponse.Transport {
 
   /** On the event loop. Each chunk is counted when it has left, so a slow reader shows progress. */
   private void writeChunks(ByteBuffer source, TierName tier, Consumer<Boolean> end) {
-    int bytes = Math.min(BlockTransfer.LARGE_CHUNK_BYTES, source.remaining());
+    // TLS keeps an encrypted copy of a chunk until the reader has taken it.
+    int most =
+        connection.isEncrypted()
+            ? BlockTransfer.SMALL_CHUNK_BYTES
+            : BlockTransfer.LARGE_CHUNK_BYTES;
+    int bytes = Math.min(most, source.remaining());
     connection.write(
         Unpooled.wrappedBuffer(source.slice(source.position(), bytes)),
         true,
@@ -476,7 +478,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
             sent(bytes, tier);
           }
           if (isWritten && source.hasRemaining()) {
-            writeChunks(source, tier, end);
+            connection.later(() -> writeChunks(source, tier, end), 0);
           } else {
             end.accept(isWritten);
           }

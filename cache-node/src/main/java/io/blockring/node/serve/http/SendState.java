@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.unix.RawUnixChannelOption;
@@ -40,21 +41,24 @@ public enum SendState {
     /** A window opens for moments under a slow reader too, so about the last ten looks count. */
     private static final double FADING = 0.9;
 
-    private final SocketChannel channel;
+    private final Channel channel;
     private long busyMicros;
     private long windowFullMicros;
 
     /** Recent time with a full window, less recent time in the network. */
     private double readerLeadMicros;
 
-    Probe(SocketChannel channel) {
+    Probe(Channel channel) {
       this.channel = channel;
     }
 
     @Override
     public SendState get() {
       try {
-        ByteBuffer info = channel.isActive() ? channel.config().getOption(OPTION) : null;
+        ByteBuffer info =
+            channel instanceof SocketChannel && channel.isActive()
+                ? channel.config().getOption(OPTION)
+                : null;
         return info == null ? CLEAR : stateOf(info.clear().order(ByteOrder.nativeOrder()));
       } catch (ChannelException e) {
         return CLEAR; // The socket was closed a moment ago.

@@ -5,6 +5,7 @@ import io.blockring.client.flow.Permits;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
+import io.blockring.client.peer.TlsEngines;
 import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
@@ -13,22 +14,17 @@ import io.blockring.node.serve.http.HttpPort;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.RequestRunner;
 import io.blockring.node.write.Writes;
+import io.blockring.origin.OriginBudget.Limits;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.socket.SocketChannel;
-import io.netty.handler.ssl.SslHandler;
+import io.netty.channel.socket.DuplexChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +64,7 @@ public final class S3Endpoint implements AutoCloseable {
       Buckets buckets,
       @Nullable Writes writes) {
     this.settings = settings;
-    SSLContext context = tls == null ? null : contextOf(tls);
+    TlsEngines engines = tls == null ? null : TlsEngines.ofS3Port(tls);
     S3Settings.Limits limits = settings.limits();
     this.connections = new ConnectionLimit("S3", limits.maxConnections(), counters.shedConnections);
     HttpConnection.Limits clientLimits =
@@ -82,11 +78,12 @@ public final class S3Endpoint implements AutoCloseable {
             connections,
             PooledByteBufAllocator.DEFAULT,
             limits.sendBufferBytes(),
-            channel ->
-                new S3Connection(
-                    context == null ? channel : withTls(channel, context),
-                    clientLimits,
-                    connections));
+            channel -> {
+              if (engines != null) {
+                channel.pipeline().addLast(engines.newHandler(channel.alloc()));
+              }
+              return new S3Connection(channel, clientLimits, connections);
+            });
   }
 
   /** See {@link HttpPort#traces}. */
@@ -145,24 +142,6 @@ public final class S3Endpoint implements AutoCloseable {
     }
   }
 
-  private static SSLContext contextOf(TlsIdentity identity) {
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {identity}, new TrustManager[0], null);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM has no TLS", e);
-    }
-  }
-
-  private static SocketChannel withTls(SocketChannel channel, SSLContext tls) {
-    SSLEngine engine = tls.createSSLEngine();
-    engine.setUseClientMode(false);
-    engine.setEnabledProtocols(new String[] {"TLSv1.3", "TLSv1.2"});
-    channel.pipeline().addLast(new SslHandler(engine));
-    return channel;
-  }
-
   /** Goes on serving, but closes each connection after its next response, and says so in it. */
   public void endKeepAlive() {
     requests.endKeepAlive();
@@ -188,7 +167,7 @@ public final class S3Endpoint implements AutoCloseable {
   private final class S3Connection extends HttpConnection {
     private @Nullable S3Reply reply;
 
-    S3Connection(SocketChannel channel, Limits limits, ConnectionLimit connections) {
+    S3Connection(DuplexChannel channel, Limits limits, ConnectionLimit connections) {
       super(channel, limits, connections);
       counters.connections.incrementAndGet();
     }

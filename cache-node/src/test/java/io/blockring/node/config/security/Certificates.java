@@ -1,6 +1,7 @@
 package io.blockring.node.config.security;
 
 import io.blockring.client.credentials.CertificateAuthority;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.Role;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,6 +24,12 @@ public final class Certificates {
   /** Returns the file of a new member's certificate. */
   public Path issue(String name) throws IOException {
     return authority.issue(Role.MEMBER, name, List.of(), Instant.now().plus(Period.ofDays(2)));
+  }
+
+  /** Returns the credentials of a new reader. */
+  public PeerCredentials reader(String name) throws IOException {
+    Path file = authority.issue(Role.READER, name, List.of(), Instant.now().plus(Period.ofDays(2)));
+    return PeerCredentials.ofCertificate(file, key(name), ca);
   }
 
   public Path key(String name) {

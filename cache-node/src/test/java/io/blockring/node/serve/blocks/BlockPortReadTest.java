@@ -16,6 +16,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.PeerAdmission;
+import io.netty.channel.ChannelOption;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -99,7 +100,7 @@ class BlockPortReadTest {
           .isEqualTo(new Answer.Complete());
     }
     assertThat(fixture.port.connections())
-        .extracting(connection -> connection.channel().config().getTrafficClass())
+        .extracting(connection -> connection.channel().config().getOption(ChannelOption.IP_TOS))
         .containsExactlyInAnyOrder(0, Connection.BACKGROUND);
   }
 

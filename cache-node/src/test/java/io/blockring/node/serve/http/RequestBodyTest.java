@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.peer.HttpHead;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.DuplexChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -39,7 +39,7 @@ class RequestBodyTest {
   private final Socket socket = new Socket();
 
   private final class Recorder extends HttpConnection {
-    Recorder(SocketChannel channel) {
+    Recorder(DuplexChannel channel) {
       super(channel, new Limits(1024, Duration.ofMinutes(1), Duration.ofMinutes(1), stall), limit);
     }
 
