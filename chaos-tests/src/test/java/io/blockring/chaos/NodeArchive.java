@@ -28,10 +28,11 @@ final class NodeArchive {
   private static final String LAUNCHER =
       """
       #!/bin/sh
-      shift
+      program=io.blockring.cachectl.command.Cachectl
+      [ "$1" != serve ] || { program=io.blockring.node.Node && shift; }
       options="$BLOCKRING_JAVA_OPTIONS ${CACHECTL_AOT_OUTPUT:+-XX:AOTCacheOutput=$CACHECTL_AOT_OUTPUT}"
       unset BLOCKRING_JAVA_OPTIONS
-      exec '%s' $options io.blockring.node.Node "$@"
+      exec '%s' $options $program "$@"
       """;
 
   private static final List<String> SHORT_LIFE =
