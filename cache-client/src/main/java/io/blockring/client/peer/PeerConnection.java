@@ -15,6 +15,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,7 +103,12 @@ final class PeerConnection implements Watchdog.Watched {
   private void handshake(TlsEngines tls, boolean isLocal) throws IOException {
     TlsChannel encrypted = new TlsChannel(socket, tls.newEngine());
     channel = encrypted;
-    encrypted.handshake();
+    try {
+      encrypted.handshake();
+    } catch (SSLException e) {
+      // BoringSSL has only a general message. Its cause says what is wrong with a certificate.
+      throw e.getCause() == null ? e : new SSLException(e.getCause().getMessage(), e);
+    }
     if (isLocal) {
       ByteBuffer last = ByteBuffer.allocate(1);
       if (encrypted.read(last) != 1 || last.get(0) != LocalSocket.PLAIN_FROM_HERE) {
