@@ -388,7 +388,8 @@ class RolesTest {
         int port = impostor.start();
         for (PeerCredentials victim : List.of(byCertificate.reader, byCertificate.member)) {
           assertThat(dial(victim, true, port)).contains("UNAVAILABLE");
-          assertThat(dial(victim, false, port)).containsAnyOf("is not a member", "key usage");
+          assertThat(dial(victim, false, port))
+              .containsAnyOf("is not a member", "key usage", "KEY_USAGE");
         }
       }
     }
