@@ -7,7 +7,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.DuplexChannel;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -27,7 +27,7 @@ class HttpPortTest {
   private static final class Silent extends HttpConnection {
     private static final Duration LONG = Duration.ofMinutes(1);
 
-    Silent(SocketChannel channel, ConnectionLimit limit) {
+    Silent(DuplexChannel channel, ConnectionLimit limit) {
       super(channel, new Limits(1024, LONG, LONG, LONG), limit);
     }
 
