@@ -36,7 +36,7 @@ def await_no_handles():
 
 assert percent() == 0
 with open(path, "rb") as early:
-    early.read(1 << 20)
+    early.read(size * 3 // 4)
     while percent() < 100:
         time.sleep(0.05)
     with open(path, "rb") as beside:

@@ -28,6 +28,7 @@ import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
@@ -85,12 +86,12 @@ public final class CacheClient implements Namespace, AutoCloseable {
             .mapToInt(VolumeInfo::blockBytes)
             .max()
             .orElse(Blocks.DEFAULT_BLOCK_BYTES);
+    long inFlight = settings.bytesInFlight();
     this.reads =
         new ObjectReads(
             (range, sink, scope) -> memory.read(this::fetch, range, sink, scope),
-            new ByteBudget(Math.max(settings.bytesInFlight(), 4L * largestBlock), largestBlock),
-            // With few blocks ahead, a crowd of streaming readers leaves most owners' links idle.
-            settings.parallelBlocks(),
+            new ByteBudget(Math.max(inFlight, 4L * largestBlock), largestBlock),
+            new ReadAhead(this, (int) (2 * inFlight / largestBlock)),
             settings.parallelBlocks());
     this.owners = new OwnerCalls(cluster, peers::silentElsewhere);
     this.names =
@@ -203,6 +204,13 @@ public final class CacheClient implements Namespace, AutoCloseable {
       names.readFailed(object, e, scope);
       throw e;
     }
+  }
+
+  @Override
+  public boolean hint(BlockRange block, ReadScope scope) {
+    int replicas = cluster.replicasOf(block.version().name().volume());
+    List<Routes.Member> order = cluster.candidates(block.placementHash(), replicas);
+    return order.isEmpty() || peers.hint(order.getFirst(), block, scope);
   }
 
   @Override

@@ -13,8 +13,9 @@ import java.util.List;
  * @param nodes control ports of some nodes, by default {@code HOST:7072}; the others are learnt
  * @param memoryBytes off-heap bytes of local memory; 0 keeps nothing
  * @param segmentBytes the unit of local memory: a smaller read fetches this much
- * @param bytesInFlight the off-heap bytes for read-ahead and streaming
- * @param parallelBlocks how many blocks a bulk read fetches at once, and a stream reads ahead
+ * @param bytesInFlight the off-heap bytes for blocks that travel ahead of their readers. The owners
+ *     fill twice as many bytes ahead. 0 reads nothing ahead
+ * @param parallelBlocks how many blocks a bulk read fetches at once
  * @param credentials what the cluster's block and control ports ask for
  * @param zone the zone of this process, whose nodes are preferred where several keep a block; empty
  *     for no preference

@@ -27,9 +27,6 @@ final class ClusterOptions {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
-  /** The client gets little memory, because reads land in the mount's own buffers. */
-  private static final long BYTES_IN_FLIGHT = 16L << 20;
-
   private static final int SEGMENT_BYTES = 64 * 1024;
   private static final int PARALLEL_BLOCKS = 4;
 
@@ -169,13 +166,14 @@ final class ClusterOptions {
    * Path)}.
    */
   CacheClient connect(@Nullable Path topologyFile) throws MountFailure, IOException {
-    // The page cache is this reader's memory, so the client keeps nothing itself.
+    // The page cache is this reader's memory, so the client keeps nothing itself. The mount has its
+    // own read-ahead, which knows what the kernel has.
     return CacheClient.connect(
         new CacheClientSettings(
             nodes(),
             0,
             SEGMENT_BYTES,
-            BYTES_IN_FLIGHT,
+            0,
             PARALLEL_BLOCKS,
             PeerSettings.defaults(),
             credentials(),

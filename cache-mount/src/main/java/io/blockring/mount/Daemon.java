@@ -3,8 +3,8 @@ package io.blockring.mount;
 import io.blockring.client.CacheClient;
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.filecache.CacheDirectory;
@@ -17,7 +17,6 @@ import io.blockring.mount.kernel.ThisProcess;
 import io.blockring.mount.serve.BackingFiles;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
-import io.blockring.ring.Ring;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,7 +24,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,11 +71,12 @@ final class Daemon {
       } catch (IOException e) {
         log.warn("the kernel reads only 128 KiB ahead, so maps are slow: {}", e.toString());
       }
-      BackingFiles backing = backingFiles(cluster, device, cacheDirectory);
+      ReadAhead readAhead = options.readAhead(cluster);
+      BackingFiles backing = backingFiles(cluster, readAhead, device, cacheDirectory);
       if (backing != null && options.isInBackground) {
         System.out.println(backing.describe());
       }
-      KernelSession session = serve(cluster, device, mounted, backing);
+      KernelSession session = serve(cluster, readAhead, device, mounted, backing);
       if (target.probe() == MountPoint.State.STALE) {
         target.detach();
         throw new MountFailure(MountFailure.INTERNAL, target + " does not answer after mounting");
@@ -108,9 +107,9 @@ final class Daemon {
     try (CacheClient cluster = options.cluster.connect(inherited.topologyFile())) {
       FuseDevice device =
           FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
-      KernelSession session =
-          serve(
-              cluster, device, mounted, backingFiles(cluster, device, reopenFileCache(inherited)));
+      ReadAhead readAhead = options.readAhead(cluster);
+      BackingFiles backing = backingFiles(cluster, readAhead, device, reopenFileCache(inherited));
+      KernelSession session = serve(cluster, readAhead, device, mounted, backing);
       log.info("took over {}, pid {}", mounted.target(), ProcessHandle.current().pid());
       awaitUnmount(session, cluster, mounted);
     } finally {
@@ -173,12 +172,14 @@ final class Daemon {
 
   private KernelSession serve(
       CacheClient cluster,
+      ReadAhead readAhead,
       FuseDevice device,
       MountState.Mounted mounted,
       @Nullable BackingFiles backing)
       throws IOException {
     FileSystem files =
-        new FileSystem(cluster, cluster.folders(), settings(), backing, System::nanoTime);
+        new FileSystem(
+            cluster, cluster.folders(), readAhead, settings(), backing, System::nanoTime);
     List<FuseDevice> channels = new ArrayList<>(List.of(device));
     while (channels.size() < CHANNELS) {
       channels.add(device.another());
@@ -205,18 +206,15 @@ final class Daemon {
   }
 
   private @Nullable BackingFiles backingFiles(
-      CacheClient cluster, FuseDevice device, @Nullable CacheDirectory directory)
+      CacheClient cluster,
+      ReadAhead readAhead,
+      FuseDevice device,
+      @Nullable CacheDirectory directory)
       throws IOException {
     if (directory == null) {
       return null;
     }
-    ToIntBiFunction<Version, Integer> ownerOf =
-        (version, block) -> {
-          Ring ring = cluster.ring();
-          return ring.ownerIndex(ring.slotOf(version.placement().hash(block)));
-        };
-    var cacheOptions =
-        new FileCache.Options(directory, ownerOf, options.readAhead.bytes(), options.timeout);
+    var cacheOptions = new FileCache.Options(directory, readAhead, options.timeout);
     BackingFiles backing =
         new BackingFiles(cluster, cacheOptions, device, state == null ? null : state.directory());
     log.info("{}", backing.describe());
@@ -231,7 +229,6 @@ final class Daemon {
         options.timeout,
         options.freshness,
         options.memory.bytes(),
-        options.readAhead.bytes(),
         options.ownership(),
         state == null ? null : state.directory());
   }

@@ -1,12 +1,15 @@
 package io.blockring.mount;
 
 import io.blockring.client.flow.HostShare;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.units.ByteSize;
 import io.blockring.mount.kernel.Ownership;
 import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -99,9 +102,9 @@ final class MountOptions {
   @Option(
       names = "--read-ahead",
       paramLabel = "SIZE",
-      defaultValue = "32MiB",
-      description = "How far to fetch ahead of a reader who reads on and on. Default: 32MiB.")
-  ByteSize readAhead = new ByteSize(0);
+      description =
+          "The most that is fetched ahead, for all readers together. Default: as much as --memory.")
+  private @Nullable ByteSize readAhead;
 
   @Option(
       names = "--kernel-read-ahead",
@@ -156,9 +159,6 @@ final class MountOptions {
     if (memory.bytes() < MIN_MEMORY || memory.bytes() > MAX_MEMORY) {
       throw wrong("--memory is " + memory + ", but must be from 16MiB to 32GiB");
     }
-    if (readAhead.bytes() > memory.bytes()) {
-      throw wrong("--read-ahead is " + readAhead + ", but --memory only " + memory);
-    }
     if (kernelReadAhead.bytes() < 4096 || kernelReadAhead.bytes() > 1L << 30) {
       throw wrong("--kernel-read-ahead is " + kernelReadAhead + ", but must be from 4KiB to 1GiB");
     }
@@ -178,5 +178,11 @@ final class MountOptions {
 
   private static MountFailure wrong(String message) {
     return new MountFailure(MountFailure.USAGE, message);
+  }
+
+  /** Creates the read-ahead that all readers of the mount share. */
+  ReadAhead readAhead(ReadAhead.Owners owners) {
+    long bytes = Objects.requireNonNullElse(readAhead, memory).bytes();
+    return new ReadAhead(owners, Math.clamp(bytes / Blocks.DEFAULT_BLOCK_BYTES, 0, 1 << 20));
   }
 }

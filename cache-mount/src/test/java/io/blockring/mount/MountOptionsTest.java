@@ -57,7 +57,6 @@ class MountOptionsTest {
     "models,--memory=64MiB,what to mount is a path as /models",
     "/a//b,--memory=64MiB,what to mount is a path as /models",
     "/m,--memory=1MiB,--memory is 1MiB",
-    "/m,--memory=16MiB,--read-ahead is 32MiB",
     "/m,--mode=0999,--mode is 0999",
     "/m,--uid=-1,--uid is -1",
     "/m,--timeout=1ms,--timeout is 1 ms",

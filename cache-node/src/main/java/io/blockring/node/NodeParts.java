@@ -7,6 +7,7 @@ import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ObjectReads;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.OriginMeters;
 import io.blockring.node.admin.metrics.ReadMeters;
@@ -70,7 +71,7 @@ import java.util.function.Consumer;
  * the parts above that line. {@link RunningNode} starts them.
  */
 final class NodeParts {
-  private static final int READ_AHEAD_BLOCKS = 4;
+
   private static final int PARALLEL_BLOCKS = 8;
   private static final int USUAL_CONTROL_PORT = 7072;
   private static final Duration FOLLOWER_LAG = Duration.ofSeconds(1);
@@ -288,7 +289,7 @@ final class NodeParts {
     return new NodeNamespace(
         volumes,
         metadata,
-        new ObjectReads(reads, buffers, READ_AHEAD_BLOCKS, PARALLEL_BLOCKS),
+        new ObjectReads(reads, buffers, new ReadAhead(reads, buffers.buffers()), PARALLEL_BLOCKS),
         blocks);
   }
 

@@ -155,6 +155,13 @@ public final class OriginLimiter {
       release(kind == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL, counters.failed(kind));
     }
 
+    /**
+     * Gives the permit back for a body that was too slow for its deadline, and lowers the limit.
+     */
+    public void trickled() {
+      release(Verdict.THROTTLED, counters.failed(Kind.UNAVAILABLE));
+    }
+
     /** Gives the permit back, and counts the request as one whose answer nobody wanted. */
     public void abandoned() {
       release(Verdict.NEUTRAL, counters.abandoned);

@@ -3,6 +3,7 @@ package io.blockring.warmup;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.TokenBucket;
+import io.blockring.client.names.Blocks;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -20,8 +21,8 @@ import java.util.function.LongSupplier;
  * Safe for many threads.
  */
 final class BoundedCalls {
-  /** The bytes in flight at one owner. More would not be faster, and are lost if the owner dies. */
-  private static final int MAX_BYTES_AT_OWNER = 64 << 20;
+  /** The bytes in flight at an owner that has not said how many it fills at once. */
+  private static final long DEFAULT_BYTES_AT_OWNER = 64 << 20;
 
   /** This keeps 128 owners busy with a batch of small objects each. */
   private static final int DEFAULT_MAX_REQUESTS = 8_192;
@@ -35,22 +36,40 @@ final class BoundedCalls {
 
   private final WarmupClock clock;
   private final String traceId = ReadScope.newTraceId();
-  private final int bytesAtOwner;
+  private final boolean isLow;
   private final int maxRequests;
   private final Semaphore requests;
   private final LongAdder sent = new LongAdder();
-  private final Map<String, Semaphore> bytesByOwner = new ConcurrentHashMap<>();
+  private final Map<String, Share> shares = new ConcurrentHashMap<>();
   private final TokenBucket rate;
 
   BoundedCalls(WarmSet set, WarmupClock clock) {
     this.clock = clock;
-    this.bytesAtOwner =
-        set.getPriority().equals("low") ? MAX_BYTES_AT_OWNER / 4 : MAX_BYTES_AT_OWNER;
+    this.isLow = set.getPriority().equals("low");
     this.maxRequests =
         set.getMaxOriginRequests() == 0 ? DEFAULT_MAX_REQUESTS : set.getMaxOriginRequests();
     this.requests = new Semaphore(maxRequests, true);
     long bytesPerSecond = set.getBytesPerSecond() == 0 ? Long.MAX_VALUE : set.getBytesPerSecond();
     this.rate = new TokenBucket(bytesPerSecond, 0, clock::nanoTime);
+  }
+
+  /** The KiB that may be in flight at one owner, and those of them that are free. */
+  private record Share(int kib, Semaphore free) {}
+
+  /** Notes how many bytes an owner fills at once. Call it before the first {@link #fetch}. */
+  void limit(String owner, long bytes) {
+    shares.put(owner, share(bytes));
+  }
+
+  private Share share(long bytes) {
+    int kib = Math.clamp(bytes / 1024 / (isLow ? 4 : 1), 1, Integer.MAX_VALUE);
+    return new Share(kib, new Semaphore(kib, true));
+  }
+
+  /** Returns how many blocks of the usual size keep all owners busy. */
+  int blocksInFlight() {
+    long bytes = shares.values().stream().mapToLong(share -> 1024L * share.kib()).sum();
+    return Math.clamp(bytes / Blocks.DEFAULT_BLOCK_BYTES, 1, maxRequests);
   }
 
   /** A call to the cluster. */
@@ -130,14 +149,14 @@ final class BoundedCalls {
    */
   <T> T fetch(String owner, int wanted, long bytes, Call<T> call)
       throws ReadException, InterruptedException {
-    Semaphore free = bytesByOwner.computeIfAbsent(owner, _ -> new Semaphore(bytesAtOwner, true));
-    int taken = (int) Math.min(bytes, bytesAtOwner);
-    free.acquire(taken);
+    Share share = shares.computeIfAbsent(owner, _ -> share(DEFAULT_BYTES_AT_OWNER));
+    int taken = (int) Math.min(Math.ceilDiv(bytes, 1024), share.kib());
+    share.free().acquire(taken);
     try {
       clock.sleepNanos(rate.reserve(bytes));
       return ask(wanted, call, false);
     } finally {
-      free.release(taken);
+      share.free().release(taken);
     }
   }
 

@@ -6,6 +6,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.WarmSet;
 import java.util.BitSet;
 import java.util.List;
@@ -106,11 +107,13 @@ public interface WarmupCluster {
   Map<String, Long> needsToPin(Version version, ReadScope scope) throws ReadException;
 
   /**
-   * Returns the room on disk that a member has for a set. What can be evicted counts as room.
+   * Returns the room on disk that a member has for a set. What can be evicted counts as room. The
+   * reply also says how many bytes the member fills at once.
    *
    * @param reservedBytes what other sets need in the whole cluster; the member's share is deducted
    */
-  long room(String member, WarmSet set, long reservedBytes, ReadScope scope) throws ReadException;
+  RoomReply room(String member, WarmSet set, long reservedBytes, ReadScope scope)
+      throws ReadException;
 
   /**
    * Returns the version of a small object as its listing names it. Small objects go to {@link

@@ -2,6 +2,7 @@ package io.blockring.warmup;
 
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.Blocks;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadException;
@@ -19,6 +20,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -30,14 +32,16 @@ import org.jspecify.annotations.Nullable;
  * them.
  */
 final class WarmupPass {
-  /** The most large objects that are handled at the same time. */
-  private static final int MAX_CONCURRENT = 32;
+  /** So many large objects are handled at the same time, and more if the owners can fill them. */
+  private static final int MIN_CONCURRENT = 32;
 
   /** This is lower because each comparison reads a whole object. */
   private static final int MAX_CONCURRENT_COMPARISONS = 4;
 
-  /** The most calls for one object. On many owners each call has only a block or two. */
-  private static final int MAX_CALLS_FOR_OBJECT = 256;
+  /**
+   * The least limit of the calls for one object. On many owners each call has only a block or two.
+   */
+  private static final int MIN_CALLS_FOR_OBJECT = 256;
 
   private static final int OBJECTS_IN_CALL = 64;
   private static final int BLOCKS_IN_CALL = 8;
@@ -81,6 +85,11 @@ final class WarmupPass {
   /** The first version that this pass found at each owner. */
   private final Map<String, Version> firstFound = new ConcurrentHashMap<>();
 
+  private final int blocksInFlight;
+
+  /** An object takes a permit for each of its blocks, up to an equal share. */
+  private final Semaphore turns;
+
   private long listingHash;
 
   /**
@@ -100,6 +109,8 @@ final class WarmupPass {
     this.set = set;
     this.filter = WarmSets.filter(set);
     this.calls = calls;
+    this.blocksInFlight = Math.max(MIN_CONCURRENT, calls.blocksInFlight());
+    this.turns = new Semaphore(blocksInFlight);
     this.progress = progress;
     this.pins = pins;
     this.isKeptBeside = isKeptBeside;
@@ -131,7 +142,7 @@ final class WarmupPass {
     progress.beginPass();
     pins.beginPass();
     try (BoundedThreads threads =
-            new BoundedThreads(kind == Kind.VERIFY ? MAX_CONCURRENT_COMPARISONS : MAX_CONCURRENT);
+            new BoundedThreads(kind == Kind.VERIFY ? MAX_CONCURRENT_COMPARISONS : blocksInFlight);
         OwnerQueues<Small> queues =
             new OwnerQueues<>(calls.batchSize(OBJECTS_IN_CALL), this::batch)) {
       for (String root : roots) {
@@ -196,7 +207,18 @@ final class WarmupPass {
       if (entry.size() == 0) {
         progress.add(Outcome.RESIDENT, 1, 0);
       } else if (version == null) {
-        threads.submit(() -> object(entry));
+        int blocks =
+            Math.clamp(
+                entry.size() / Blocks.DEFAULT_BLOCK_BYTES, 1, blocksInFlight / MIN_CONCURRENT);
+        turns.acquire(blocks);
+        threads.submit(
+            () -> {
+              try {
+                object(entry);
+              } finally {
+                turns.release(blocks);
+              }
+            });
       } else {
         queues.add(cluster.owner(version, 0), new Small(entry, version));
       }
@@ -389,7 +411,8 @@ final class WarmupPass {
       }
       List<Integer> missing = missing(version);
       Queue<WarmupResult> results = new ConcurrentLinkedQueue<>();
-      try (BoundedThreads threads = new BoundedThreads(MAX_CALLS_FOR_OBJECT)) {
+      try (BoundedThreads threads =
+          new BoundedThreads(Math.max(MIN_CALLS_FOR_OBJECT, blocksInFlight / BLOCKS_IN_CALL))) {
         for (Batch batch : batches(version, missing, calls.batchSize(BLOCKS_IN_CALL))) {
           threads.submit(() -> results.add(fill(batch.owner(), version, batch.blocks())));
         }

@@ -6,6 +6,7 @@ import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
 import io.blockring.warmup.WarmupPass.Kind;
 import io.blockring.warmup.WarmupResult.Outcome;
+import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
@@ -258,7 +259,9 @@ final class WarmupRun {
     for (Map.Entry<String, Long> need : new TreeMap<>(needs).entrySet()) {
       String owner = need.getKey();
       try {
-        long room = calls.ask(0, scope -> cluster.room(owner, set, reservedBytes, scope));
+        RoomReply reply = calls.ask(0, scope -> cluster.room(owner, set, reservedBytes, scope));
+        calls.limit(owner, reply.getFillBytes());
+        long room = reply.getBytes();
         spare.accept(room - need.getValue());
         if (room < need.getValue()) {
           progress.failure(

@@ -13,6 +13,7 @@ import io.blockring.client.read.ReadException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.FillResult.Outcome;
+import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.WarmSet;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +61,9 @@ class FakeCluster implements WarmupCluster {
 
   /** The room of each member. */
   long room = 1L << 50;
+
+  /** What each member fills at once. */
+  long fillBytes = 64 << 20;
 
   String refusedPins = "";
 
@@ -309,8 +313,12 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
-  public synchronized long room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
-    return room - reservedBytes / members;
+  public synchronized RoomReply room(
+      String member, WarmSet set, long reservedBytes, ReadScope scope) {
+    return RoomReply.newBuilder()
+        .setBytes(room - reservedBytes / members)
+        .setFillBytes(fillBytes)
+        .build();
   }
 
   @Override

@@ -25,11 +25,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
 class WarmupRunTest {
@@ -619,6 +622,31 @@ class WarmupRunTest {
     assertThat(run(set("/many").setMaxOriginRequests(3)).run().getState())
         .isEqualTo(State.COMPLETE);
     assertThat(cluster.maxBlocksInFlight).isBetween(1, 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {32, 512})
+  void an_owner_gets_as_many_blocks_at_once_as_it_can_fill(int blocks) {
+    cluster.members = 1;
+    cluster.fillBytes = (long) blocks * BLOCK;
+    cluster.put("/large/model", 2_048 * BLOCK);
+    CountDownLatch isFull = new CountDownLatch(blocks / 8);
+    cluster.faults =
+        new Faults() {
+          @Override
+          @Nullable FillResult onFill(String member, Version version, int block) {
+            isFull.countDown();
+            try {
+              assertThat(isFull.await(60, TimeUnit.SECONDS)).isTrue();
+            } catch (InterruptedException e) {
+              throw new AssertionError(e);
+            }
+            return null;
+          }
+        };
+
+    assertThat(run(set("/large")).run().getState()).isEqualTo(State.COMPLETE);
+    assertThat(cluster.maxBlocksInFlight).isEqualTo(blocks);
   }
 
   @Test

@@ -18,6 +18,7 @@ import io.blockring.warmup.WarmSets;
 import io.blockring.warmup.WarmupCluster;
 import io.blockring.warmup.WarmupResult;
 import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
@@ -249,8 +250,8 @@ final class ModelledOwners implements WarmupCluster {
   }
 
   @Override
-  public long room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
-    return 1L << 50;
+  public RoomReply room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
+    return RoomReply.newBuilder().setBytes(1L << 50).setFillBytes(128 << 20).build();
   }
 
   @Override

@@ -65,13 +65,13 @@ final class BlockExchange {
     return answer;
   }
 
-  /** Asks whether the peer has the block now, without fetching any of its bytes. */
-  boolean isThere(String memberId) throws PeerFault {
-    PeerClient.Question peek = new PeerClient.Question(peer, BlockWire.Kind.PEEK, List.of(), "");
-    connection.send(request("HEAD", peek, memberId, false));
+  /** Sends a request that fetches no bytes, and returns the status of its reply. */
+  int head(BlockWire.Kind kind, String memberId) throws PeerFault {
+    PeerClient.Question question = new PeerClient.Question(peer, kind, List.of(), "");
+    connection.send(request("HEAD", question, memberId, false));
     ReplyHead head = finalHead(interim -> false);
     mayBeKept = !head.isLast();
-    return !head.isRefusal();
+    return head.status();
   }
 
   /** Skips keep-alives. No hedged request is sent once the peer reports a fill or a queue. */

@@ -82,6 +82,11 @@ public final class BlockWire {
   /** The tier the bytes come from. */
   public static final String CACHE = "x-cache";
 
+  /**
+   * The status of a hint, which is a HEAD of kind read, when the owner has no room for the fill.
+   */
+  public static final int HINT_REFUSED = 429;
+
   /** The maximum length of a head: its first line and its headers. */
   public static final int MAX_HEAD_BYTES = 16 * 1024;
 

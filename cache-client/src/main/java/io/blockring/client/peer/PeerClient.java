@@ -337,23 +337,38 @@ public final class PeerClient implements AutoCloseable {
     return no != null ? no : new Attempts(question, range, sink, scope).run();
   }
 
+  /**
+   * Tells an owner that a block will be read soon, as {@link ReadAhead.Owners#hint} says. A hint
+   * that fails is lost, because the read finds the fault too.
+   */
+  public boolean hint(Routes.Member owner, BlockRange block, ReadScope scope) {
+    PeerAddress peer = addressOf(owner);
+    return health.isLeftAlone(peer)
+        || head(peer, BlockWire.Kind.READ, block, scope) != BlockWire.HINT_REFUSED;
+  }
+
   /** Whether a peer says that it has the block. */
   private boolean isThere(PeerAddress peer, BlockRange range, ReadScope scope) {
+    return head(peer, BlockWire.Kind.PEEK, range, scope) == ReplyHead.PARTIAL_CONTENT;
+  }
+
+  /** Returns the status of a HEAD request, or 0 when none came. */
+  private int head(PeerAddress peer, BlockWire.Kind kind, BlockRange range, ReadScope scope) {
     PeerConnections connections = connectionsTo(peer, scope);
     if (whyNotToAsk(peer, scope) != null || connections.enter(scope) != null) {
-      return false;
+      return 0;
     }
     try {
       Delivery nothing = new Delivery(range, unread(0), counters);
       BlockExchange exchange =
           new BlockExchange(connections.take(scope), nothing, scope, counters, latencies);
       try {
-        return exchange.isThere(memberId);
+        return exchange.head(kind, memberId);
       } finally {
         exchange.end();
       }
     } catch (PeerFault fault) {
-      return false;
+      return 0;
     } finally {
       connections.leave();
     }

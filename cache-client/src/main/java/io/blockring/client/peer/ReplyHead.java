@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * or it is not an answer to it.
  */
 final class ReplyHead {
+  static final int PARTIAL_CONTENT = 206;
   private static final int PROCESSING = 102;
 
   private final HttpHead head;
@@ -61,8 +62,12 @@ final class ReplyHead {
     }
   }
 
+  int status() {
+    return status;
+  }
+
   boolean isRefusal() {
-    return status != 206;
+    return status != PARTIAL_CONTENT;
   }
 
   /** Reads the rest of a refusal, which is its text. */

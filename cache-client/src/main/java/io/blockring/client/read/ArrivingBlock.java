@@ -198,7 +198,7 @@ public final class ArrivingBlock implements ByteSink {
         }
         // A reader before the starting byte cannot tell how many bytes it lacks: later ones may
         // have arrived already.
-        int missing = offset < first ? 1 : end - reach(offset, arrived);
+        int missing = offset < first ? 1 : end - first - arrived;
         awaited = Math.min(awaited, arrived + missing);
         progress.await(nanos, TimeUnit.NANOSECONDS);
       }

@@ -1,6 +1,5 @@
 package io.blockring.client.read;
 
-import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * before they commit them, keep to the scope's deadline, and are safe for many threads (callers are
  * virtual threads and may be interrupted).
  */
-public interface BlockSource {
+public interface BlockSource extends ReadAhead.Owners {
 
   /**
    * Delivers a range, or says why not.
@@ -27,10 +26,5 @@ public interface BlockSource {
    */
   default @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
     return null;
-  }
-
-  /** Whether the block is known to be on this host's disks. Never waits. */
-  default boolean isResident(BlockKey key) {
-    return false;
   }
 }

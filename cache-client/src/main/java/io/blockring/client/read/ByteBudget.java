@@ -27,6 +27,7 @@ public final class ByteBudget {
   private final int buffers;
   private final Permits all;
   private final Permits spare;
+  private final Permits hinted;
 
   @GuardedBy("idle")
   private final Deque<ByteBuffer> idle = new ArrayDeque<>();
@@ -48,6 +49,7 @@ public final class ByteBudget {
     }
     this.all = new Permits("buffers", buffers);
     this.spare = new Permits("buffers-spare", buffers - buffers / 4);
+    this.hinted = new Permits("buffers-hinted", buffers / 2);
   }
 
   /**
@@ -80,6 +82,14 @@ public final class ByteBudget {
     return turn == null ? null : lendSpare(turn, all.tryAcquire(holder));
   }
 
+  /**
+   * Returns the right to borrow a buffer for a block that is far ahead of its reader, or null. Such
+   * blocks get half of the buffers at most.
+   */
+  public @Nullable Permit tryHinted(Holder holder) {
+    return isQuiet() ? hinted.tryAcquire(holder) : null;
+  }
+
   private @Nullable Loan lendSpare(Permit turn, @Nullable Permit permit) {
     if (permit == null) {
       turn.close();
@@ -107,7 +117,7 @@ public final class ByteBudget {
 
   /** Returns the pools, for metrics and status. */
   public List<Permits> pools() {
-    return List.of(all, spare);
+    return List.of(all, spare, hinted);
   }
 
   public long totalBytes() {

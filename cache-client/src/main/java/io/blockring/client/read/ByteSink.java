@@ -50,6 +50,14 @@ public interface ByteSink {
     return 0;
   }
 
+  /**
+   * Returns how many more bytes the reader has promised to take, which may be fetched ahead. They
+   * may reach beyond the current read. A wrapper passes the call on.
+   */
+  default long promised() {
+    return 0;
+  }
+
   /** Fills the rest of a buffer; it never refuses bytes. */
   record IntoBuffer(ByteBuffer target) implements ByteSink {
     @Override

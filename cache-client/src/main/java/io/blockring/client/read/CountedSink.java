@@ -52,6 +52,11 @@ public final class CountedSink implements ByteSink {
     return sent;
   }
 
+  @Override
+  public long promised() {
+    return reader.promised();
+  }
+
   private void count(int bytes, TierName tier) {
     delivered += bytes;
     deepest = deepest.deeper(tier);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The objects of all volumes. The S3 port, the admin API, the FUSE mount and applications read
  * through it. Calls block; make them on virtual threads. Safe for many threads.
  */
-public interface Namespace {
+public interface Namespace extends ReadAhead.Owners {
 
   /** What an open is for. */
   enum Intent {

@@ -1,6 +1,7 @@
 package io.blockring.client.read;
 
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -10,7 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,30 +20,24 @@ import org.jspecify.annotations.Nullable;
  * busy, and turns the read path's answers into what readers catch.
  */
 public final class ObjectReads {
-  /** The most blocks that are fetched ahead concurrently, for all readers together. */
-  private static final int MAX_FETCHED_AHEAD = 16;
-
   private static final int MAX_ATTEMPTS = 10;
   private static final Backoff PAUSES = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
   private final BlockSource readPath;
   private final ByteBudget budget;
-  private final int aheadBlocks;
+  private final ReadAhead readAhead;
   private final int parallelBlocks;
-  private final SequentialReads sequences;
-  private final Semaphore fetches = new Semaphore(MAX_FETCHED_AHEAD);
 
   /**
-   * @param aheadBlocks how many blocks are fetched ahead of a streaming reader
    * @param parallelBlocks how many blocks of one bulk read are fetched at once
    */
-  public ObjectReads(BlockSource readPath, ByteBudget budget, int aheadBlocks, int parallelBlocks) {
+  public ObjectReads(
+      BlockSource readPath, ByteBudget budget, ReadAhead readAhead, int parallelBlocks) {
     this.readPath = readPath;
     this.budget = budget;
-    this.aheadBlocks = aheadBlocks;
+    this.readAhead = readAhead;
     this.parallelBlocks = parallelBlocks;
-    this.sequences = new SequentialReads(aheadBlocks);
   }
 
   /**
@@ -53,15 +48,21 @@ public final class ObjectReads {
   public TierName stream(Version version, long offset, long length, ByteSink sink, ReadScope scope)
       throws ReadException, IOException {
     List<BlockRange> ranges = cut(version, offset, length);
-    fetchAhead(version, offset, length, scope);
-    CountedSink counted = CountedSink.of(sink);
+    if (ranges.isEmpty()) {
+      return TierName.MEMORY;
+    }
+    long promised = Math.min(sink.promised(), version.size() - offset);
     @Nullable Prefetch[] ahead = new Prefetch[ranges.size()];
     int started = 1;
-    try {
+    try (ReadAhead.Read read =
+        readAhead.begin(version, offset, Math.max(length, promised), promised > 0, scope)) {
+      CountedSink counted = new CountedSink(new Watched(sink, read));
+      read.waits(true);
       for (int i = 0; i < ranges.size(); i++) {
+        int near = read.advance(ranges.get(i).blockIndex());
         started = Math.max(started, i + 1);
-        for (; started < ranges.size() && started <= i + aheadBlocks; started++) {
-          ahead[started] = prefetch(ranges.get(started), scope);
+        for (; started < ranges.size() && ranges.get(started).blockIndex() < near; started++) {
+          ahead[started] = prefetch(ranges.get(started), scope.ahead());
           if (ahead[started] == null) {
             break;
           }
@@ -83,7 +84,8 @@ public final class ObjectReads {
   /** Whether a block is missing that {@link #stream} would ask for beside the range's first one. */
   public boolean needsReadAhead(Version version, long offset, long length) {
     int first = (int) (offset / version.blockBytes());
-    long last = Math.min((offset + length - 1) / version.blockBytes(), (long) first + aheadBlocks);
+    long last =
+        Math.min((offset + length - 1) / version.blockBytes(), (long) first + ReadAhead.MIN_BLOCKS);
     for (int block = first + 1; block <= last; block++) {
       if (!readPath.isResident(version.block(block))) {
         return true;
@@ -94,11 +96,8 @@ public final class ObjectReads {
 
   /** Starts to read a range ahead; returns null when the process is too busy for that. */
   private @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {
-    TrafficClass trafficClass =
-        scope.trafficClass() == TrafficClass.READ ? TrafficClass.READ_AHEAD : scope.trafficClass();
-    ReadScope own = scope.as(trafficClass);
-    Prefetch prefetch = readPath.prefetch(range, own);
-    return prefetch != null ? prefetch : ReadAhead.start(readPath, range, budget, own);
+    Prefetch prefetch = readPath.prefetch(range, scope);
+    return prefetch != null ? prefetch : BufferedPrefetch.start(readPath, range, budget, scope);
   }
 
   /**
@@ -110,42 +109,52 @@ public final class ObjectReads {
    */
   public void bulk(Version version, long offset, ByteBuffer target, ReadScope scope)
       throws ReadException {
-    BulkRead read =
-        new BulkRead(
-            (range, place) -> deliver(range, new CountedSink(place), scope), parallelBlocks);
-    read.run(cut(version, offset, target.remaining()), target, scope.traceId());
+    List<BlockRange> ranges = cut(version, offset, target.remaining());
+    AtomicReference<@Nullable ReadException> failure = new AtomicReference<>();
+    // Closing the threads waits for them, so nobody writes into the buffer afterwards.
+    try (ReadAhead.Read read = readAhead.begin(version, offset, target.remaining(), true, scope);
+        BoundedThreads threads = new BoundedThreads(parallelBlocks)) {
+      read.waits(true);
+      int at = target.position();
+      for (int i = 0; i < ranges.size() && failure.get() == null; i++) {
+        BlockRange range = ranges.get(i);
+        ByteSink place = new ByteSink.IntoBuffer(target.slice(at, range.length()));
+        at += range.length();
+        read.advance(range.blockIndex());
+        threads.submit(() -> readPiece(range, place, scope, failure));
+      }
+      threads.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ReadException(ReadException.Kind.UNAVAILABLE, "interrupted", Duration.ZERO, e);
+    }
+    ReadException first = failure.get();
+    if (first != null) {
+      throw first;
+    }
     target.position(target.limit());
   }
 
-  /**
-   * Warms the blocks after this range for a sequential reader. It asks for the first byte of each
-   * block, so the owner fills the whole block and nothing is kept here. Never waits.
-   */
-  public void fetchAhead(Version version, long offset, long length, ReadScope scope) {
-    // Nothing follows the last block, so small objects need not be remembered.
-    boolean endsInLastBlock =
-        (offset + length - 1) / version.blockBytes() + 1 == version.blockCount();
-    if (length == 0 || endsInLastBlock || scope.trafficClass() != TrafficClass.READ) {
-      return;
-    }
-    SequentialReads.Coming coming = sequences.begins(version, offset, length);
-    for (int block = coming.first(); block < coming.end(); block++) {
-      if (!readPath.isResident(version.block(block)) && fetches.tryAcquire()) {
-        BlockRange first = new BlockRange(version, block, 0, 1);
-        ReadScope own = scope.as(TrafficClass.READ_AHEAD);
-        Thread.ofVirtual().name("fetch-ahead-" + scope.traceId()).start(() -> fetch(first, own));
-      }
+  private void readPiece(
+      BlockRange range,
+      ByteSink place,
+      ReadScope scope,
+      AtomicReference<@Nullable ReadException> failure) {
+    try {
+      deliver(range, new CountedSink(place), scope);
+    } catch (ReadException e) {
+      failure.compareAndSet(null, e);
+    } catch (IOException | RuntimeException e) {
+      failure.compareAndSet(
+          null,
+          new ReadException(
+              ReadException.Kind.UNAVAILABLE, range + ": " + e.getMessage(), Duration.ZERO, e));
     }
   }
 
-  private void fetch(BlockRange first, ReadScope scope) {
-    try {
-      readPath.read(first, new ByteSink.IntoBuffer(ByteBuffer.allocate(1)), scope);
-    } catch (IOException e) {
-      throw new IllegalStateException("bytes that nobody reads are never refused", e);
-    } finally {
-      fetches.release();
-    }
+  /** Notes a read that an event loop sends from the store, for the read-ahead. Never waits. */
+  public void noteHit(Version version, long offset, long length, ReadScope scope) {
+    readAhead.noteHit(version, offset, length, scope);
   }
 
   private void deliver(BlockRange range, Prefetch ahead, CountedSink sink, ReadScope scope)
@@ -224,5 +233,38 @@ public final class ObjectReads {
 
   private static ReadException unavailable(String reason) {
     return new ReadException(ReadException.Kind.UNAVAILABLE, reason);
+  }
+
+  /** Tells the read-ahead that the reader does not wait while it takes bytes. */
+  private record Watched(ByteSink reader, ReadAhead.Read read) implements ByteSink {
+    @Override
+    public ByteBuffer claim(int maxBytes) throws IOException {
+      read.waits(false);
+      ByteBuffer room = reader.claim(maxBytes);
+      read.waits(true);
+      return room;
+    }
+
+    @Override
+    public void commit(int bytes, TierName tier) throws IOException {
+      read.waits(false);
+      reader.commit(bytes, tier);
+      read.waits(true);
+    }
+
+    @Override
+    public void write(ByteBuffer source, TierName tier) throws IOException {
+      read.waits(false);
+      reader.write(source, tier);
+      read.waits(true);
+    }
+
+    @Override
+    public int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
+      read.waits(false);
+      int sent = reader.transfer(block, range, tier);
+      read.waits(true);
+      return sent;
+    }
   }
 }

@@ -1,85 +1,451 @@
 package io.blockring.client.read;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
-import java.io.IOException;
-import java.nio.ByteBuffer;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One range on its way into a borrowed buffer before its reader gets there. The reader and the
- * fetching thread both hold the buffer; it goes back when both are done.
+ * Decides which blocks are fetched before their reader asks, for the S3 port, the Java client and
+ * the mount. Safe for many threads, and no method waits. See ADR 0058.
+ *
+ * <ul>
+ *   <li>A <em>window</em> is the blocks after a reader's current one. It doubles at each tick at
+ *       which the reader waits, and loses a block at every other tick.
+ *   <li>The owners get a <em>hint</em> for each block of the window, and fill it. The caller itself
+ *       fetches only the first few blocks, up to {@link Read#advance}.
+ *   <li>Reads of one version that lie close together form a <em>run</em>, on any connection or
+ *       handle. A run earns one byte ahead for each byte that it reads.
+ *   <li>All windows together have at most the budget. Each may have an equal share, and what the
+ *       others leave.
+ * </ul>
  */
-final class ReadAhead implements Prefetch {
-  private final BlockRange range;
-  private final ByteBudget.Loan loan;
-  private final ArrivingBlock arriving;
-  private final AtomicInteger references = new AtomicInteger(2);
-  private volatile boolean isAbandoned;
+public final class ReadAhead {
+  /** A window starts with this many blocks, and shrinks to them. */
+  static final int MIN_BLOCKS = 4;
 
-  private ReadAhead(BlockRange range, ByteBudget.Loan loan) {
-    this.range = range;
-    this.loan = loan;
-    this.arriving = new ArrivingBlock(range.length(), 0);
-    arriving.begin(loan.buffer());
+  private static final long TICK_MILLIS = 50;
+
+  private static final int LIFT_AFTER_TICKS = 3;
+
+  /** Two reads are no run yet: they may be a header and the part that it points to. */
+  private static final int MIN_READS = 3;
+
+  /** A read may lie this many times its length from its run: parallel reads come in any order. */
+  private static final int REACH = 8;
+
+  private static final int MAX_REACH_BLOCKS = 64;
+  private static final int MAX_RUNS_OF_VERSION = 32;
+  private static final int MAX_VERSIONS = 4_096;
+  private static final int MAX_SENDERS = 4;
+
+  /** The owners of blocks, as a reader's process reaches them. */
+  public interface Owners {
+    /**
+     * Tells the owner that a block will be read soon, so that it fills the block. Waits for the
+     * owner's answer, but not for the fill. The traffic class lifts a fill that runs already.
+     *
+     * @return false when the owner has no room now, and should be told again
+     */
+    default boolean hint(BlockRange block, ReadScope scope) {
+      return true;
+    }
+
+    /** Whether the block is known to be on this host's disks. Never waits. */
+    default boolean isResident(BlockKey key) {
+      return false;
+    }
   }
 
-  /** Starts to fetch, unless the process is too busy to do more than it is asked. */
-  static @Nullable ReadAhead start(
-      BlockSource readPath, BlockRange range, ByteBudget budget, ReadScope scope) {
-    ByteBudget.Loan loan = budget.borrowIfQuiet(scope.holder());
-    if (loan == null) {
+  private final Owners owners;
+  private final int maxBlocks;
+  private final int nearBlocks;
+  private final Executor nextTick;
+  private final Executor threads;
+  private final AtomicInteger claimedBlocks = new AtomicInteger();
+  private final AtomicInteger claimants = new AtomicInteger();
+
+  /**
+   * The runs of each version, the newest first. The list is the lock of its runs, windows and
+   * reads. It is forgotten when no hint was sent for a while, so that hits take no lock.
+   */
+  private final Cache<Digest, Deque<Run>> versions =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_VERSIONS)
+          .expireAfterWrite(Duration.ofSeconds(10))
+          .executor(Runnable::run)
+          .build();
+
+  /**
+   * @param maxBlocks the budget of all windows together; 0 reads nothing ahead
+   */
+  public ReadAhead(Owners owners, int maxBlocks) {
+    this(
+        owners,
+        maxBlocks,
+        CompletableFuture.delayedExecutor(TICK_MILLIS, TimeUnit.MILLISECONDS, Runnable::run),
+        task -> Thread.ofVirtual().name("read-ahead").start(task));
+  }
+
+  /**
+   * @param nextTick runs a task once, at the next tick
+   * @param threads send the hints
+   */
+  ReadAhead(Owners owners, int maxBlocks, Executor nextTick, Executor threads) {
+    this.threads = threads;
+    this.owners = owners;
+    this.maxBlocks = maxBlocks;
+    // These blocks take buffers and connections, and hide only the latency of a hit.
+    this.nearBlocks = Math.max(MIN_BLOCKS, (int) Math.sqrt(2.0 * maxBlocks));
+    this.nextTick = nextTick;
+  }
+
+  /** The most blocks that travel to one reader ahead of its current one. */
+  public int nearBlocks() {
+    return nearBlocks;
+  }
+
+  /**
+   * Notes a read of at least one byte. The caller closes the result.
+   *
+   * @param isPromised whether all of the range may be fetched ahead. If not, the reader earns its
+   *     window as a run does
+   */
+  public Read begin(
+      Version version, long offset, long length, boolean isPromised, ReadScope scope) {
+    Deque<Run> runs = runsOf(version, offset, length);
+    return new Read(
+        runs == null ? new ArrayDeque<>(1) : runs, version, offset, length, isPromised, scope);
+  }
+
+  /** Notes a read of at least one byte that needs no window of its own, because it is a hit. */
+  void noteHit(Version version, long offset, long length, ReadScope scope) {
+    Deque<Run> runs = runsOf(version, offset, length);
+    if (runs != null) {
+      try (Read read = new Read(runs, version, offset, length, true, scope)) {
+        read.advance((int) ((offset + length - 1) / version.blockBytes()));
+      }
+    }
+  }
+
+  /** Returns null for a small object, and for hits that are followed by a resident block. */
+  private @Nullable Deque<Run> runsOf(Version version, long offset, long length) {
+    if (version.blockCount() == 1 || maxBlocks == 0) {
       return null;
     }
-    ReadAhead ahead = new ReadAhead(range, loan);
-    Thread.ofVirtual()
-        .name("read-ahead-" + scope.traceId())
-        .start(() -> ahead.fetch(readPath, scope));
-    return ahead;
-  }
-
-  @Override
-  public Answer copyTo(ByteSink reader, ReadScope scope) throws IOException {
-    return arriving.copyTo(reader, 0, range.length(), arriving::tier, scope);
-  }
-
-  @Override
-  public void close() {
-    isAbandoned = true;
-    release();
-  }
-
-  private void fetch(BlockSource readPath, ReadScope scope) {
-    Answer answer = new Answer.Failed("read-ahead of " + range + " broke");
-    try {
-      answer = readPath.read(range, new Abandonable(), scope);
-    } catch (IOException e) {
-      answer = new Answer.Failed("the reader of " + range + " left");
-    } finally {
-      arriving.finish(answer);
-      release();
+    Deque<Run> known = versions.getIfPresent(version.digest());
+    int after = (int) Math.ceilDiv(offset + length, version.blockBytes());
+    if (known != null
+        || owners.isResident(version.block(Math.min(after, version.blockCount() - 1)))) {
+      return known;
     }
+    return versions.get(version.digest(), digest -> new ArrayDeque<>());
   }
 
-  private void release() {
-    if (references.decrementAndGet() == 0) {
-      loan.close();
-    }
-  }
+  /** One read in progress. */
+  public final class Read implements AutoCloseable {
+    private final Deque<Run> runs;
+    private final Run run;
+    private final int blockBytes;
+    private final long offset;
+    private final long end;
+    private final boolean isPromised;
 
-  /** Refuses more bytes once the reader has left, so that nothing is fetched for nobody. */
-  private final class Abandonable implements ByteSink {
-    @Override
-    public ByteBuffer claim(int maxBytes) throws IOException {
-      if (isAbandoned) {
-        throw new IOException("reader left");
+    /** The window within this read; null when the read has only one block. */
+    private final @Nullable Window own;
+
+    private final ReadScope scope;
+    private long countedEnd;
+    private volatile boolean isWaiting;
+
+    /** The reader's block, and the ticks that have found it there. */
+    private int block;
+
+    private int ticksAtBlock;
+
+    private Read(
+        Deque<Run> runs,
+        Version version,
+        long offset,
+        long length,
+        boolean isPromised,
+        ReadScope scope) {
+      this.runs = runs;
+      this.blockBytes = version.blockBytes();
+      this.offset = offset;
+      this.end = offset + length;
+      this.isPromised = isPromised;
+      this.countedEnd = offset;
+      this.scope = scope;
+      this.block = (int) (offset / blockBytes);
+      synchronized (runs) {
+        this.run = join(version);
+        Window rest = run.rest;
+        if (blockAfter(end) == block + 1) {
+          this.own = null;
+        } else if (rest != null && end == run.frontier && Math.abs(block - rest.position) <= 1) {
+          this.own = rest;
+          run.rest = null;
+        } else {
+          this.own = new Window(runs, version, scope);
+        }
+        run.window.enter(this);
+        if (own != null) {
+          own.enter(this);
+        }
       }
-      return arriving.claim(maxBytes);
     }
 
+    private Run join(Version version) {
+      long reach = Math.min(REACH * (end - offset), (long) MAX_REACH_BLOCKS * blockBytes);
+      Run found = null;
+      for (Run known : runs) {
+        if (known.frontier == end || Math.abs(offset - known.frontier) <= reach) {
+          found = known;
+          break;
+        }
+      }
+      if (found == null) {
+        found = new Run(new Window(runs, version, scope));
+      } else {
+        runs.remove(found);
+      }
+      runs.addFirst(found);
+      if (runs.size() > MAX_RUNS_OF_VERSION) {
+        runs.removeLast();
+      }
+      if (found.window.readers.isEmpty()) {
+        // A reader that skips bytes loses what it has earned, but it makes no debts.
+        found.earnedEnd = Math.max(found.earnedEnd, offset - offset % blockBytes);
+      }
+      // A read that ends at the frontier is the rest of an earlier one, or its repetition.
+      found.reads += found.frontier == end ? 0 : 1;
+      found.frontier = Math.max(found.frontier, end);
+      return found;
+    }
+
+    /**
+     * Notes that the reader has come to a block of this read, and sends the hints that are due.
+     *
+     * @return the first block that should not travel to the reader yet. It may lie beyond this read
+     */
+    public int advance(int reachedBlock) {
+      synchronized (runs) {
+        ticksAtBlock = reachedBlock == block ? ticksAtBlock : 0;
+        block = reachedBlock;
+        long reached = Math.max(countedEnd, Math.min(end, (block + 1L) * blockBytes));
+        run.bytes += reached - countedEnd;
+        run.earnedEnd += 2 * (reached - countedEnd);
+        countedEnd = reached;
+        Window beyond = run.window;
+        int from = blockAfter(run.frontier);
+        long earned = run.earnedEnd - 1;
+        int until =
+            earned < beyond.version.size()
+                ? (int) (earned / blockBytes)
+                : beyond.version.blockCount();
+        int near = beyond.move(block, from, run.reads < MIN_READS ? 0 : until);
+        if (own != null) {
+          // A reader that may stop at any byte gets twice its bytes, and two blocks more.
+          long allowed = isPromised ? end : offset + 2 * (reached - offset + blockBytes);
+          until = allowed < end ? (int) (allowed / blockBytes) : blockAfter(end);
+          near = own.move(block, block + 1 + MIN_BLOCKS, until);
+        }
+        return near;
+      }
+    }
+
+    /** Whether the reader has read on for so long that it will take the rest of its block. */
+    public boolean isSequential() {
+      synchronized (runs) {
+        return run.bytes >= blockBytes / 4;
+      }
+    }
+
+    /** Notes whether the reader waits for bytes now, or is busy with those that it has. */
+    public void waits(boolean isNow) {
+      isWaiting = isNow;
+    }
+
+    /** The fill that a reader waits for may have begun as read-ahead, and stand in a queue. */
+    private void liftIfLate() {
+      if (++ticksAtBlock == LIFT_AFTER_TICKS && scope.trafficClass() == TrafficClass.READ) {
+        BlockRange current = BlockRange.whole(run.window.version, block);
+        threads.execute(() -> owners.hint(current, scope));
+      }
+    }
+
+    private int blockAfter(long position) {
+      return (int) Math.ceilDiv(position, blockBytes);
+    }
+
+    /** Ends the hints within this read. A read of its rest takes the window over. */
     @Override
-    public void commit(int bytes, TierName tier) {
-      arriving.commit(bytes, tier);
+    public void close() {
+      synchronized (runs) {
+        run.window.readers.remove(this);
+        if (own != null) {
+          own.readers.remove(this);
+          own.move(block, 0, 0);
+          run.rest = end == run.frontier ? own : run.rest;
+        }
+      }
+    }
+  }
+
+  /** Reads that lie close together. Positions are bytes of the version. */
+  private static final class Run {
+    /** The window beyond the frontier. */
+    final Window window;
+
+    /** The window of a read that ended before the frontier, for the read that goes on there. */
+    @Nullable Window rest;
+
+    int reads;
+    long bytes;
+
+    /** The end of what was asked for. */
+    long frontier;
+
+    /** The end of what may be fetched: twice the bytes that were read, from the run's start. */
+    long earnedEnd;
+
+    Run(Window window) {
+      this.window = window;
+    }
+  }
+
+  /** The blocks after a reader's position. Positions are indexes of blocks. */
+  private final class Window {
+    final Deque<Run> runs;
+    final Version version;
+    final List<Read> readers = new ArrayList<>(1);
+    ReadScope scope;
+    int position = -1;
+
+    /** The first block without a hint. */
+    private int next;
+
+    /** The first block that must not be fetched. */
+    private int end;
+
+    private int size = MIN_BLOCKS;
+    private int claim;
+    private int senders;
+    private boolean isTicking;
+    private boolean hasClaimed;
+    private boolean isRefused;
+
+    Window(Deque<Run> runs, Version version, ReadScope scope) {
+      this.runs = runs;
+      this.version = version;
+      this.scope = scope;
+    }
+
+    void enter(Read reader) {
+      readers.add(reader);
+      scope = reader.scope;
+    }
+
+    /** Returns the first block that is not near. */
+    int move(int block, int firstHinted, int until) {
+      if (block > position) {
+        position = block;
+        isRefused = false;
+      }
+      next = Math.max(next, firstHinted);
+      end = until;
+      int blocks = refresh();
+      return block + 1 + Math.clamp(until - block - 1L, 0, Math.min(blocks, nearBlocks));
+    }
+
+    /** Claims the window's share, starts what is due, and returns the blocks of that share. */
+    private int refresh() {
+      claim(Math.clamp(end - position - 1L, 0, size));
+      hasClaimed |= claim > 0;
+      if (hasClaimed && !isTicking) {
+        isTicking = true;
+        nextTick.execute(this::tick);
+      }
+      for (int block; senders < MAX_SENDERS && (block = take()) >= 0; ) {
+        int first = block;
+        senders++;
+        versions.put(version.digest(), runs);
+        threads.execute(() -> send(first));
+      }
+      return share();
+    }
+
+    private void claim(int blocks) {
+      if (blocks != claim) {
+        claimedBlocks.addAndGet(blocks - claim);
+        claimants.addAndGet(Integer.signum(blocks) - Integer.signum(claim));
+        claim = blocks;
+      }
+    }
+
+    private int share() {
+      int equal = Math.ceilDiv(maxBlocks, Math.max(1, claimants.get()));
+      return Math.min(size, Math.max(equal, maxBlocks - claimedBlocks.get() + claim));
+    }
+
+    private void tick() {
+      synchronized (runs) {
+        isTicking = false;
+        isRefused = false;
+        List<Read> waiting = readers.stream().filter(reader -> reader.isWaiting).toList();
+        waiting.forEach(Read::liftIfLate);
+        size = Math.max(MIN_BLOCKS, waiting.isEmpty() ? size - 1 : Math.min(2 * size, maxBlocks));
+        if (readers.isEmpty()) {
+          claim(0);
+        } else {
+          refresh();
+        }
+      }
+    }
+
+    private void send(int first) {
+      for (int block = first; block >= 0; ) {
+        ReadScope ahead;
+        synchronized (runs) {
+          ahead = scope.ahead();
+        }
+        boolean isTaken = owners.hint(BlockRange.whole(version, block), ahead);
+        synchronized (runs) {
+          if (!isTaken) {
+            next = Math.min(next, block);
+            isRefused = true;
+          }
+          block = take();
+          if (block < 0) {
+            senders--;
+          }
+        }
+      }
+    }
+
+    /** Takes the next block that needs a hint; -1 when there is none now. */
+    private int take() {
+      // Background work gets only its near blocks, and leaves the owners' buffers to readers.
+      boolean isPaused = isRefused || !scope.trafficClass().isForReader();
+      int limit = isPaused ? 0 : Math.min(end, position + 1 + share());
+      next = Math.max(next, position + 1);
+      while (next < limit && owners.isResident(version.block(next))) {
+        next++;
+      }
+      return next < limit ? next++ : -1;
     }
   }
 }

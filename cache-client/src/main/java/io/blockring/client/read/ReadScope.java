@@ -37,6 +37,11 @@ public record ReadScope(
     return new ReadScope(traceId, () -> other, deadlineNanos, holder);
   }
 
+  /** Returns the scope of what is fetched ahead for this one. Background work keeps its class. */
+  public ReadScope ahead() {
+    return trafficClass() == TrafficClass.READ ? as(TrafficClass.READ_AHEAD) : this;
+  }
+
   /** Returns this scope with another deadline. */
   public ReadScope until(long otherDeadlineNanos) {
     return new ReadScope(traceId, forWhom, otherDeadlineNanos, holder);

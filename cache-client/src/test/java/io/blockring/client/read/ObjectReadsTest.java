@@ -6,18 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -47,7 +46,7 @@ class ObjectReadsTest {
   private long readRandomRanges(long seed) throws Exception {
     ByteBudget budget = new ByteBudget(16 * BLOCK, BLOCK);
     SplittableRandom random = new SplittableRandom(seed);
-    ObjectReads reads = new ObjectReads(flaky(seed), budget, 2, 4);
+    ObjectReads reads = reads(flaky(seed), budget);
     for (int n = 0; n < 10; n++) {
       int offset = random.nextInt((int) version.size());
       int length = 1 + random.nextInt((int) version.size() - offset);
@@ -92,56 +91,78 @@ class ObjectReadsTest {
     AtomicInteger refusals = new AtomicInteger(3);
     Content.Source source = new Content.Source(TierName.PEER, 999);
     ObjectReads reads =
-        new ObjectReads(
+        reads(
             (range, sink, s) ->
                 refusals.getAndDecrement() > 0
                     ? new Answer.Busy("full", Duration.ofMillis(1))
                     : source.read(range, sink, s),
-            budget,
-            0,
-            1);
+            budget);
     Content.Reader reader = new Content.Reader(100, 100);
     assertThat(reads.stream(version, 0, 100, reader, scope)).isEqualTo(TierName.PEER);
     assertThat(reader.bytes()).isEqualTo(Content.of(version, 0, 100));
   }
 
   @Test
-  void fetches_ahead_of_a_reader_who_comes_back_for_the_next_bytes() throws Exception {
-    Content.Source source = new Content.Source(TierName.PEER, 999);
-    Set<Integer> ahead = ConcurrentHashMap.newKeySet();
-    CountDownLatch isFetched = new CountDownLatch(1);
-    ObjectReads reads =
-        new ObjectReads(
-            (range, sink, s) -> {
-              if (s.trafficClass() == TrafficClass.READ_AHEAD) {
-                assertThat(range.length()).isEqualTo(1);
-                ahead.add(range.blockIndex());
-                isFetched.countDown();
-              }
-              return source.read(range, sink, s);
-            },
-            budget,
-            1,
-            1);
-    int quarter = BLOCK / 4;
-    for (int part = 0; part < 3; part++) {
-      Content.Reader reader = new Content.Reader(quarter, quarter);
-      reads.stream(version, (long) part * quarter, quarter, reader, scope);
-      assertThat(reader.bytes()).isEqualTo(Content.of(version, part * quarter, quarter));
-    }
-    assertThat(isFetched.await(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(ahead).containsExactly(1);
+  void a_source_that_holds_its_answers_gets_the_whole_window_and_few_reads() throws Exception {
+    Version large = Content.version("large", "\"1\"", 1_000L * BLOCK, BLOCK);
+    Set<Integer> read = ConcurrentHashMap.newKeySet();
+    Set<Integer> hinted = ConcurrentHashMap.newKeySet();
+    CountDownLatch isFull = new CountDownLatch(1);
+    BlockSource holding =
+        new BlockSource() {
+          @Override
+          public Answer read(BlockRange range, ByteSink sink, ReadScope s) throws IOException {
+            read.add(range.blockIndex());
+            try {
+              isFull.await(60, TimeUnit.SECONDS);
+            } catch (InterruptedException e) {
+              throw new IOException(e);
+            }
+            return new Answer.Changed("the test is over");
+          }
+
+          @Override
+          public boolean hint(BlockRange block, ReadScope s) {
+            if (s.trafficClass() == TrafficClass.READ_AHEAD
+                && hinted.add(block.blockIndex())
+                && hinted.size() == 124) {
+              isFull.countDown();
+            }
+            return true;
+          }
+        };
+    ObjectReads reads = new ObjectReads(holding, budget, new ReadAhead(holding, 128), 1);
+    ByteSink get =
+        new ByteSink() {
+          @Override
+          public ByteBuffer claim(int maxBytes) {
+            throw new AssertionError("no byte comes");
+          }
+
+          @Override
+          public void commit(int bytes, TierName tier) {}
+
+          @Override
+          public long promised() {
+            return large.size();
+          }
+        };
+
+    // As a GET does, it reads less at a time than it has promised.
+    assertThatThrownBy(() -> reads.stream(large, 0, 64 * BLOCK, get, scope))
+        .isInstanceOf(ReadException.class);
+
+    assertThat(hinted).hasSize(124).allMatch(block -> block > 4 && block <= 128);
+    assertThat(read).allMatch(block -> block <= 4);
   }
 
   @Test
-  void resident_blocks_need_no_read_ahead() throws Exception {
-    BlockingQueue<Integer> fetched = new LinkedBlockingQueue<>();
+  void resident_blocks_need_no_read_ahead() {
     BlockSource readPath =
         new BlockSource() {
           @Override
           public Answer read(BlockRange range, ByteSink sink, ReadScope s) {
-            fetched.add(range.blockIndex());
-            return new Answer.Absent("only counted");
+            throw new AssertionError("nothing is read");
           }
 
           @Override
@@ -149,27 +170,28 @@ class ObjectReadsTest {
             return key.index() < 10;
           }
         };
-    ObjectReads reads = new ObjectReads(readPath, budget, 1, 1);
-    for (int block = 0; block < 10; block++) {
-      reads.fetchAhead(version, (long) block * BLOCK, BLOCK, scope);
-    }
-    assertThat(fetched.poll(60, TimeUnit.SECONDS)).isEqualTo(10);
-    assertThat(reads.needsReadAhead(version, 8 * BLOCK, 4 * BLOCK)).isFalse();
+    ObjectReads reads = reads(readPath, budget);
+
+    assertThat(reads.needsReadAhead(version, 5 * BLOCK, 7 * BLOCK)).isFalse();
     assertThat(reads.needsReadAhead(version, 9 * BLOCK, BLOCK)).isFalse();
     assertThat(reads.needsReadAhead(version, 9 * BLOCK, BLOCK + 1)).isTrue();
   }
 
   @Test
   void refuses_a_range_beyond_the_end_with_the_numbers() {
-    ObjectReads reads = new ObjectReads(new Content.Source(TierName.PEER, 999), budget, 0, 1);
+    ObjectReads reads = reads(new Content.Source(TierName.PEER, 999), budget);
     assertThatThrownBy(() -> reads.stream(version, 100_000, 2, new Content.Reader(2, 2), scope))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("100000+2")
         .hasMessageContaining("100001");
   }
 
+  private static ObjectReads reads(BlockSource readPath, ByteBudget budget) {
+    return new ObjectReads(readPath, budget, new ReadAhead(readPath, budget.buffers()), 4);
+  }
+
   private void assertRefused(BlockSource readPath, ReadException.Kind kind) {
-    ObjectReads reads = new ObjectReads(readPath, budget, 2, 2);
+    ObjectReads reads = reads(readPath, budget);
     assertThatThrownBy(
             () -> reads.stream(version, 0, version.size(), new Content.Reader(100_001, 999), scope))
         .isInstanceOfSatisfying(ReadException.class, e -> assertThat(e.kind()).isEqualTo(kind));

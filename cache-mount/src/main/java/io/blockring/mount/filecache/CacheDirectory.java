@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.mount.kernel.ThisProcess;
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.channels.FileChannel;
@@ -17,33 +18,41 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of the file cache, which it keeps within a size. A version has up to two files,
- * named by its digest: {@code .part} while it is filled or {@code .data} when it is complete, and
- * {@code .sums}. The names are the only index, and the modification time is the last use. Safe for
- * many threads.
+ * The directory of the file cache, which it keeps within a size, and above a floor of free space on
+ * its disk. A version has up to two files, named by its digest: {@code .part} while it is filled or
+ * {@code .data} when it is complete, and {@code .sums}. The names are the only index, and the
+ * modification time is the last use. Safe for many threads.
  */
 public final class CacheDirectory implements AutoCloseable {
   private static final Pattern NAME = Pattern.compile("([0-9a-f]{32})\\.(part|data)");
+  private static final long MAX_FLOOR_BYTES = 10L << 30;
   private static final int LOCK_ATTEMPTS = 50;
   private static final long LOCK_PAUSE_MILLIS = 100;
 
   private final Path folder;
   private final long limitBytes;
+  private final LongSupplier spareBytes;
   private final FileChannel lock;
 
   // The size of each cached file, least recently used first.
   @GuardedBy("this")
   private final Map<Digest, Long> sizes = new LinkedHashMap<>(64, 0.75f, true);
+
+  @GuardedBy("this")
+  private final Set<Digest> unfinished = new HashSet<>();
 
   @GuardedBy("this")
   private long usedBytes;
@@ -60,6 +69,20 @@ public final class CacheDirectory implements AutoCloseable {
    *     it
    */
   public CacheDirectory(Path directory, long limitBytes) throws IOException, InterruptedException {
+    this(directory, limitBytes, () -> spareBytes(directory.toFile()));
+  }
+
+  /** The floor is 5% of the disk, and at most 10 GiB. */
+  private static long spareBytes(File disk) {
+    return disk.getUsableSpace() - Math.min(MAX_FLOOR_BYTES, disk.getTotalSpace() / 20);
+  }
+
+  /**
+   * @param spareBytes the free space above the floor; negative below it
+   */
+  public CacheDirectory(Path directory, long limitBytes, LongSupplier spareBytes)
+      throws IOException, InterruptedException {
+    this.spareBytes = spareBytes;
     this.folder = Files.createDirectories(directory.resolve("copies"));
     this.limitBytes = limitBytes;
     // Another owner could plant wrong files here, or links to files that this process overwrites.
@@ -119,8 +142,9 @@ public final class CacheDirectory implements AutoCloseable {
       scanOnce();
       delete(digest);
       long bytes = ChecksummedFile.bytesWithSums(version.size());
-      makeRoom(bytes, isOpen);
+      makeRoom(bytes, Math.min(limitBytes - usedBytes, spareBytes.getAsLong()), isOpen);
       add(digest, bytes);
+      unfinished.add(digest);
       try (RandomAccessFile sparse = new RandomAccessFile(part.toFile(), "rw")) {
         sparse.setLength(version.size());
       }
@@ -131,6 +155,7 @@ public final class CacheDirectory implements AutoCloseable {
   /** Marks a file as complete. All of its bytes must have been forced to the disk. */
   synchronized void commit(Digest digest) throws IOException {
     Files.move(path(digest, "part"), path(digest, "data"), StandardCopyOption.ATOMIC_MOVE);
+    unfinished.remove(digest);
   }
 
   /** Only unlinks: a program that still has the file open keeps its bytes. */
@@ -138,6 +163,7 @@ public final class CacheDirectory implements AutoCloseable {
     for (String kind : List.of("sums", "part", "data")) {
       Files.deleteIfExists(path(digest, kind));
     }
+    unfinished.remove(digest);
     usedBytes -= Objects.requireNonNullElse(sizes.remove(digest), 0L);
   }
 
@@ -157,22 +183,39 @@ public final class CacheDirectory implements AutoCloseable {
         : Math.min(99, ChecksummedFile.percentWritten(version, path(version.digest(), "sums")));
   }
 
+  /**
+   * Evicts files if a write of so many bytes would go below the floor. Files are sparse, and other
+   * programs use the disk too, so the room that {@link #open} saw may be gone.
+   *
+   * @throws IOException when there is no room; nothing was evicted then
+   */
+  void keepFloor(long bytes, Predicate<Digest> isOpen) throws IOException {
+    if (spareBytes.getAsLong() < bytes) {
+      synchronized (this) {
+        scanOnce();
+        makeRoom(bytes, spareBytes.getAsLong(), isOpen);
+      }
+    }
+  }
+
+  /** Unfinished files go first, because most of them got only a look. */
   @GuardedBy("this")
-  private void makeRoom(long bytes, Predicate<Digest> isOpen) throws IOException {
-    long freeOnDisk = folder.toFile().getUsableSpace();
-    long room = Math.min(limitBytes - usedBytes, freeOnDisk);
+  private void makeRoom(long bytes, long free, Predicate<Digest> isOpen) throws IOException {
+    long room = free;
     List<Digest> victims = new ArrayList<>();
-    for (var entries = sizes.entrySet().iterator(); room < bytes && entries.hasNext(); ) {
-      Map.Entry<Digest, Long> cached = entries.next();
-      if (!isOpen.test(cached.getKey())) {
-        victims.add(cached.getKey());
-        room += cached.getValue();
+    for (boolean isUnfinished : List.of(true, false)) {
+      for (var entries = sizes.entrySet().iterator(); room < bytes && entries.hasNext(); ) {
+        Map.Entry<Digest, Long> cached = entries.next();
+        if (unfinished.contains(cached.getKey()) == isUnfinished && !isOpen.test(cached.getKey())) {
+          victims.add(cached.getKey());
+          room += cached.getValue();
+        }
       }
     }
     if (room < bytes) {
       throw new IOException(
-          "it needs %d bytes, but %s has room for %d beside open files (limit %d, free on the disk %d)"
-              .formatted(bytes, folder, Math.max(0, room), limitBytes, freeOnDisk));
+          "it needs %d bytes, but %s has room for %d beside open files (limit %d, free above the floor of the disk %d)"
+              .formatted(bytes, folder, Math.max(0, room), limitBytes, spareBytes.getAsLong()));
     }
     for (Digest victim : victims) {
       delete(victim);
@@ -187,6 +230,9 @@ public final class CacheDirectory implements AutoCloseable {
     }
     for (Found cached : list()) {
       add(cached.digest(), ChecksummedFile.bytesWithSums(cached.file().size()));
+      if (!cached.isComplete()) {
+        unfinished.add(cached.digest());
+      }
     }
     isScanned = true;
   }

@@ -5,30 +5,22 @@ import io.blockring.client.names.Version;
 import io.blockring.client.read.OpenObject;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 /**
- * A cached file that is in use. It knows which blocks are there, which are on their way, and which
- * come next. The caller that takes a block fetches it and calls {@link #finish}. Safe for many
- * threads.
+ * A cached file that is in use. It knows which blocks are there, and which are on their way. The
+ * caller that takes a block fetches it and calls {@link #finish}. Safe for many threads.
  */
 final class CachedFile {
-  private static final int MAX_WANTED = 256;
-
-  /** After this many failed fetches in a row, only the blocks that readers ask for are fetched. */
-  private static final int MAX_FAILURES = 32;
+  /** A map whose first and last page are touched makes the kernel read this much. */
+  private static final long LOOK_BYTES = 8 << 20;
 
   final OpenObject object;
   final Version version;
   final ChecksummedFile file;
-
-  @GuardedBy("this")
-  private final BlockOrder order;
 
   @GuardedBy("this")
   private final BitSet present = new BitSet();
@@ -37,62 +29,75 @@ final class CachedFile {
   private final Map<Integer, CompletableFuture<Boolean>> arriving = new HashMap<>();
 
   @GuardedBy("this")
-  private final SequencedSet<Integer> wanted = new LinkedHashSet<>();
+  private final BitSet queued = new BitSet();
 
   @GuardedBy("this")
   private int missing;
 
+  // It includes what earlier readers have left on the disk.
   @GuardedBy("this")
-  private int failures;
+  private long bytesRead;
+
+  @GuardedBy("this")
+  private boolean isCompleting;
 
   @GuardedBy("this")
   private boolean isDiscarded;
 
-  CachedFile(OpenObject object, ChecksummedFile file, BlockOrder order, boolean isComplete) {
+  /**
+   * @param percent how much of the file is on the disk; 100 when it is complete
+   * @param bytesRead what programs have read since they opened it
+   */
+  CachedFile(OpenObject object, ChecksummedFile file, int percent, long bytesRead) {
     this.object = object;
     this.version = Objects.requireNonNull(object.version());
     this.file = file;
-    this.order = order;
-    this.missing = isComplete ? 0 : version.blockCount();
-    present.set(0, version.blockCount(), isComplete);
+    this.bytesRead = bytesRead + version.size() / 100 * percent;
+    this.missing = percent == 100 ? 0 : version.blockCount();
+    present.set(0, version.blockCount(), percent == 100);
+  }
+
+  /** Whether so many bytes are only a look at a file, such as a header or a touched page. */
+  static boolean isLook(Version version, long bytesRead) {
+    return bytesRead < version.size() / 10 * 9
+        && bytesRead <= Math.max(LOOK_BYTES, version.size() / 64);
+  }
+
+  synchronized boolean isLook() {
+    return isLook(version, bytesRead);
+  }
+
+  /**
+   * Counts a read. Returns true once, when programs have read half of the file: then its rest costs
+   * no more than what they read.
+   */
+  synchronized boolean isWorthCompleting(int count) {
+    bytesRead += count;
+    if (isCompleting || missing == 0 || isLook() || bytesRead < version.size() / 2) {
+      return false;
+    }
+    isCompleting = true;
+    return true;
   }
 
   /** Takes a block; false when the block is there or on its way. */
   synchronized boolean take(int block) {
-    if (present.get(block) || !order.take(block)) {
-      return false;
-    }
-    arriving.put(block, new CompletableFuture<>());
-    return true;
+    queued.clear(block);
+    return !present.get(block) && arriving.putIfAbsent(block, new CompletableFuture<>()) == null;
   }
 
-  /** Notes that a reader will soon need these blocks. */
-  synchronized void want(int first, int count) {
-    for (int block = first; block < Math.min(version.blockCount(), first + count); block++) {
-      if (!present.get(block) && wanted.size() < MAX_WANTED) {
-        wanted.add(block);
-      }
+  /** Notes that a worker will try to take a block; false when that is needless. */
+  synchronized boolean queue(int block) {
+    boolean isNeeded = !present.get(block) && !queued.get(block) && !arriving.containsKey(block);
+    if (isNeeded) {
+      queued.set(block);
     }
+    return isNeeded;
   }
 
-  /** Takes a block that a reader will soon need; -1 when there is none. */
-  synchronized int takeWanted() {
-    while (isFilling() && !wanted.isEmpty()) {
-      int block = wanted.removeFirst();
-      if (take(block)) {
-        return block;
-      }
-    }
-    return -1;
-  }
-
-  /** Takes the next block in this host's order; -1 when there is none. */
-  synchronized int takeNext() {
-    int block = isFilling() ? order.takeNext() : -1;
-    if (block >= 0) {
-      arriving.put(block, new CompletableFuture<>());
-    }
-    return block;
+  /** Returns the first block from this one on that is not there. */
+  synchronized int nextMissing(int from) {
+    return present.nextClearBit(from);
   }
 
   /** Tells whether the block is there, as soon as it is no longer on its way. */
@@ -106,17 +111,13 @@ final class CachedFile {
     if (isPresent) {
       present.set(block);
       missing--;
-      failures = 0;
-    } else {
-      order.putBack(block);
-      failures++;
     }
     Objects.requireNonNull(arriving.remove(block)).complete(isPresent);
     return missing == 0;
   }
 
-  synchronized boolean isFilling() {
-    return missing > 0 && failures < MAX_FAILURES && !isDiscarded;
+  synchronized boolean isComplete() {
+    return missing == 0;
   }
 
   /** Ends all use of this file; true for the first caller. */

@@ -7,9 +7,7 @@ import io.blockring.client.read.OpenObject;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
-import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,18 +26,18 @@ final class HeldFiles {
 
     // Written under this object's lock.
     long bytesRead;
+    boolean hasTriedFreeRoom;
     boolean isDecided;
     volatile @Nullable CachedFile cached;
   }
 
   private final CacheDirectory directory;
-  private final ToIntBiFunction<Version, Integer> ownerOf;
+
   private final Map<Digest, Use> uses = new ConcurrentHashMap<>();
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
-  HeldFiles(CacheDirectory directory, ToIntBiFunction<Version, Integer> ownerOf) {
+  HeldFiles(CacheDirectory directory) {
     this.directory = directory;
-    this.ownerOf = ownerOf;
   }
 
   void hold(Digest digest) {
@@ -66,8 +64,8 @@ final class HeldFiles {
   }
 
   /**
-   * Counts a read of a held version. Caching begins when programs have read a thousandth of the
-   * file and at least 256 KiB, so a look at the first bytes evicts nothing.
+   * Counts a read of a held version that has no cached file yet. After 256 KiB the file may take
+   * room that is free. It may evict other files only when the reads are more than a look.
    *
    * @return null when the version has no cached file
    */
@@ -77,34 +75,40 @@ final class HeldFiles {
     synchronized (use) {
       boolean exists = use.bytesRead == 0 && directory.touch(version.digest());
       use.bytesRead += bytes;
-      if (!use.isDecided
-          && (exists || use.bytesRead >= Math.max(MIN_READ_BYTES, version.size() / 1024))) {
-        use.isDecided = true;
-        use.cached = open(object, version);
+      boolean mayEvict = !CachedFile.isLook(version, use.bytesRead);
+      boolean isDue = !use.hasTriedFreeRoom && (exists || use.bytesRead >= MIN_READ_BYTES);
+      if (!use.isDecided && (mayEvict || isDue)) {
+        use.hasTriedFreeRoom = true;
+        use.cached = open(object, use.bytesRead - bytes, mayEvict);
+        use.isDecided = mayEvict || use.cached != null;
       }
     }
     return current(version.digest());
   }
 
-  /** Returns the open cached file of a held version, or null. Never waits for the disk. */
+  /** Returns the open cached file of a version, or null. Never waits for the disk. */
   @Nullable CachedFile current(Digest digest) {
-    CachedFile cached = Objects.requireNonNull(uses.get(digest)).cached;
+    Use use = uses.get(digest);
+    CachedFile cached = use == null ? null : use.cached;
     return cached == null || cached.isDiscarded() ? null : cached;
   }
 
-  private @Nullable CachedFile open(OpenObject object, Version version) {
+  private @Nullable CachedFile open(OpenObject object, long bytesRead, boolean mayEvict) {
+    Version version = Objects.requireNonNull(object.version());
     try {
-      BlockOrder order =
-          new BlockOrder(
-              version.blockCount(),
-              block -> ownerOf.applyAsInt(version, block),
-              new SplittableRandom());
-      ChecksummedFile file = directory.open(version, uses::containsKey);
-      return new CachedFile(object, file, order, directory.complete(version) != null);
+      ChecksummedFile file = directory.open(version, mayEvict ? uses::containsKey : _ -> true);
+      return new CachedFile(object, file, directory.percent(version), bytesRead);
     } catch (IOException e) {
-      warn(version, e);
+      if (mayEvict) {
+        warn(version, e);
+      }
       return null;
     }
+  }
+
+  /** Keeps the disk's floor before a block is written; see {@link CacheDirectory#keepFloor}. */
+  void beforeWrite(CachedFile cached, int bytes) throws IOException {
+    directory.keepFloor(bytes, cached.isLook() ? _ -> true : uses::containsKey);
   }
 
   /** Marks a file as complete once it has all of its blocks. Returns false when the disk failed. */

@@ -96,7 +96,7 @@ public final class BackingFiles implements AutoCloseable {
    */
   int open(long inode, long handle, OpenObject object) throws ErrnoException {
     Version version = Objects.requireNonNull(object.version());
-    fileCache.prefetchModel(object);
+
     if (version.size() < FileCache.MIN_FILE_BYTES) {
       return NO_BACKING;
     }

@@ -1,10 +1,13 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.Ownership;
@@ -18,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +37,12 @@ public final class FileSystem {
   private final Lookups lookups;
   private final Directories directories;
   private final SmallFiles smallFiles;
+  private final ReadAhead readAhead;
   private final FileReads reads;
   private final @Nullable BackingFiles backing;
-  private final Map<Long, FileReads.OpenFile> files = new ConcurrentHashMap<>();
+
+  /** Each handle reads one version until it is closed. */
+  private final Map<Long, OpenObject> files = new ConcurrentHashMap<>();
 
   /**
    * @param backing null for a mount without a file cache
@@ -44,6 +51,7 @@ public final class FileSystem {
   public FileSystem(
       Namespace cluster,
       Folders folders,
+      ReadAhead readAhead,
       Options settings,
       @Nullable BackingFiles backing,
       LongSupplier nanoTime) {
@@ -57,8 +65,8 @@ public final class FileSystem {
     this.directories =
         new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
     this.smallFiles = new SmallFiles(cluster, folders, ahead, inodes);
-    this.reads =
-        new FileReads(cluster, new Windows(cluster, settings.memoryBytes()), settings.aheadBytes());
+    this.readAhead = readAhead;
+    this.reads = new FileReads(cluster, new Windows(cluster, settings.memoryBytes()));
   }
 
   /** Whether the request can be answered without asking the cluster. */
@@ -141,9 +149,8 @@ public final class FileSystem {
         open(file, current, pending);
       }
     } else if (request instanceof FuseRequest.Read asked) {
-      FileReads.OpenFile file = files.get(asked.handle());
-      ByteBuffer bytes =
-          file == null ? null : smallFiles.read(file.object(), asked.offset(), asked.size());
+      OpenObject file = files.get(asked.handle());
+      ByteBuffer bytes = file == null ? null : smallFiles.read(file, asked.offset(), asked.size());
       if (bytes != null) {
         pending.answer(bytes);
       }
@@ -184,7 +191,7 @@ public final class FileSystem {
     } catch (ErrnoException e) {
       throw e.errno() == Errno.ESTALE ? stale(file) : e;
     }
-    files.put(handle, new FileReads.OpenFile(current));
+    files.put(handle, current);
     if (!pending.answer(Replies.opened(handle, backingId))) {
       release(file.id(), handle);
     }
@@ -248,21 +255,37 @@ public final class FileSystem {
 
   private void read(FuseRequest.Read asked, PendingRequest pending)
       throws ErrnoException, IOException {
-    FileReads.OpenFile file = files.get(asked.handle());
+    OpenObject file = files.get(asked.handle());
     if (file == null) {
       file = inherit(asked);
     }
+    long offset = asked.offset();
+    int count = Math.clamp(file.size() - offset, 0, asked.size());
+    if (count == 0) {
+      pending.answer(ByteBuffer.allocate(0));
+      return;
+    }
+    Version version = Objects.requireNonNull(file.version());
     ReadScope scope = scope();
-    if (backing == null
-        || !backing
-            .fileCache()
-            .read(file.object(), asked.offset(), asked.size(), pending::answer, scope)) {
-      reads.read(file, asked, pending, scope);
+    FileCache cache = backing == null ? null : backing.fileCache();
+    // A complete file needs nothing of the cluster, so its owners get no hints.
+    if (cache != null
+        && cache.isComplete(version)
+        && cache.read(file, offset, count, 0, pending::answer, scope)) {
+      return;
+    }
+    try (ReadAhead.Read read = readAhead.begin(version, offset, count, true, scope)) {
+      read.waits(true);
+      int near = read.advance((int) ((offset + count - 1) / version.blockBytes()));
+      if (cache == null || !cache.read(file, offset, count, near, pending::answer, scope)) {
+        long nearEnd = read.isSequential() ? (long) near * version.blockBytes() : 0;
+        reads.read(file, offset, count, nearEnd, pending, scope);
+      }
     }
   }
 
   /** A handle that an earlier daemon has opened reads on in its inode's version. */
-  private FileReads.OpenFile inherit(FuseRequest.Read asked) throws ErrnoException {
+  private OpenObject inherit(FuseRequest.Read asked) throws ErrnoException {
     OpenObject bound =
         inodes.get(asked.header().inode()) instanceof Inode.File file
             ? inodes.bound(file, lookups.volume(file.volume()))
@@ -270,7 +293,7 @@ public final class FileSystem {
     if (bound == null) {
       throw new ErrnoException(Errno.EINVAL, "no file has handle " + asked.handle());
     }
-    return files.computeIfAbsent(asked.handle(), _ -> new FileReads.OpenFile(bound));
+    return files.computeIfAbsent(asked.handle(), _ -> bound);
   }
 
   private Inode inode(FuseRequest asked) throws ErrnoException {
@@ -300,7 +323,6 @@ public final class FileSystem {
    * @param deadline the time for each request of the kernel
    * @param freshness shortens the time for which the kernel keeps names; may be null
    * @param memoryBytes the size of all buffers for reads; at least 16 MiB
-   * @param aheadBytes how far to read ahead of one reader
    * @param stateDirectory for what the next daemon of this mount must know; null when none follows
    */
   public record Options(
@@ -309,7 +331,6 @@ public final class FileSystem {
       Duration deadline,
       @Nullable Duration freshness,
       long memoryBytes,
-      long aheadBytes,
       Ownership owner,
       @Nullable Path stateDirectory) {
     @Nullable Path stateFile(String name) {

@@ -1,8 +1,8 @@
 package io.blockring.mount.serve;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ArrivingBlock;
 import io.blockring.client.read.ByteBudget;
-import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
@@ -12,7 +12,6 @@ import io.blockring.mount.kernel.Errno;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -26,20 +25,13 @@ final class Window {
   private final long start;
   private final int length;
   private final ByteBudget.Loan loan;
-  private final ByteBuffer bytes;
+  private final ArrivingBlock arriving;
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger served = new AtomicInteger();
 
   private volatile long wantedNanos = System.nanoTime();
 
-  @GuardedBy("this")
-  private int arrived;
-
-  @GuardedBy("this")
-  private boolean isEnded;
-
-  @GuardedBy("this")
-  private @Nullable ErrnoException failure;
+  private volatile @Nullable ErrnoException failure;
 
   /**
    * @param length at most what the loan's buffer holds
@@ -49,7 +41,8 @@ final class Window {
     this.start = start;
     this.length = length;
     this.loan = loan;
-    this.bytes = loan.buffer();
+    this.arriving = new ArrivingBlock(length, 0);
+    arriving.begin(loan.buffer());
   }
 
   long start() {
@@ -86,10 +79,10 @@ final class Window {
    * no byte came, the fetch fails at once, so that the buffer is free while the reader waits.
    */
   void fetch(Namespace cluster, ReadScope scope) throws ErrnoException {
-    Arrival arrival = new Arrival();
+    AtomicInteger from = new AtomicInteger();
     try {
       ErrnoException.retrying(
-          scope, () -> arrived() > arrival.from, () -> read(cluster, arrival, scope));
+          scope, () -> arriving.arrived() > from.get(), () -> read(cluster, from, scope));
       end(null);
     } catch (ErrnoException e) {
       end(e);
@@ -100,11 +93,12 @@ final class Window {
     }
   }
 
-  private TierName read(Namespace cluster, Arrival arrival, ReadScope scope) throws ReadException {
-    int from = arrived();
-    arrival.from = from;
+  private TierName read(Namespace cluster, AtomicInteger begun, ReadScope scope)
+      throws ReadException {
+    int from = arriving.arrived();
+    begun.set(from);
     try {
-      return cluster.read(object, start + from, length - from, arrival, scope);
+      return cluster.read(object, start + from, length - from, arriving, scope);
     } catch (IOException e) {
       throw new IllegalStateException("a window refused bytes", e);
     }
@@ -115,29 +109,25 @@ final class Window {
    *
    * @throws ErrnoException why they will not come, or that they did not until the deadline
    */
-  synchronized void await(long offset, int count, ReadScope scope) throws ErrnoException {
+  void await(long offset, int count, ReadScope scope) throws ErrnoException {
     int needed = (int) (offset - start) + count;
     try {
-      long left = scope.deadlineNanos() - System.nanoTime();
-      while (arrived < needed && !isEnded && left > 0) {
-        TimeUnit.NANOSECONDS.timedWait(this, left);
-        left = scope.deadlineNanos() - System.nanoTime();
+      if (arriving.await(needed - 1, needed, false, scope) == needed) {
+        return;
       }
-      if (arrived < needed) {
-        throw failure != null
-            ? failure
-            : new ErrnoException(
-                Errno.EIO, object.name() + ": bytes " + offset + "+" + count + " came too late");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    } catch (IOException e) {
       throw new ErrnoException(Errno.EIO, "interrupted");
     }
+    ErrnoException known = failure;
+    throw known != null
+        ? known
+        : new ErrnoException(
+            Errno.EIO, object.name() + ": bytes " + offset + "+" + count + " came too late");
   }
 
   /** Bytes that have arrived; valid while the window is held. */
   ByteBuffer bytes(long offset, int count) {
-    return bytes.slice((int) (offset - start), count);
+    return arriving.bytes((int) (offset - start), count);
   }
 
   /**
@@ -151,41 +141,16 @@ final class Window {
   }
 
   /** Whether the fetch is over, with all bytes or with a failure. */
-  synchronized boolean isEnded() {
-    return isEnded;
+  boolean isEnded() {
+    return arriving.outcome() != null;
   }
 
-  synchronized boolean isFailed() {
+  boolean isFailed() {
     return failure != null;
   }
 
-  private synchronized int arrived() {
-    return arrived;
-  }
-
-  private synchronized void end(@Nullable ErrnoException why) {
-    isEnded = true;
+  private void end(@Nullable ErrnoException why) {
     failure = why;
-    notifyAll();
-  }
-
-  /** Takes verified bytes straight into their place. */
-  private final class Arrival implements ByteSink {
-    /** Where the current attempt began. */
-    int from;
-
-    @Override
-    public ByteBuffer claim(int maxBytes) {
-      int at = arrived();
-      return bytes.slice(at, Math.min(maxBytes, length - at));
-    }
-
-    @Override
-    public void commit(int count, TierName tier) {
-      synchronized (Window.this) {
-        arrived += count;
-        Window.this.notifyAll();
-      }
-    }
+    arriving.finish(why == null ? new Answer.Complete() : new Answer.Failed(why.toString()));
   }
 }

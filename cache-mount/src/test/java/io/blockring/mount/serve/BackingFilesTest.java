@@ -4,8 +4,10 @@ import static io.blockring.mount.serve.FakeCluster.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.Digest;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.filecache.CacheDirectory;
@@ -34,8 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,7 @@ class BackingFilesTest {
   private CacheDirectory directory;
   private BackingFiles local;
   private long limitBytes = 100L * BLOCK;
+  private volatile LongSupplier spareBytes = () -> Long.MAX_VALUE;
 
   private static final class FakePassthrough implements Passthrough {
     final Map<Integer, Path> backing = new ConcurrentHashMap<>();
@@ -80,8 +82,9 @@ class BackingFilesTest {
 
   @BeforeEach
   void start() throws Exception {
-    directory = new CacheDirectory(home, limitBytes);
-    var options = new FileCache.Options(directory, (_, _) -> 0, 2L * BLOCK, Duration.ofMinutes(5));
+    directory = new CacheDirectory(home, limitBytes, () -> spareBytes.getAsLong());
+    var options =
+        new FileCache.Options(directory, new ReadAhead(cluster, 32), Duration.ofMinutes(5));
     local = new BackingFiles(cluster, options, kernel, home.resolve("state"));
   }
 
@@ -102,6 +105,7 @@ class BackingFilesTest {
         assertThat(read.get()).isTrue();
       }
     }
+    readFirst(file, SIZE);
     local.release(1, 1);
     awaitComplete(file);
     restart();
@@ -208,7 +212,7 @@ class BackingFilesTest {
     OpenObject other = put("other", SIZE);
     // An eviction that hangs holds this lock.
     synchronized (directory) {
-      assertThat(local.fileCache().read(other, 0, BLOCK, _ -> {}, ReadScope.forReader(20)))
+      assertThat(local.fileCache().read(other, 0, BLOCK, 0, _ -> {}, ReadScope.forReader(20)))
           .isFalse();
       assertThat(local.open(1, 1, file)).isZero();
       assertThat(read(file, 0, BLOCK)).isFalse();
@@ -231,18 +235,17 @@ class BackingFilesTest {
   @Test
   void a_block_that_breaks_off_is_fetched_again() throws Exception {
     OpenObject file = put("f", SIZE);
-    cluster.readFaults.addAll(Collections.nCopies(3, ReadException.Kind.UNAVAILABLE));
-    read(file, 0, BLOCK);
-    awaitComplete(file);
+    cluster.readFaults.addAll(Collections.nCopies(2, ReadException.Kind.UNAVAILABLE));
+    copy(file);
     assertThat(path(file, "data")).hasBinaryContent(bytes(file, 0, SIZE));
   }
 
   @Test
   void a_fill_outlasts_an_interruption() throws Exception {
-    OpenObject file = put("f", 12 * BLOCK);
+    OpenObject file = put("f", 24 * BLOCK);
     cluster.hangAhead = new CountDownLatch(1);
-    assertThat(read(file, 0, BLOCK)).isTrue();
-    cluster.unanswered.set(33);
+    readFirst(file, 12 * BLOCK);
+    cluster.unanswered.set(16);
     cluster.readFaults.addAll(Collections.nCopies(8, ReadException.Kind.UNAVAILABLE));
     cluster.hangAhead.countDown();
     awaitComplete(file);
@@ -260,7 +263,9 @@ class BackingFilesTest {
     for (int i = 0; i < files.size(); i++) {
       Files.setLastModifiedTime(path(files.get(i), "data"), FileTime.fromMillis(1_000L * i));
     }
-    assertThat(read(put("too large beside the open one", 3 * BLOCK), 0, BLOCK)).isFalse();
+    OpenObject large = put("too large beside the open one", 3 * BLOCK);
+    readFirst(large, large.size());
+    assertThat(path(large, "part")).doesNotExist();
     local.open(2, 2, files.get(1));
     local.release(2, 2);
     copy(put("new", BLOCK));
@@ -272,13 +277,11 @@ class BackingFilesTest {
     cluster.hangAhead = new CountDownLatch(1);
     OpenObject file = put("f", 16 * BLOCK);
     local.open(1, 1, file);
-    assertThat(read(file, 0, BLOCK)).isTrue();
+    assertThat(read(file, 0, BLOCK, 16)).isTrue();
     await(() -> fetchedBlocks().size() == 9);
-    List<Long> taken = fetchedBlocks();
-    assertThat(taken).as("the reader's next blocks").contains(1L, 2L);
-    long other =
-        LongStream.range(0, 16).filter(block -> !taken.contains(block)).max().orElseThrow();
-    assertThat(read(file, other * BLOCK, 4_096)).isTrue();
+
+    assertThat(read(file, 15 * BLOCK, 4_096)).as("a block in the queue").isTrue();
+
     assertThat(local.fileCache().percent(file)).isEqualTo(12);
     local.release(1, 1);
     cluster.hangAhead.countDown();
@@ -286,43 +289,54 @@ class BackingFilesTest {
   }
 
   @Test
-  void a_shard_with_a_model_header_brings_the_next_two() throws Exception {
-    assertThat(copiedAfterSecondShard("a-%05d-of-00005.gguf", "GGUF")).containsExactly(2, 3, 4);
-    assertThat(copiedAfterSecondShard("b-%05d-of-00003.safetensors", "\2\0\0\0\0\0\0\0{}"))
-        .containsExactly(2, 3);
-    assertThat(copiedAfterSecondShard("c-%05d-of-00005.safetensors", "something else")).isEmpty();
-  }
+  void the_rest_of_a_file_is_fetched_only_after_half_of_it_was_read() throws Exception {
+    OpenObject file = put("model.safetensors", 24 * BLOCK);
 
-  private List<Integer> copiedAfterSecondShard(String name, String head) throws Exception {
-    List<OpenObject> shards = new ArrayList<>();
-    for (int i = 1; i <= 5; i++) {
-      shards.add(put(name.formatted(i), BLOCK));
-    }
-    cluster.heads.put(name.formatted(2), head);
-    local.open(1, 1, shards.get(1));
-    local.release(1, 1);
+    local.open(1, 1, file);
+    readFirst(file, 11 * BLOCK);
     restart();
-    return IntStream.rangeClosed(1, 5)
-        .filter(i -> Files.exists(path(shards.get(i - 1), "sums")))
-        .boxed()
-        .toList();
+    assertThat(fetchedBlocks()).hasSize(11);
+
+    readFirst(file, 2 * BLOCK);
+
+    awaitComplete(file);
+    assertThat(fetchedBlocks()).hasSize(24);
   }
 
   @Test
-  void an_index_brings_its_first_shards_and_each_shard_the_next() throws Exception {
-    String index =
-        """
-        {"metadata": {"format": "a"}, "weight_map": {"q": "z.bin", "k": "x.bin", "v":"y.bin", "o": "x.bin"}}
-        """;
-    List<OpenObject> shards =
-        List.of(put("m/x.bin", BLOCK), put("m/y.bin", BLOCK), put("m/z.bin", BLOCK));
-    cluster.heads.put("m/model.bin.index.json", index);
-    local.open(1, 1, put("m/model.bin.index.json", index.length()));
-    awaitComplete(shards.get(0));
-    awaitComplete(shards.get(1));
-    assertThat(path(shards.get(2), "sums")).doesNotExist();
-    local.open(2, 2, shards.get(0));
-    awaitComplete(shards.get(2));
+  void a_look_evicts_nothing_and_what_it_left_is_evicted_first() throws Exception {
+    limitBytes = 25L * BLOCK;
+    restart();
+    OpenObject model = copy(put("model", 12 * BLOCK));
+    OpenObject first = put("first", 12 * BLOCK);
+    OpenObject second = put("second", 12 * BLOCK);
+
+    readFirst(first, 4 * BLOCK);
+    readFirst(second, 8 * BLOCK);
+    assertThat(List.of(model, first, second))
+        .map(local.fileCache()::percent)
+        .containsExactly(100, 33, 0);
+
+    restart();
+    copy(second);
+    assertThat(List.of(model, first)).map(local.fileCache()::percent).containsExactly(100, 0);
+  }
+
+  @Test
+  void the_floor_of_free_space_holds_when_another_program_fills_the_disk() throws Exception {
+    OpenObject old = copy(put("old", 2 * BLOCK));
+    OpenObject file = put("f", 40 * BLOCK);
+    restart();
+    local.open(1, 1, file);
+    readFirst(file, 9 * BLOCK);
+
+    spareBytes = () -> Files.exists(path(old, "data")) ? 0 : BLOCK;
+    assertThat(read(file, 9 * BLOCK, BLOCK)).isTrue();
+    assertThat(path(old, "data")).doesNotExist();
+
+    spareBytes = () -> 0;
+    assertThat(read(file, 10 * BLOCK, BLOCK)).isFalse();
+    assertThat(path(file, "part")).doesNotExist();
   }
 
   private void restart() throws Exception {
@@ -342,17 +356,33 @@ class BackingFilesTest {
 
   /** Whether the copy answered; fails on a wrong byte. */
   private boolean read(OpenObject file, long offset, int count) {
+    return read(file, offset, count, 0);
+  }
+
+  private boolean read(OpenObject file, long offset, int count, int nearBlock) {
     ByteBuffer got = ByteBuffer.allocate(count);
     boolean isHit =
-        local.fileCache().read(file, offset, count, got::put, ReadScope.forReader(60_000));
+        local
+            .fileCache()
+            .read(file, offset, count, nearBlock, got::put, ReadScope.forReader(60_000));
     assertThat(got.flip()).isEqualTo(ByteBuffer.wrap(bytes(file, offset, isHit ? count : 0)));
     return isHit;
   }
 
   private OpenObject copy(OpenObject file) throws InterruptedException {
-    assertThat(read(file, 0, BLOCK)).isTrue();
+    readFirst(file, file.size());
     awaitComplete(file);
     return file;
+  }
+
+  /** Reads as one program does between its open and its close. */
+  private void readFirst(OpenObject file, long bytes) {
+    Digest digest = Objects.requireNonNull(file.version()).digest();
+    local.fileCache().hold(digest);
+    for (long at = 0; at < bytes; at += BLOCK) {
+      read(file, at, (int) Math.min(BLOCK, bytes - at));
+    }
+    local.fileCache().release(digest);
   }
 
   private void awaitComplete(OpenObject file) throws InterruptedException {
@@ -367,13 +397,8 @@ class BackingFilesTest {
     }
   }
 
-  /** Without the requests for one byte, which only raise a priority. */
   private List<Long> fetchedBlocks() {
-    return cluster.fetches.stream()
-        .filter(fetch -> fetch.length() > 1)
-        .map(fetch -> fetch.offset() / BLOCK)
-        .sorted()
-        .toList();
+    return cluster.fetches.stream().map(fetch -> fetch.offset() / BLOCK).sorted().toList();
   }
 
   private Path path(OpenObject file, String kind) {

@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -50,6 +52,7 @@ final class FakeCluster implements Namespace, Folders {
 
   final Map<String, Stored> objects = new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   final Queue<Fetch> fetches = new ConcurrentLinkedQueue<>();
+  final Set<Integer> hinted = ConcurrentHashMap.newKeySet();
   final AtomicLong nanos = new AtomicLong();
 
   /** Listings that reached the bucket. */
@@ -90,9 +93,6 @@ final class FakeCluster implements Namespace, Folders {
 
   /** The same for prefetching alone. */
   volatile CountDownLatch hangAhead = new CountDownLatch(0);
-
-  /** Text that a key's bytes begin with. */
-  final Map<String, String> heads = new ConcurrentHashMap<>();
 
   volatile Duration freshness = Duration.ZERO;
 
@@ -145,7 +145,7 @@ final class FakeCluster implements Namespace, Folders {
     if (scope.trafficClass() == TrafficClass.READ_AHEAD) {
       await(hangAhead, scope);
     }
-    String head = heads.getOrDefault(object.name().key(), "");
+
     Stored now = objects.get(object.name().key());
     if (now == null || !now.etag().equals(object.etag())) {
       check(object.name().key());
@@ -157,8 +157,7 @@ final class FakeCluster implements Namespace, Folders {
       ByteBuffer room = sink.claim((int) Math.min(64 * 1024, good - done));
       int count = room.remaining();
       for (int i = 0; i < count; i++) {
-        long at = offset + done + i;
-        room.put(at < head.length() ? (byte) head.charAt((int) at) : at(object.etag(), at));
+        room.put(at(object.etag(), offset + done + i));
       }
       sink.commit(count, TierName.PEER);
       done += count;
@@ -167,6 +166,12 @@ final class FakeCluster implements Namespace, Folders {
       throw new ReadException(fault, "scripted");
     }
     return TierName.PEER;
+  }
+
+  @Override
+  public boolean hint(BlockRange block, ReadScope scope) {
+    hinted.add(block.blockIndex());
+    return true;
   }
 
   private static void await(CountDownLatch hang, ReadScope scope) throws ReadException {

@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
@@ -157,6 +158,30 @@ class FileSystemTest {
     cluster.fetches.clear();
     stream(0, 12);
     assertThat(cluster.fetches).anyMatch(f -> f.trafficClass() == TrafficClass.READ_AHEAD);
+  }
+
+  @Test
+  void a_waiting_reader_has_its_window_filled_by_the_owners_and_few_blocks_fetched()
+      throws Exception {
+    cluster.put("f", 1_000L * FakeCluster.BLOCK, "1");
+    stream(0, 40);
+    cluster.hang = new CountDownLatch(1);
+    long handle = openFile("f");
+    // No window has this block, but it is close enough to belong to the run.
+    int stuck = 48;
+    FuseRequest waiting =
+        new FuseRequest.Read(
+            kernel.header(0), handle, (long) stuck * FakeCluster.BLOCK, FakeCluster.BLOCK);
+    kernel.send(waiting);
+
+    ReadScope timeout = ReadScope.forReader(60_000);
+    while (!cluster.hinted.contains(stuck + 32) && !timeout.isExpired()) {
+      Thread.sleep(5);
+    }
+
+    assertThat(cluster.hinted).contains(stuck + 32).allMatch(block -> block <= stuck + 32);
+    assertThat(cluster.fetches)
+        .allMatch(fetch -> fetch.offset() <= (stuck + 8L) * FakeCluster.BLOCK);
   }
 
   private void stream(long firstBlock, long endBlock) throws Exception {

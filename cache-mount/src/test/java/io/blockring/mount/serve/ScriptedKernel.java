@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.read.ReadAhead;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
@@ -64,15 +65,10 @@ final class ScriptedKernel implements KernelChannel {
       @Nullable Path state) {
     FileSystem.Options settings =
         new FileSystem.Options(
-            "models",
-            "",
-            deadline,
-            freshness,
-            64L << 20,
-            4L << 20,
-            new Ownership(0, 0, 0444),
-            state);
-    FileSystem files = new FileSystem(cluster, cluster, settings, null, cluster.nanos::get);
+            "models", "", deadline, freshness, 64L << 20, new Ownership(0, 0, 0444), state);
+    FileSystem files =
+        new FileSystem(
+            cluster, cluster, new ReadAhead(cluster, 32), settings, null, cluster.nanos::get);
     this.session = KernelSession.start(files, List.of(this), isDying);
   }
 

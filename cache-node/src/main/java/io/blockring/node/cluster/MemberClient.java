@@ -32,6 +32,7 @@ import io.blockring.wire.v1.PageChanges;
 import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
+import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
@@ -74,9 +75,9 @@ public final class MemberClient extends ControlClient {
   }
 
   /** Returns how many bytes of disk the blocks can have on the node. */
-  public long room(ControlAddress node, RoomRequest request, Duration deadline)
+  public RoomReply room(ControlAddress node, RoomRequest request, Duration deadline)
       throws ControlException {
-    return callBlocks(node, deadline, stub -> stub.getRoom(request)).getBytes();
+    return callBlocks(node, deadline, stub -> stub.getRoom(request));
   }
 
   private RoaringBitmap blocks(

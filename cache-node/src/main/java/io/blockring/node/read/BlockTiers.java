@@ -148,6 +148,12 @@ public final class BlockTiers implements FillTiers {
     return !owners.isEmpty() && owners.getFirst().isSelf();
   }
 
+  /** Passes a hint on to the block's first owner, which is another member. */
+  boolean hintFirst(BlockRange block, ReadScope scope) {
+    List<Routes.Member> owners = owners(block);
+    return owners.isEmpty() || peers.hint(owners.getFirst(), block, scope);
+  }
+
   /** Reads what the block's owners have stored. Causes no fill. */
   public Answer peekAtOwners(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     List<Routes.Member> others = owners(range).stream().filter(owner -> !owner.isSelf()).toList();

@@ -69,6 +69,11 @@ public final class NodeBlocks implements ServedBlocks {
   }
 
   @Override
+  public boolean hint(BlockRange block, ReadScope scope) {
+    return volumes.isBypassed(block.version()) || fills.hint(block, scope);
+  }
+
+  @Override
   public void suspect(BlockKey key) {
     if (!checks.tryAcquire()) {
       return;

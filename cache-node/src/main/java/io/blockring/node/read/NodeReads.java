@@ -78,6 +78,14 @@ public final class NodeReads implements BlockSource {
     return store.contains(key);
   }
 
+  @Override
+  public boolean hint(BlockRange block, ReadScope scope) {
+    if (volumes.isBypassed(block.version())) {
+      return true;
+    }
+    return tiers.isFirst(block) ? fills.hint(block, scope) : tiers.hintFirst(block, scope);
+  }
+
   /** A block that will be stored here arrives in its fill's buffer, and needs no second one. */
   @Override
   public @Nullable Prefetch prefetch(BlockRange range, ReadScope scope) {

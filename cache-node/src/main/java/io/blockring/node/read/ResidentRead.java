@@ -57,7 +57,7 @@ public final class ResidentRead {
   /** Call this once before each range is sent. Returns the tier to report. */
   public TierName begin() {
     if (position == start) {
-      reads.fetchAhead(version, start, end - start, scope);
+      reads.noteHit(version, start, end - start, scope);
     }
     TierName tier = blocks.tierOfResident(range.key());
     deepest = deepest.deeper(tier);

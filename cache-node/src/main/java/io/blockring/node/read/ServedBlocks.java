@@ -4,6 +4,7 @@ import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -12,7 +13,7 @@ import io.blockring.store.BlockLease;
 import org.jspecify.annotations.Nullable;
 
 /** What the block port asks of its node. No method blocks, so an event loop may call them. */
-public interface ServedBlocks {
+public interface ServedBlocks extends ReadAhead.Owners {
 
   /**
    * The block size of a volume.

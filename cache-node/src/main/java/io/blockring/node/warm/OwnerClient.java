@@ -25,6 +25,7 @@ import io.blockring.warmup.WarmupResult;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
+import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.WarmSet;
 import java.time.Duration;
@@ -365,17 +366,18 @@ public record OwnerClient(
   }
 
   @Override
-  public long room(String member, WarmSet set, long reservedBytes, ReadScope scope)
+  public RoomReply room(String member, WarmSet set, long reservedBytes, ReadScope scope)
       throws ReadException {
     RoomRequest.Builder request = RoomRequest.newBuilder().setPin(set.getPin());
     for (String path : set.getPathsList()) {
       request.addVolumeIds(VolumePath.of(namespace, path).volume().id().toString());
     }
-    long room = ask(member, node -> control.room(node, request.build(), left(scope)));
+    RoomReply room = ask(member, node -> control.room(node, request.build(), left(scope)));
     ClusterView view = cluster.view();
     double weight = view.member(member).map(Member::ringWeight).orElse(0);
     long allWeight = view.members().stream().mapToLong(Member::ringWeight).sum();
-    return Math.max(0, room - Math.round(reservedBytes * weight / Math.max(1, allWeight)));
+    long reserved = Math.round(reservedBytes * weight / Math.max(1, allWeight));
+    return room.toBuilder().setBytes(Math.max(0, room.getBytes() - reserved)).build();
   }
 
   @Override

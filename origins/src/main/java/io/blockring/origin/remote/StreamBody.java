@@ -79,9 +79,10 @@ final class StreamBody implements Origin.Body {
     this.counters = counters;
     this.alarms = alarms;
     long now = System.nanoTime();
+    boolean hasTime = deadlineNanos - now > alarms.limits.stallTimeout().toNanos();
     this.alarm =
         alarms.timer.schedule(
-            () -> drop("the deadline passed"), deadlineNanos - now, TimeUnit.NANOSECONDS);
+            () -> dropAtDeadline(hasTime), deadlineNanos - now, TimeUnit.NANOSECONDS);
     // Only a body with an identity can be resumed at its first missing byte.
     boolean isWatched = expected.metadata().identity() != null && now - alarms.watchFromNanos >= 0;
     long period = alarms.limits.hedgeAfter().toNanos();
@@ -90,6 +91,15 @@ final class StreamBody implements Origin.Body {
             ? alarms.timer.scheduleWithFixedDelay(
                 this::dropIfStalled, period, period, TimeUnit.NANOSECONDS)
             : null;
+  }
+
+  /** A body that still trickles after a long time shares its link with too many others. */
+  private void dropAtDeadline(boolean hadTime) {
+    long now = steps.get();
+    if (hadTime && now > 2 && now % 2 == 1) {
+      permit.trickled();
+    }
+    drop("the deadline passed");
   }
 
   /** Drops the connection when one read has been waiting since the previous check. */

@@ -11,6 +11,7 @@ import io.blockring.origin.OriginLimits;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -249,6 +250,41 @@ class S3BodiesTest extends ScriptedBucketTests {
     try (Origin.Body body = origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, in(60_000))) {
       assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "100 of 5000");
     }
+  }
+
+  @Test
+  void a_body_that_trickles_until_its_deadline_halves_the_concurrent_requests() throws Exception {
+    origin.close();
+    origin =
+        open(
+            OriginLimits.DEFAULT.withTimeouts(
+                Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofMillis(500)),
+            IdentityMode.AUTO);
+    ScriptedBucket.Reply head = answer(206, headers(0, 5000, 5000), slice(0, 100));
+
+    // On a busy host an attempt may stall instead, which says nothing about the link.
+    for (long end = in(60_000); counters.concurrencyLimit.get() == 64; ) {
+      assertThat(end - System.nanoTime()).as("time left").isPositive();
+      bucket.then(
+          (request, out) -> {
+            head.write(request, out);
+            while (true) {
+              out.write(0);
+              out.flush();
+              LockSupport.parkNanos(20_000_000);
+            }
+          });
+      assertFails(
+          Kind.UNAVAILABLE,
+          () -> {
+            try (Origin.Body body =
+                origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, in(1_500))) {
+              readDirect(body);
+            }
+          });
+    }
+
+    assertThat(counters.concurrencyLimit).hasValue(32);
   }
 
   @Test

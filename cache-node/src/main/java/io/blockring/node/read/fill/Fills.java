@@ -1,6 +1,7 @@
 package io.blockring.node.read.fill;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -63,7 +64,9 @@ public final class Fills {
   private final Limits limits;
   private final FillCounters counters;
 
-  /** Blocks that came in with an open or a prefetch and were not read yet, with their tiers. */
+  /**
+   * Blocks that came in with an open, a hint or a prefetch and were not read yet, with their tiers.
+   */
   private final ConcurrentMap<BlockKey, TierName> unread =
       Caffeine.newBuilder()
           .maximumSize(4_096)
@@ -192,6 +195,46 @@ public final class Fills {
         view.close();
       }
     };
+  }
+
+  /**
+   * Fills a block that a reader will need soon, if this node is its first owner. A fill that runs
+   * already takes on the hint's traffic class. Never blocks.
+   *
+   * @return false when there is no buffer for the holder now
+   */
+  public boolean hint(BlockRange wanted, ReadScope scope) {
+    Fill known = running.get(wanted.key());
+    if (known != null) {
+      known.servesToo(scope.trafficClass());
+      return true;
+    }
+    if (store.contains(wanted.key()) || !store.isWritable() || !tiers.isFirst(wanted)) {
+      return true;
+    }
+    Permits.Permit turn = budget.tryHinted(scope.holder());
+    if (turn != null) {
+      BlockRange block = BlockRange.whole(wanted.version(), wanted.blockIndex());
+      Thread.ofVirtual()
+          .name("hint-" + scope.traceId())
+          .start(() -> fillHinted(block, turn, scope));
+    }
+    return turn != null;
+  }
+
+  private void fillHinted(BlockRange block, Permits.Permit turn, ReadScope scope) {
+    try (turn) {
+      unread.put(block.key(), TierName.ORIGIN); // Whoever joins the fill removes this.
+      Fill.View view = startIfRoom(block, scope);
+      if (view != null) {
+        view.close();
+      }
+      if (view != null && view.end().join().isResident()) {
+        unread.replace(block.key(), view.tier());
+      } else {
+        unread.remove(block.key());
+      }
+    }
   }
 
   /**

@@ -68,7 +68,7 @@ record BlockRequest(
         target.startsWith(BlockWire.HELD_PATH) ? held(target, head) : block(target, head, previous);
     Kind kind = block.named().isHeld() ? Kind.PEEK : kind(head);
     return new BlockRequest(
-        isHead(line.method(), kind),
+        isHead(line.method()),
         block.named(),
         block.index(),
         kind,
@@ -180,15 +180,11 @@ record BlockRequest(
     }
   }
 
-  private static boolean isHead(String method, Kind kind) throws RefusedException {
-    if (method.equals("GET")) {
-      return false;
+  private static boolean isHead(String method) throws RefusedException {
+    if (!method.equals("GET") && !method.equals("HEAD")) {
+      throw new RefusedException(Refusal.METHOD, "only GET and HEAD are allowed here");
     }
-    if (method.equals("HEAD") && kind == Kind.PEEK) {
-      return true;
-    }
-    throw new RefusedException(
-        Refusal.METHOD, "GET is allowed here, and HEAD with " + BlockWire.KIND + ": peek");
+    return method.equals("HEAD");
   }
 
   private static int blockIndex(String digits) throws MalformedHeadException {

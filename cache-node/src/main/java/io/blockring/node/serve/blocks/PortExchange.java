@@ -84,6 +84,13 @@ final class PortExchange {
     if (request.scope().isExpired()) {
       throw new RefusedException(Refusal.DEADLINE, "the deadline had passed on arrival");
     }
+    if (request.isHead() && request.kind() != BlockWire.Kind.PEEK) {
+      ByteBuf out = connection.buffer(ReplyHeads.HEAD_BYTES);
+      ReplyHeads.hint(out, port.service().hint(resolved, request.scope()), isLast());
+      headLeaves();
+      connection.write(out, true, this::endIf);
+      return;
+    }
     if (request.isSuspect()) {
       port.counters().suspects.increment();
       port.service().suspect(resolved.key());
@@ -144,7 +151,7 @@ final class PortExchange {
   }
 
   private boolean isRead() {
-    return request.kind() != BlockWire.Kind.PEEK && !request.isHead();
+    return request.kind() != BlockWire.Kind.PEEK;
   }
 
   /** The store does not have the block, or not any more. */

@@ -71,6 +71,17 @@ final class ReplyHeads {
     end(out, head, request.scope().traceId(), reply.port.ring().get(), reply.exchange.isLast());
   }
 
+  /** Writes the answer to a hint. */
+  static void hint(ByteBuf out, boolean isTaken, boolean isLast) {
+    String status = isTaken ? "202 Accepted" : BlockWire.HINT_REFUSED + " Too Many Requests";
+    end(
+        out,
+        field(new StringBuilder("HTTP/1.1 " + status), "content-length").append(0),
+        "",
+        "",
+        isLast);
+  }
+
   /**
    * Writes a whole refusal.
    *

@@ -3,6 +3,7 @@ package io.blockring.node.serve.control;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.Blocks;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
@@ -11,6 +12,7 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.read.fill.Fills;
@@ -75,8 +77,8 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
   private final Takeover takeover;
   private final ThreadFactory background;
 
-  /** Limits the fills of small objects over all calls, because readers' fills need buffers too. */
-  private final Semaphore smallObjects;
+  /** Limits the fills of warm-ups over all calls, because readers' fills need buffers too. */
+  private final Semaphore warmUps;
 
   /**
    * @param metadata keeps the versions that fills of small objects find
@@ -97,7 +99,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     this.memory = memory;
     this.takeover = takeover;
     this.background = background;
-    this.smallObjects = new Semaphore(fills.forOthersThanReaders());
+    this.warmUps = new Semaphore(fills.forOthersThanReaders(), true);
   }
 
   @Override
@@ -113,7 +115,10 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
         () -> {
           Set<VolumeId> volumes =
               request.getVolumeIdsList().stream().map(VolumeId::parse).collect(Collectors.toSet());
-          return RoomReply.newBuilder().setBytes(store.roomFor(volumes, request.getPin())).build();
+          return RoomReply.newBuilder()
+              .setBytes(store.roomFor(volumes, request.getPin()))
+              .setFillBytes((long) fills.forOthersThanReaders() * Blocks.DEFAULT_BLOCK_BYTES)
+              .build();
         });
   }
 
@@ -267,7 +272,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
       request.getBlocksList().forEach(block -> checkBlock(version, block));
       forEachConcurrently(
           request.getBlocksCount(),
-          new Semaphore(CONCURRENT_FILLS),
+          scope.trafficClass() == TrafficClass.WARM_UP ? warmUps : new Semaphore(CONCURRENT_FILLS),
           index -> {
             int block = request.getBlocks(index);
             FillResult filled = bringIn(version, block, scope);
@@ -297,7 +302,7 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     Arrays.fill(filled, UNRESOLVED);
     Map<ObjectName, Fact> found = new ConcurrentHashMap<>();
     forEachConcurrently(
-        filled.length, smallObjects, i -> filled[i] = object(listed.get(i), found, scope));
+        filled.length, warmUps, i -> filled[i] = object(listed.get(i), found, scope));
     metadata.keep(found);
     return FilledObjects.newBuilder().addAllObjects(List.of(filled)).build();
   }

@@ -553,6 +553,11 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   }
 
   @Override
+  public long promised() {
+    return length - committed;
+  }
+
+  @Override
   public long committed() {
     return committed;
   }

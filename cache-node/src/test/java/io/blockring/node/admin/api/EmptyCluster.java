@@ -7,6 +7,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.warmup.WarmupCluster;
 import io.blockring.warmup.WarmupResult;
 import io.blockring.wire.v1.FillResult;
+import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.WarmSet;
 import java.util.BitSet;
 import java.util.List;
@@ -77,7 +78,7 @@ public class EmptyCluster implements WarmupCluster {
   }
 
   @Override
-  public long room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
+  public RoomReply room(String member, WarmSet set, long reservedBytes, ReadScope scope) {
     throw new AssertionError("nothing was listed");
   }
 

@@ -16,6 +16,7 @@ import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.StoreSource;
 import io.blockring.origin.OriginSource;
 import java.io.IOException;
@@ -234,6 +235,31 @@ class FollowersTest {
     } finally {
       gate.countDown();
     }
+  }
+
+  @Test
+  void hints_fill_with_half_of_the_buffers_and_leave_one_for_a_reader() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    origin.put("k", "\"2\"", FakeOrigin.content(6, 4 * BLOCK));
+    Version large = origin.version(name, BLOCK);
+
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isTrue();
+    assertThat(fills.hint(BlockRange.whole(large, 2), scope.ahead())).isTrue();
+    assertThat(fills.hint(BlockRange.whole(large, 3), scope.ahead())).isFalse();
+    assertThat(ownFill.read(new BlockRange(large, 0, 0, 100), new Slow(100, 0), scope))
+        .isInstanceOf(Answer.Complete.class);
+    FillsTest.await(() -> origin.gets.get() == 3);
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope)).as("it runs already").isTrue();
+
+    gate.countDown();
+    FillsTest.await(() -> fills.inFlight() == 0 && budget.bytesInFlight() == 0);
+    assertThat(store.contains(large.block(2))).isTrue();
+    assertThat(fills.tierOfResident(large.block(2))).as("no hit").isEqualTo(TierName.ORIGIN);
+    assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ_AHEAD))
+        .as("block 1 was lifted")
+        .isEqualTo(BLOCK);
+    assertThat(origin.gets).hasValue(3);
   }
 
   private Prefetch prefetch() {

@@ -244,7 +244,7 @@ class BlockPortWireTest {
       }
     }
     expectRefusedImmediately(good.replaceFirst("GET", "POST"), 405);
-    expectRefusedImmediately(good.replaceFirst("GET", "HEAD"), 405);
+
     expectRefusedImmediately(good.replaceFirst("HTTP/1.1", "HTTP/1.0"), 505);
     assertThat(fixture.blocks.leases).isEmpty();
   }
@@ -328,6 +328,18 @@ class BlockPortWireTest {
       assertThat(get(reader, "range: bytes=0-1").body()).hasSize(2);
     }
     PortFixture.eventually("two bytes", () -> fixture.port.counters().bytes.sum() == 2);
+  }
+
+  @Test
+  void a_hint_is_answered_at_once_and_takes_no_lease() throws Exception {
+    String hint = PortFixture.request(OBJECT, 0).replaceFirst("GET", "HEAD");
+    try (RawReader reader = fixture.reader()) {
+      assertThat(reader.send(hint).reply(true).status()).isEqualTo(202);
+      fixture.blocks.takesHints = false;
+      assertThat(reader.send(hint).reply(true).status()).isEqualTo(BlockWire.HINT_REFUSED);
+    }
+    assertThat(fixture.blocks.leases).isEmpty();
+    assertThat(fixture.port.counters().shed.sum()).isZero();
   }
 
   @Test

@@ -48,6 +48,7 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
   final List<BlockWire.Kind> kinds = new CopyOnWriteArrayList<>();
   final List<ReadScope> scopes = new CopyOnWriteArrayList<>();
   volatile @Nullable Function<BlockKey, FakeFilling> fills;
+  volatile boolean takesHints = true;
   private final Map<BlockKey, FileChannel> files = new ConcurrentHashMap<>();
   private final Path folder;
 
@@ -114,6 +115,11 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
       throw new IllegalStateException("no fill was expected of " + wanted);
     }
     return running.computeIfAbsent(wanted.key(), made).opened();
+  }
+
+  @Override
+  public boolean hint(BlockRange block, ReadScope scope) {
+    return takesHints;
   }
 
   @Override

@@ -1,0 +1,251 @@
+package io.blockring.client.read;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Hints are sent on the caller's thread and the test makes the ticks, so all counts are exact. */
+class ReadAheadTest {
+  private static final int MIB = 1 << 20;
+  private static final int BLOCK = 4 * MIB;
+
+  private final Version version = version("o");
+  private final ReadScope scope = ReadScope.forReader(600_000);
+  private final List<Runnable> due = new ArrayList<>();
+  private final List<BlockRange> hinted = new ArrayList<>();
+  private final List<Integer> lifted = new ArrayList<>();
+  private IntPredicate isResident = block -> false;
+  private int room = Integer.MAX_VALUE;
+  private ReadAhead ahead = withBudget(256);
+
+  private static Version version(String key) {
+    return Content.version(key, "\"1\"", 2_000L * BLOCK, BLOCK);
+  }
+
+  private ReadAhead withBudget(int blocks) {
+    ReadAhead.Owners owners =
+        new ReadAhead.Owners() {
+          @Override
+          public boolean hint(BlockRange block, ReadScope asked) {
+            if (asked.trafficClass() == TrafficClass.READ) {
+              return lifted.add(block.blockIndex());
+            }
+            return hinted.size() < room && hinted.add(block);
+          }
+
+          @Override
+          public boolean isResident(BlockKey key) {
+            return isResident.test(key.index());
+          }
+        };
+    return new ReadAhead(owners, blocks, due::add, Runnable::run);
+  }
+
+  private void tick(int times) {
+    for (int i = 0; i < times; i++) {
+      List<Runnable> now = List.copyOf(due);
+      due.clear();
+      now.forEach(Runnable::run);
+    }
+  }
+
+  private List<Integer> hintedOf(Version of) {
+    return hinted.stream().filter(b -> b.version().equals(of)).map(BlockRange::blockIndex).toList();
+  }
+
+  private int lastHinted() {
+    return hinted.stream().mapToInt(BlockRange::blockIndex).max().orElse(-1);
+  }
+
+  private static List<Integer> blocks(int first, int last) {
+    return IntStream.rangeClosed(first, last).boxed().toList();
+  }
+
+  private ReadAhead.Read waitingAt(Version of, long offset, long length) {
+    ReadAhead.Read read = ahead.begin(of, offset, length, true, scope);
+    read.waits(true);
+    read.advance((int) (offset / BLOCK));
+    return read;
+  }
+
+  /** Reads as the kernel does, and waits one tick for each MiB. */
+  private void readInPieces(long from, long to) {
+    for (long at = from; at < to; at += MIB) {
+      ReadAhead.Read read = waitingAt(version, at, MIB);
+      tick(1);
+      read.close();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {32, 128, 1_000})
+  void the_window_of_a_waiting_get_doubles_up_to_the_budget(int budget) {
+    ahead = withBudget(budget);
+    try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
+      assertThat(read.advance(0)).as("the first block that is not near").isEqualTo(5);
+      assertThat(hinted).isEmpty();
+      tick(2);
+      assertThat(hintedOf(version)).isEqualTo(blocks(5, 16));
+      tick(20);
+      assertThat(hintedOf(version)).isEqualTo(blocks(5, budget));
+      assertThat(read.advance(0)).isEqualTo(1 + ahead.nearBlocks());
+    }
+  }
+
+  @Test
+  void the_window_of_a_slow_reader_shrinks() {
+    try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
+      tick(4);
+      read.waits(false);
+      tick(100);
+      assertThat(read.advance(100)).isEqualTo(105);
+      assertThat(lastHinted()).isEqualTo(64);
+    }
+  }
+
+  @Test
+  void a_get_fetches_nothing_beyond_its_range_or_after_its_reader_has_left() {
+    ReadAhead.Read part = waitingAt(version, 0, 20L * BLOCK);
+    tick(20);
+    part.close();
+    assertThat(lastHinted()).isEqualTo(19);
+
+    ReadAhead.Read left = waitingAt(version, 1_000L * BLOCK, 1_000L * BLOCK);
+    tick(1);
+    left.close();
+    tick(20);
+    assertThat(lastHinted()).isEqualTo(1_008);
+    assertThat(due).isEmpty();
+  }
+
+  @Test
+  void the_rest_of_a_get_takes_its_window_over() {
+    try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
+      tick(5);
+      read.advance(63);
+    }
+    waitingAt(version, 64L * BLOCK, version.size() - 64L * BLOCK).close();
+    assertThat(hintedOf(version)).isEqualTo(blocks(5, 64 + 128));
+  }
+
+  @Test
+  void a_reader_of_pieces_earns_twice_its_bytes_and_after_a_gib_has_the_whole_budget() {
+    for (long read = MIB; read <= 1 << 30; read += MIB) {
+      readInPieces(read - MIB, read);
+      assertThat((lastHinted() + 1L) * BLOCK).isLessThanOrEqualTo(2 * read);
+    }
+    assertThat(hintedOf(version)).isEqualTo(blocks(2, 510));
+  }
+
+  @Test
+  void a_stream_without_a_promise_fetches_twice_its_bytes_and_four_blocks() {
+    try (ReadAhead.Read read = ahead.begin(version, 0, version.size(), false, scope)) {
+      read.waits(true);
+      for (int done = 0; done < 200; done++) {
+        int near = read.advance(done);
+        tick(3);
+        assertThat(Math.max(near, lastHinted() + 1)).isLessThanOrEqualTo(2 * done + 4);
+      }
+    }
+    assertThat(lastHinted()).isEqualTo(401);
+  }
+
+  @Test
+  void a_header_a_touched_page_and_random_reads_cause_no_hint() {
+    waitingAt(version("header"), 0, 8).close();
+    waitingAt(version("header"), 8, 3 * BLOCK).close();
+    readInPieces(0, BLOCK);
+    Random random = new Random(3);
+    for (int i = 0; i < 10_000; i++) {
+      waitingAt(version("random"), random.nextInt(1_000) * 65_536L, 4_096).close();
+    }
+    tick(5);
+    assertThat(hinted).isEmpty();
+  }
+
+  @Test
+  void parallel_ranges_in_any_order_are_one_run() {
+    Random random = new Random(5);
+    for (int round = 0; round < 10; round++) {
+      List<Integer> parts = new ArrayList<>(blocks(8 * round, 8 * round + 7));
+      Collections.shuffle(parts, random);
+      List<ReadAhead.Read> reads =
+          parts.stream().map(part -> waitingAt(version, 2L * part * BLOCK, 2L * BLOCK)).toList();
+      tick(2);
+      for (int i = 0; i < parts.size(); i++) {
+        reads.get(i).advance(2 * parts.get(i) + 1);
+        reads.get(i).close();
+      }
+    }
+    assertThat(hintedOf(version)).doesNotHaveDuplicates().containsAll(blocks(32, 300));
+  }
+
+  @Test
+  void ranks_at_different_places_of_one_file_have_a_run_each() {
+    for (long at = 0; at < 8 * BLOCK; at += MIB) {
+      for (long rank = 0; rank < 8; rank++) {
+        readInPieces(rank * 250 * BLOCK + at, rank * 250 * BLOCK + at + MIB);
+      }
+    }
+    for (int rank = 0; rank < 8; rank++) {
+      assertThat(hintedOf(version)).containsAll(blocks(rank * 250 + 2, rank * 250 + 11));
+    }
+  }
+
+  @Test
+  void waiting_readers_share_the_budget_and_one_gets_what_a_slow_one_leaves() {
+    Version other = version("other");
+    try (ReadAhead.Read first = waitingAt(version, 0, version.size())) {
+      tick(10);
+      ReadAhead.Read second = waitingAt(other, 0, other.size());
+      tick(10);
+      first.advance(500);
+      assertThat(hintedOf(version)).last().isEqualTo(500 + 128);
+      assertThat(hintedOf(other)).last().isEqualTo(128);
+
+      second.waits(false);
+      tick(300);
+      assertThat(hintedOf(version)).last().isEqualTo(500 + 256 - 4);
+    }
+  }
+
+  @Test
+  void a_refused_hint_is_sent_again_at_the_next_tick() {
+    room = 10;
+    waitingAt(version, 0, version.size());
+    tick(10);
+    assertThat(hintedOf(version)).isEqualTo(blocks(5, 14));
+    room = 100;
+    tick(1);
+    assertThat(hintedOf(version)).isEqualTo(blocks(5, 104));
+  }
+
+  @Test
+  void the_block_that_a_reader_waits_for_is_lifted_once() {
+    ReadAhead.Read read = waitingAt(version, 0, version.size());
+    read.advance(1);
+    tick(10);
+    assertThat(lifted).containsExactly(1);
+  }
+
+  @Test
+  void hits_cost_nothing_until_a_block_is_missing() {
+    isResident = block -> block < 10 || block % 2 == 0;
+    for (long block = 0; block < 20; block++) {
+      assertThat(block > 9 || due.isEmpty()).isTrue();
+      ahead.noteHit(version, block * BLOCK, BLOCK, scope);
+    }
+    assertThat(hintedOf(version)).containsExactly(13, 15, 17, 19, 21, 23);
+  }
+}
