@@ -8,11 +8,12 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One range of a leased block on its way into the page cache, on the disk's own threads, which
- * verify a plain block on the way. The disk is judged by how long the load waits for the device, so
- * its times are those of the device clock.
+ * One range of a leased block on its way into the page cache or into a buffer, on the disk's own
+ * threads, which verify a plain block on the way. The disk is judged by how long the load waits for
+ * the device, so its times are those of the device clock.
  */
 final class BlockLoad {
   /** A load ends after this many read deadlines by the wall clock, whatever delays it. */
@@ -23,12 +24,17 @@ final class BlockLoad {
   private final Disk disk;
   private final StoredBlock block;
   private final Place place;
+  private final Runnable released;
   private final DeviceCalls reads;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private final long queuedNanos;
   private volatile long beganNanos = QUEUED;
 
-  BlockLoad(Disk disk, StoredBlock block, Place place) {
+  /**
+   * @param released runs once, when the load no longer uses the disk
+   */
+  BlockLoad(Disk disk, StoredBlock block, Place place, Runnable released) {
+    this.released = released;
     this.disk = disk;
     this.block = block;
     this.place = place;
@@ -39,9 +45,12 @@ final class BlockLoad {
   /**
    * Starts the load, which fails when the disk fails or its queue is full. The caller must hold a
    * lease, but may close it as soon as this method returns.
+   *
+   * @param target gets the whole block, past the page cache; null to load the range into the cache
    */
-  CompletableFuture<Void> start(int offset, int length) {
+  CompletableFuture<Void> start(int offset, int length, @Nullable ByteBuffer target) {
     if (!disk.health.isReadable()) {
+      released.run();
       return CompletableFuture.failedFuture(new IOException(disk + ": " + disk.health.trouble()));
     }
     // The load holds the extent too: the lease may be closed before a slow disk has answered.
@@ -55,7 +64,8 @@ final class BlockLoad {
               }
               disk.watch.loads.remove(this);
             });
-    if (!disk.readers.tryRun(() -> run(offset, length), () -> refuse(disk.health.trouble()))) {
+    if (!disk.readers.tryRun(
+        () -> run(offset, length, target), () -> refuse(disk.health.trouble()))) {
       refuse("read queue is full, " + disk.settings.queueBound() + " wait already");
     }
     return done;
@@ -82,7 +92,7 @@ final class BlockLoad {
     }
   }
 
-  private void run(int offset, int length) {
+  private void run(int offset, int length, @Nullable ByteBuffer target) {
     try {
       if (done.isDone()) {
         disk.readers.cameTooLate();
@@ -92,7 +102,12 @@ final class BlockLoad {
       if (!block.isHeaderVerified()) {
         readToCache(disk.files.headerPosition(place), BlockHeader.bytes(place.length()));
       }
-      readRange(offset, length);
+      if (target == null) {
+        readRange(offset, length);
+      } else if (mayGoOn()) {
+        disk.verifiedCells.forget(place); // The read may fall back on the page cache.
+        block.verifyDirect(target);
+      }
       disk.watch.loads.remove(this);
       block.addWait(reads.waitedNanos() - beganNanos);
       if (done.complete(null)) {
@@ -105,11 +120,13 @@ final class BlockLoad {
       throw e;
     } finally {
       disk.table.release(place);
+      released.run();
     }
   }
 
   private void refuse(String why) {
     disk.table.release(place);
+    released.run();
     fail(new IOException(disk + ": " + why));
   }
 
@@ -158,7 +175,7 @@ final class BlockLoad {
       block.file.readAhead(from, length);
       for (int at = 0; at < length && mayGoOn(); at += buffer.capacity()) {
         block.readFromDisk(
-            buffer.clear().limit(Math.min(buffer.capacity(), length - at)), from + at);
+            buffer.clear().limit(Math.min(buffer.capacity(), length - at)), from + at, false);
       }
     } finally {
       disk.buffers.giveBack(buffer);

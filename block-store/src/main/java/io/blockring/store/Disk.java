@@ -52,6 +52,8 @@ final class Disk implements AutoCloseable {
   final BlockHeader.Recent headers = new BlockHeader.Recent();
   final VerifiedCells verifiedCells = new VerifiedCells();
 
+  final DirectReads directReads;
+
   final BlockWriter writer;
   final DiskPins pins;
   final Upkeep upkeep;
@@ -122,6 +124,7 @@ final class Disk implements AutoCloseable {
     this.commits = new GroupCommit(table, files, log);
     this.readers = new DiskQueue(name + "-read-", settings.readThreads(), settings.queueBound());
     this.writers = new DiskQueue(name + "-write-", settings.writeThreads(), settings.queueBound());
+    this.directReads = new DirectReads(nanoTime);
     this.watch = new DiskWatch(this);
     this.writer = new BlockWriter(this);
     this.pins = new DiskPins(this);

@@ -378,7 +378,7 @@ final class StoredBlock implements BlockLease {
   private @Nullable ByteBuffer read(ByteBuffer target, long from, boolean mayWait)
       throws IOException {
     if (mayWait) {
-      readFromDisk(target, from);
+      readFromDisk(target, from, false);
     } else if (!file.readNonBlocking(target, from)) {
       return null;
     }
@@ -391,10 +391,14 @@ final class StoredBlock implements BlockLease {
   /**
    * Fills the target as far as the file goes. An error counts against the disk and drops the block.
    */
-  void readFromDisk(ByteBuffer target, long from) throws IOException {
+  void readFromDisk(ByteBuffer target, long from, boolean isDirect) throws IOException {
     int wanted = target.remaining();
     try {
-      file.read(target, from);
+      if (isDirect) {
+        file.readDirect(target, from);
+      } else {
+        file.read(target, from);
+      }
     } catch (IOException e) {
       disk.watch.readFailed(e, new DiskWatch.FailedRead(file.path(), from, wanted));
       disk.dropCorrupt(fingerprint, place);
@@ -413,7 +417,27 @@ final class StoredBlock implements BlockLease {
   public CompletableFuture<Void> load(int offset, int length) {
     Objects.checkFromIndexSize(offset, length, length());
     requireOpen();
-    return new BlockLoad(disk, this, place).start(offset, length);
+    return new BlockLoad(disk, this, place, () -> {}).start(offset, length, null);
+  }
+
+  @Override
+  public @Nullable CompletableFuture<Void> readDirect(ByteBuffer target, Runnable released) {
+    requireOpen();
+    if (place.isSmall()
+        || length() % CELL_BYTES != 0
+        || !disk.directReads.admit(fingerprint, place.extent())) {
+      return null;
+    }
+    return new BlockLoad(disk, this, place, released).start(0, length(), target.slice(0, length()));
+  }
+
+  /** Fills the target with the whole block, past the page cache, and verifies it. */
+  void verifyDirect(ByteBuffer target) throws IOException {
+    BlockHeader checksums = Objects.requireNonNull(header(true), "it may wait");
+    readFromDisk(target, position, true);
+    if (target.hasRemaining() || checksums.firstWrong(target.flip(), 0) >= 0) {
+      throw corrupt("its bytes are cut off, or do not match their checksums");
+    }
   }
 
   synchronized long waitedNanos() {

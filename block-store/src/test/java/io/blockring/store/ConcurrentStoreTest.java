@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +98,37 @@ class ConcurrentStoreTest {
       assertThat(statistics.disks().get(0).queuedTasks()).isEqualTo(2 * QUEUE_BOUND);
       assertThat(statistics.disks().get(0).shedTasks()).isEqualTo(4);
       assertThat(statistics.activeLeases()).isZero();
+    }
+  }
+
+  @Test
+  void a_direct_read_keeps_its_buffer_until_the_disk_is_done_with_it() throws Exception {
+    StoreSettings settings = flushingEvery(Duration.ofHours(1));
+    BlockKey key = TestBlocks.key(1);
+    int length = TestBlocks.EXTENT_BYTES;
+    CountDownLatch mayGoOn = new CountDownLatch(1);
+    CountDownLatch released = new CountDownLatch(1);
+    try (Disk disk =
+        Disk.open(
+            settings.disks().get(0),
+            settings,
+            new StoreCounters(),
+            "disk-test",
+            System::nanoTime)) {
+      TestBlocks.commit(reserve(disk, key, length), TestBlocks.bytes(key, length));
+      for (int i = 0; i < READ_THREADS; i++) {
+        disk.readers.tryRun(() -> awaitQuietly(mayGoOn), () -> {});
+      }
+      try (BlockLease lease = Objects.requireNonNull(disk.lease(key, FingerprintMap.of(key)))) {
+        Objects.requireNonNull(
+                lease.readDirect(ByteBuffer.allocateDirect(length), released::countDown))
+            .completeExceptionally(new TimeoutException());
+      }
+      long whileTheDiskHangs = released.getCount();
+      mayGoOn.countDown();
+
+      assertThat(whileTheDiskHangs).isOne();
+      assertThat(released.await(60, TimeUnit.SECONDS)).isTrue();
     }
   }
 

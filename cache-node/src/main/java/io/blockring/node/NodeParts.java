@@ -285,7 +285,7 @@ final class NodeParts {
   }
 
   private NodeNamespace namespace() {
-    NodeReads reads = new NodeReads(volumes, store, memory, tiers, fills, localCopies);
+    NodeReads reads = new NodeReads(volumes, store, memory, tiers, fills, localCopies, buffers);
     return new NodeNamespace(
         volumes,
         metadata,

@@ -120,6 +120,23 @@ public final class DiskFile implements AutoCloseable {
     return aligned == null ? readAny(target, position) : readAligned(aligned, target, position);
   }
 
+  /**
+   * Like {@link #read}, but from the device straight into the target. The target's address, its
+   * length and the position should be multiples of 4 KiB; otherwise the page cache is used.
+   */
+  public int readDirect(ByteBuffer target, long position) throws IOException {
+    // One more call to open costs less than a third descriptor for every file.
+    int direct = Kernel.open(DESCRIPTORS + "/" + fd, Kernel.O_DIRECT | Kernel.O_CLOEXEC, 0);
+    int count = 0;
+    if (direct >= 0) {
+      long result = Kernel.pread(direct, MemorySegment.ofBuffer(target), position);
+      Kernel.close(direct);
+      boolean isRefused = result == -KernelException.EINVAL || result == -KernelException.EINTR;
+      count = isRefused ? 0 : (int) check(result, "read", path);
+    }
+    return count + readAny(target.position(target.position() + count), position + count);
+  }
+
   private int readAligned(ByteBuffer buffer, ByteBuffer target, long position) throws IOException {
     int total = 0;
     int got = 1;

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * get three quarters at most.
  */
 public final class ByteBudget {
+  private static final int PAGE_BYTES = 4096;
+
   private final int bufferBytes;
   private final int buffers;
   private final Permits all;
@@ -144,7 +146,10 @@ public final class ByteBudget {
         return buffer.clear();
       }
     }
-    return ByteBuffer.allocateDirect(bufferBytes);
+    // A disk can read past the page cache only into aligned memory.
+    return ByteBuffer.allocateDirect(bufferBytes + 2 * PAGE_BYTES)
+        .alignedSlice(PAGE_BYTES)
+        .slice(0, bufferBytes);
   }
 
   /** A borrowed buffer, which closing gives back. Closing twice is harmless. */

@@ -6,6 +6,7 @@ import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Prefetch;
@@ -32,6 +33,8 @@ public final class NodeReads implements BlockSource {
   private final BlockTiers tiers;
   private final Fills fills;
   private final LocalCopies copies;
+  private final ByteBudget budget;
+  private final StoreSource ownDisks;
   private final ReadLog log = new ReadLog();
   private final List<Tier> copying;
   private final Tier remembered;
@@ -49,13 +52,15 @@ public final class NodeReads implements BlockSource {
       MemoryTier memory,
       BlockTiers tiers,
       Fills fills,
-      LocalCopies copies) {
+      LocalCopies copies,
+      ByteBudget budget) {
     this.fills = fills;
     this.copies = copies;
     this.volumes = volumes;
     this.store = store;
     this.tiers = tiers;
-    StoreSource ownDisks = new StoreSource(store, fills::tierOfResident);
+    this.budget = budget;
+    this.ownDisks = new StoreSource(store, fills::tierOfResident);
     Tier ssd = new Tier("own SSD", ownDisks);
     this.remembered =
         new Tier("memory", (range, sink, scope) -> memory.read(this::fetch, range, sink, scope));
@@ -94,7 +99,7 @@ public final class NodeReads implements BlockSource {
     }
     try (BlockLease lease = StoreSource.lease(store, range)) {
       if (lease != null) {
-        return lease.isPlain() ? StoreSource.prefetch(lease, range) : null;
+        return lease.isPlain() ? ownDisks.prefetch(lease, range, budget, scope) : null;
       }
     }
     boolean isCopied = shouldCopy(range, scope);

@@ -4,6 +4,7 @@ import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
@@ -15,6 +16,8 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,8 @@ public final class StoreSource implements BlockSource {
   private static final int STEP_BYTES = 256 * 1024;
 
   private static final Answer ABSENT = new Answer.Absent("not resident");
+  private static final Answer LOADED = new Answer.Absent("loaded for the reader to read");
+  private static final Answer UNREADABLE = new Answer.Failed("the disk did not deliver");
   private static final Answer COMPLETE = new Answer.Complete();
 
   private final BlockStore store;
@@ -55,23 +60,68 @@ public final class StoreSource implements BlockSource {
     return null;
   }
 
-  /** Loads a plain block into the page cache, where its reader needs no buffer for it. */
-  static Prefetch prefetch(BlockLease lease, BlockRange range) {
+  /**
+   * Begins to read a plain block from its disk: into a borrowed buffer where the store bypasses the
+   * page cache, and otherwise into the page cache, from where the reader reads it.
+   */
+  Prefetch prefetch(BlockLease lease, BlockRange range, ByteBudget budget, ReadScope scope) {
     if (lease.isInPageCache(range.offset(), range.length()) || lease.isDiskBusy()) {
       return Prefetch.NONE;
     }
-    CompletableFuture<Void> load = lease.load(range.offset(), range.length());
-    return (_, _) -> {
-      try {
-        load.get();
-        return new Answer.Absent("loaded for the reader to read");
-      } catch (ExecutionException e) {
-        return new Answer.Failed(String.valueOf(e.getMessage()));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new InterruptedIOException("interrupted while waiting for " + range);
+    ByteBudget.Loan loan =
+        range.length() == lease.length() ? budget.borrowIfQuiet(scope.holder()) : null;
+    if (loan != null) {
+      Direct direct = new Direct(lease, range, loan);
+      if (direct.read != null) {
+        return direct;
       }
-    };
+      loan.close();
+    }
+    CompletableFuture<Void> load = lease.load(range.offset(), range.length());
+    return (_, _) -> isDone(load) ? LOADED : UNREADABLE;
+  }
+
+  /** Waits for a read of the disk, which has a deadline. Returns false when it failed. */
+  private static boolean isDone(Future<Void> read) throws IOException {
+    try {
+      read.get();
+      return true;
+    } catch (ExecutionException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for a disk");
+    }
+  }
+
+  /** A block on its way into a buffer, which goes back when the disk and the reader are done. */
+  private final class Direct implements Prefetch {
+    private final AtomicInteger users = new AtomicInteger(2);
+    private final BlockRange range;
+    private final ByteBudget.Loan loan;
+    private final @Nullable Future<Void> read;
+
+    Direct(BlockLease lease, BlockRange range, ByteBudget.Loan loan) {
+      this.range = range;
+      this.loan = loan;
+      this.read = lease.readDirect(loan.buffer(), this::close);
+    }
+
+    @Override
+    public Answer copyTo(ByteSink sink, ReadScope scope) throws IOException {
+      if (read == null || !isDone(read)) {
+        return UNREADABLE;
+      }
+      sink.write(loan.buffer().slice(0, range.length()), reportedTier.apply(range.key()));
+      return COMPLETE;
+    }
+
+    @Override
+    public void close() {
+      if (users.decrementAndGet() == 0) {
+        loan.close();
+      }
+    }
   }
 
   @Override

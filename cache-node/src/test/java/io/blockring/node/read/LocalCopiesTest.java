@@ -125,7 +125,7 @@ class LocalCopiesTest {
             _ -> isOwner,
             () -> clock.addAndGet(clockStep));
     parts.push(copies);
-    reads = new NodeReads(volumes, store, memory, tiers, fills, copies);
+    reads = new NodeReads(volumes, store, memory, tiers, fills, copies, budget);
   }
 
   @AfterEach

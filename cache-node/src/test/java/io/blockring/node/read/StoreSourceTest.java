@@ -9,10 +9,13 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.StoredBytes;
 import io.blockring.client.read.TierName;
+import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore.Reservation;
 import io.blockring.store.SsdBlockStore;
@@ -23,6 +26,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -50,6 +54,8 @@ class StoreSourceTest {
           new ObjectName(VOLUME, "k"), new Identity(Identity.Kind.ETAG, "\"1\""), BLOCK, BLOCK);
   private final byte[] content = new byte[BLOCK];
   private final ByteBuffer read = ByteBuffer.allocate(BLOCK);
+  private final ByteBudget budget = new ByteBudget(4L * BLOCK, BLOCK);
+  private final ReadScope scope = ReadScope.forReader(60_000);
   private SsdBlockStore store;
 
   @BeforeEach
@@ -159,13 +165,40 @@ class StoreSourceTest {
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       dropPages(lease);
       if (isAhead) {
-        StoreSource.prefetch(lease, whole).copyTo(socket, ReadScope.forReader(20_000));
+        // Without a buffer to spare, the block goes into the page cache.
+        List<ByteBudget.Loan> all =
+            Stream.generate(() -> budget.borrow(scope.holder(), 0)).limit(4).toList();
+        new StoreSource(store).prefetch(lease, whole, budget, scope).copyTo(socket, scope);
+        all.forEach(ByteBudget.Loan::close);
         assertThat(lease.isVerified(0, BLOCK)).isTrue();
       }
     }
     assertThat(new StoreSource(store).read(whole, socket, ReadScope.forReader(20_000)))
         .isInstanceOf(Answer.Complete.class);
     assertThat(transferred).containsExactly(whole);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_block_that_is_read_ahead_passes_the_page_cache_and_is_verified(boolean isDamaged)
+      throws Exception {
+    if (isDamaged) {
+      flipOneBit(BLOCK - 1);
+    }
+    Answer answer;
+    try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
+      dropPages(lease);
+      try (Prefetch ahead =
+          new StoreSource(store).prefetch(lease, BlockRange.whole(version, 0), budget, scope)) {
+        answer = ahead.copyTo(new ByteSink.IntoBuffer(read), scope);
+      }
+      assertThat(lease.isInPageCache(4_096, 1)).isFalse();
+    }
+
+    assertThat(answer).isInstanceOf(isDamaged ? Answer.Failed.class : Answer.Complete.class);
+    assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(content, 0, isDamaged ? 0 : BLOCK));
+    assertThat(store.contains(version.block(0))).isEqualTo(!isDamaged);
+    Eventually.within(Duration.ofSeconds(60), () -> budget.bytesInFlight() == 0, budget::pools);
   }
 
   @Test

@@ -1,0 +1,33 @@
+package io.blockring.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class DirectReadsTest {
+  private long nanos;
+  private final DirectReads reads = new DirectReads(() -> nanos);
+
+  private boolean isDirectAfter(long seconds, int block) {
+    nanos += Duration.ofSeconds(seconds).toNanos();
+    return reads.admit(FingerprintMap.mix(block), block);
+  }
+
+  @Test
+  void the_third_read_of_a_block_brings_it_into_the_page_cache() {
+    assertThat(isDirectAfter(0, 1)).isTrue();
+    assertThat(isDirectAfter(10, 1)).isTrue();
+    assertThat(isDirectAfter(10, 1)).isFalse();
+    assertThat(isDirectAfter(0, 2)).as("another block").isTrue();
+    assertThat(isDirectAfter(10, 1)).as("the page cache has lost it again").isTrue();
+  }
+
+  @Test
+  void a_crowd_shares_the_page_cache_for_a_minute() {
+    assertThat(isDirectAfter(0, 1)).isTrue();
+    assertThat(isDirectAfter(1, 1)).isFalse();
+    assertThat(isDirectAfter(59, 2)).isFalse();
+    assertThat(isDirectAfter(1, 3)).isTrue();
+  }
+}
