@@ -17,9 +17,6 @@ import java.util.Map;
 
 /** Opens the node's blocks on its disks, as its settings say. */
 final class LocalStore {
-  /** The block index may take half of the heap. */
-  private static final int INDEX_SHARE_OF_HEAP = 2;
-
   private LocalStore() {}
 
   static SsdBlockStore open(NodeSettings settings) throws StartException {
@@ -40,7 +37,7 @@ final class LocalStore {
                       .store()
                       .localCopies()
                       .fractionOf(settings.store().budgetBytes(settings.node())),
-                  MemoryPlan.of(settings).heapBytes() / INDEX_SHARE_OF_HEAP)
+                  MemoryPlan.of(settings).indexBytes())
               .withVolumes(keepings(settings)));
     } catch (IOException | IllegalArgumentException e) {
       throw new StartException("store.disks: " + e.getMessage(), e);

@@ -25,6 +25,9 @@ public record MemoryPlan(
   /** A limit does not cut the heap below this. */
   private static final long BASE_HEAP = 384 * MIB;
 
+  /** The heap that a busy node needs besides its index. */
+  private static final long WORKING_HEAP = 96 * MIB;
+
   /** Four of the largest blocks. */
   private static final long MIN_IN_FLIGHT = 16 * MIB;
 
@@ -95,6 +98,11 @@ public record MemoryPlan(
                   mib(totalBytes())));
     }
     return this;
+  }
+
+  /** Returns what the block index may take: half of the heap, and less of a very small one. */
+  public long indexBytes() {
+    return Math.clamp(heapBytes - WORKING_HEAP, heapBytes / 8, heapBytes / 2);
   }
 
   /** Returns all that the node may take. */

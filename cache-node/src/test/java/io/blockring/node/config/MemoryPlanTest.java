@@ -50,6 +50,14 @@ class MemoryPlanTest {
   }
 
   @Test
+  void the_index_leaves_a_small_heap_room_to_work() throws StartException {
+    assertThat(divide("auto", "auto", "auto", 512, 128).indexBytes()).isEqualTo(32 * MIB);
+    assertThat(divide("auto", "auto", "auto", 24_000, 6_000).indexBytes()).isEqualTo(3_000 * MIB);
+    assertThat(plan("4GiB", "auto", "auto", TWO_TIB, 16_384, false).indexBytes())
+        .isEqualTo(512 * MIB);
+  }
+
+  @Test
   void a_percentage_is_one_of_the_host_or_of_the_limit() throws StartException {
     assertThat(divide("50%", "10%", "auto", 2000, 128))
         .isEqualTo(divide("1000MiB", "100MiB", "auto", 1, 128));
