@@ -491,17 +491,21 @@ public abstract class HttpReply implements ObjectResponse.Transport {
         && block.isVerified(range.offset(), range.length());
   }
 
+  /**
+   * With TLS the event loop copies and verifies each chunk, and encrypts it while it is at hand.
+   */
   @Override
   public int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
-    if (!isForSendfile(block, range)) {
+    if (length <= COPY_BYTES || !block.isVerified(range.offset(), range.length())) {
       return 0;
     }
+    Mode mode = connection.isEncrypted() ? Mode.VERIFIED : Mode.SENDFILE_ONLY;
     long before = committed;
     sendAndWait(
         range.length(),
         tier,
         end ->
-            transferOf(block, tier, Mode.SENDFILE_ONLY, BlockTransfer.LARGE_CHUNK_BYTES, end)
+            transferOf(block, tier, mode, BlockTransfer.LARGE_CHUNK_BYTES, end)
                 .send(range.offset(), range.length()));
     return (int) (committed - before);
   }
