@@ -1,10 +1,13 @@
 package io.blockring.node.serve.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.node.TestedNode;
+import io.blockring.node.config.security.Certificates;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -16,28 +19,51 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Random;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Hits from a real store: on the event loop, by sendfile, and after damage on the device. */
+/**
+ * Hits from a real store: on the event loop, by sendfile or over TLS, and after damage on the
+ * device.
+ */
 @Timeout(180)
+@ParameterizedClass(name = "TLS: {0}")
+@ValueSource(booleans = {false, true})
 class S3HitsTest {
   private static final int BLOCK = 4 << 20;
   private static final byte[] CONTENT = new byte[2 * BLOCK + 1_000_000];
 
-  @TempDir static Path folder;
+  @TempDir static Path folders;
+  private static Path folder;
+  private static @Nullable SSLContext tls;
+  @Parameter boolean isEncrypted;
   private static TestedNode node;
 
-  @BeforeAll
-  static void start() throws Exception {
+  @BeforeParameterizedClassInvocation
+  static void start(boolean isEncrypted) throws Exception {
+    folder = Files.createTempDirectory(folders, "node");
+    String security = "";
+    tls = null;
+    if (isEncrypted) {
+      Certificates ours = new Certificates(folder.resolve("certificates"));
+      security =
+          "\nsecurity: {tls: {certificate: %s, key: %s}}".formatted(ours.issue("n"), ours.key("n"));
+      tls = SSLContext.getInstance("TLS");
+      tls.init(null, new TrustManager[] {PeerAuthority.open(ours.ca)}, null);
+    }
     new Random(1).nextBytes(CONTENT);
     Path bucket = Files.createDirectory(folder.resolve("bucket"));
     Files.write(bucket.resolve("k"), CONTENT);
@@ -45,7 +71,8 @@ class S3HitsTest {
         Files.writeString(
             folder.resolve("node.yaml"),
             "store: {disks: [{path: %s, budget: 1GiB, freeSpaceFloor: 0}]}"
-                .formatted(folder.resolve("disk")));
+                    .formatted(folder.resolve("disk"))
+                + security);
     node =
         new TestedNode(
             folder,
@@ -55,14 +82,14 @@ class S3HitsTest {
             "--volumes.m.freshness=immutable");
   }
 
-  @AfterAll
+  @AfterParameterizedClassInvocation
   static void stop() {
     node.close();
   }
 
   @BeforeEach
   void warmUp() throws Exception {
-    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+    try (RawHttp http = connect(new Socket())) {
       for (int at = 0; at < CONTENT.length; at += BLOCK) {
         awaitResident(http, at);
       }
@@ -99,7 +126,7 @@ class S3HitsTest {
       {BLOCK + 5, BLOCK + 70_000},
       {5, BLOCK - 5}
     };
-    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+    try (RawHttp http = connect(new Socket())) {
       for (int[] range : ranges) {
         http.send("GET", "/m/k", range(range[0], range[1]));
       }
@@ -118,8 +145,8 @@ class S3HitsTest {
     Files.write(folder.resolve("bucket/other"), new byte[6 * BLOCK]);
     int pauseAt = BLOCK + 100_000;
 
-    try (RawHttp slow = new RawHttp(node.address.s3Port());
-        RawHttp other = new RawHttp(node.address.s3Port())) {
+    try (RawHttp slow = connect(new Socket());
+        RawHttp other = connect(new Socket())) {
       slow.send("GET", "/m/paused");
       slow.receiveHead();
       ByteBuffer got = ByteBuffer.allocate(paused.length).put(slow.readFully(pauseAt));
@@ -132,7 +159,7 @@ class S3HitsTest {
 
   @Test
   void the_headers_of_one_read_do_not_reach_the_next() throws IOException {
-    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+    try (RawHttp http = connect(new Socket())) {
       RawHttp.Response overridden = http.get("/m/k?response-content-type=text/x", range(0, 9));
       RawHttp.Response plain = http.get("/m/k", range(5, 3));
 
@@ -147,7 +174,7 @@ class S3HitsTest {
   @ValueSource(ints = {4_096, 65_536, 2 * BLOCK})
   void a_block_that_rots_after_it_was_verified_is_fetched_again(int length) throws IOException {
     rot(0);
-    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+    try (RawHttp http = connect(new Socket())) {
       assertRight(http.get("/m/k", range(0, length)), 0, length);
       assertRight(http.get("/m/k"), 0, CONTENT.length);
     }
@@ -173,7 +200,7 @@ class S3HitsTest {
   @ValueSource(ints = {1, 2})
   void a_hit_goes_on_from_the_bucket_behind_its_last_good_block(int goodBlocks) throws Exception {
     rot(0);
-    try (RawHttp http = new RawHttp(node.address.s3Port())) {
+    try (RawHttp http = connect(new Socket())) {
       for (int block = 0; block < goodBlocks; block++) {
         awaitResident(http, block * BLOCK);
       }
@@ -186,6 +213,7 @@ class S3HitsTest {
   /** A hit needs a thread for as long as one of its blocks is unverified, so the test retries. */
   @Test
   void a_hit_of_several_blocks_takes_no_thread() throws IOException {
+    assumeFalse(isEncrypted, "only sendfile needs no permit");
     assertThat(takesThread("/m/k?response-content-type=text/x")).isTrue();
     Instant deadline = Instant.now().plusSeconds(90);
     while (takesThread("/m/k")) {
@@ -198,7 +226,7 @@ class S3HitsTest {
     String trace = ReadScope.newTraceId();
     Path starts = folder.resolve("threads.jfr");
     try (Recording recording = new Recording();
-        RawHttp http = new RawHttp(node.address.s3Port())) {
+        RawHttp http = connect(new Socket())) {
       recording.enable("jdk.VirtualThreadStart");
       recording.start();
       assertThat(http.get(target, "x-blockring-trace: " + trace).body()).isEqualTo(CONTENT);
@@ -212,8 +240,16 @@ class S3HitsTest {
   private static RawHttp slowReader() throws IOException {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(64 << 10);
-    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), node.address.s3Port()));
-    return new RawHttp(socket);
+    return connect(socket);
+  }
+
+  private static RawHttp connect(Socket socket) throws IOException {
+    int port = node.address.s3Port();
+    socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+    return new RawHttp(
+        tls == null
+            ? socket
+            : tls.getSocketFactory().createSocket(socket, "localhost", port, true));
   }
 
   /** Zeroes every extent from this byte on. */
