@@ -149,10 +149,7 @@ final class Fetcher implements AutoCloseable {
   private void fetchAndRelease(CachedFile cached, int block, ReadScope scope) {
     boolean isPresent = false;
     try {
-      if (!cached.file.has(block, BUFFER.get())) {
-        fetch(cached, block, scope);
-      }
-      isPresent = true;
+      isPresent = cached.file.has(block, BUFFER.get()) || fetch(cached, block, scope);
     } catch (ReadException e) {
       // A program that needs the block asks the cluster itself, and gets the error.
       log.debug("block {} of {} was not copied", block, cached.version, e);
@@ -174,18 +171,22 @@ final class Fetcher implements AutoCloseable {
   /**
    * Prefetching waits through an interruption. A demand does not, because its program goes on to
    * wait for the cluster by itself, and other programs need the worker.
+   *
+   * @return false when the disk has no room for the block
    */
-  private void fetch(CachedFile cached, int block, ReadScope scope)
+  private boolean fetch(CachedFile cached, int block, ReadScope scope)
       throws ReadException, IOException {
     long start = (long) block * cached.version.blockBytes();
     int length = cached.version.blockLength(block);
-    held.beforeWrite(cached, length);
+    if (!held.makeRoom(cached, length)) {
+      return false;
+    }
     Retry retry = new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
     while (true) {
       try {
         cluster.read(
             cached.object, start, length, cached.file.writer(start, length, BUFFER.get()), scope);
-        return;
+        return true;
       } catch (ReadException e) {
         boolean mayHelp =
             switch (e.kind()) {

@@ -24,6 +24,8 @@ final class HeldFiles {
     /** Changed only inside the map's compute methods. */
     int holds;
 
+    volatile boolean isOutOfRoom;
+
     // Written under this object's lock.
     long bytesRead;
     boolean hasTriedFreeRoom;
@@ -106,9 +108,26 @@ final class HeldFiles {
     }
   }
 
-  /** Keeps the disk's floor before a block is written; see {@link CacheDirectory#keepFloor}. */
-  void beforeWrite(CachedFile cached, int bytes) throws IOException {
-    directory.keepFloor(bytes, cached.isLook() ? _ -> true : uses::containsKey);
+  /**
+   * Whether a block may be written; see {@link CacheDirectory#keepFloor}. A file that finds nothing
+   * to evict keeps its blocks, and gets no more while it is held.
+   */
+  boolean makeRoom(CachedFile cached, int bytes) {
+    Use use = Objects.requireNonNull(uses.get(cached.version.digest()));
+    if (use.isOutOfRoom) {
+      return false;
+    }
+    boolean mayEvict = !cached.isLook();
+    try {
+      directory.keepFloor(bytes, mayEvict ? uses::containsKey : _ -> true);
+      return true;
+    } catch (IOException e) {
+      if (mayEvict) {
+        use.isOutOfRoom = true;
+        warn(cached.version, e);
+      }
+      return false;
+    }
   }
 
   /** Marks a file as complete once it has all of its blocks. Returns false when the disk failed. */

@@ -336,7 +336,14 @@ class BackingFilesTest {
 
     spareBytes = () -> 0;
     assertThat(read(file, 10 * BLOCK, BLOCK)).isFalse();
-    assertThat(path(file, "part")).doesNotExist();
+    assertThat(local.fileCache().percent(file)).as("it keeps its blocks").isEqualTo(25);
+    assertThat(read(file, 0, BLOCK)).isTrue();
+
+    spareBytes = () -> Long.MAX_VALUE;
+    restart();
+    cluster.fetches.clear();
+    copy(file);
+    assertThat(fetchedBlocks()).hasSize(30);
   }
 
   private void restart() throws Exception {
