@@ -130,6 +130,17 @@ public final class ReadAhead {
         runs == null ? new ArrayDeque<>(1) : runs, version, offset, length, isPromised, scope);
   }
 
+  /**
+   * Notes a read through a whole version that may skip blocks. It joins no run, so it neither moves
+   * the frontier of other readers nor earns for them. The caller closes the result.
+   */
+  public Read beginAlone(Version version, ReadScope scope) {
+    Deque<Run> runs = new ArrayDeque<>(1);
+    Read read = new Read(runs, version, 0, version.size(), true, scope);
+    runs.clear(); // An empty list is only a lock, and never replaces the version's runs.
+    return read;
+  }
+
   /** Notes a read of at least one byte that needs no window of its own, because it is a hit. */
   void noteHit(Version version, long offset, long length, ReadScope scope) {
     Deque<Run> runs = runsOf(version, offset, length);
@@ -267,6 +278,15 @@ public final class ReadAhead {
       }
     }
 
+    /** Gives the further hints within this read a new deadline, for a read that outlasts one. */
+    public void extendTo(long deadlineNanos) {
+      synchronized (runs) {
+        if (own != null) {
+          own.scope = scope.until(deadlineNanos);
+        }
+      }
+    }
+
     /** Whether the reader has read on for so long that it will take the rest of its block. */
     public boolean isSequential() {
       synchronized (runs) {
@@ -382,7 +402,9 @@ public final class ReadAhead {
       for (int block; senders < MAX_SENDERS && (block = take()) >= 0; ) {
         int first = block;
         senders++;
-        versions.put(version.digest(), runs);
+        if (!runs.isEmpty()) {
+          versions.put(version.digest(), runs);
+        }
         threads.execute(() -> send(first));
       }
       return share();

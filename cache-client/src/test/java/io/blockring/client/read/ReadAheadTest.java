@@ -140,6 +140,22 @@ class ReadAheadTest {
   }
 
   @Test
+  void a_read_alone_keeps_its_window_when_it_skips_and_leaves_the_run_of_others_alone() {
+    readInPieces(0, 2 * BLOCK);
+    try (ReadAhead.Read alone = ahead.beginAlone(version, scope.ahead())) {
+      alone.waits(true);
+      alone.advance(1_000);
+      tick(4);
+      alone.advance(1_010);
+      assertThat(lastHinted()).isEqualTo(1_010 + 64);
+
+      hinted.clear();
+      readInPieces(2 * BLOCK, 3 * BLOCK);
+      assertThat(hintedOf(version)).contains(3, 4);
+    }
+  }
+
+  @Test
   void a_reader_of_pieces_earns_twice_its_bytes_and_after_a_gib_has_the_whole_budget() {
     for (long read = MIB; read <= 1 << 30; read += MIB) {
       readInPieces(read - MIB, read);

@@ -128,21 +128,19 @@ final class Fetcher implements AutoCloseable {
   private void readMissing(CachedFile cached) {
     Version version = cached.version;
     int failures = 0;
-    for (int block = cached.nextMissing(0);
-        block < version.blockCount() && failures < MAX_FAILURES && isWanted(cached);
-        block = cached.nextMissing(block)) {
-      long offset = (long) block * version.blockBytes();
-      ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, deadline);
-      try (ReadAhead.Read read =
-          readAhead.begin(version, offset, version.size() - offset, true, scope)) {
-        read.waits(true);
+    try (ReadAhead.Read read =
+        readAhead.beginAlone(version, ReadScope.of(TrafficClass.READ_AHEAD, deadline))) {
+      read.waits(true);
+      for (int block = cached.nextMissing(0);
+          block < version.blockCount() && failures < MAX_FAILURES && isWanted(cached);
+          block = cached.nextMissing(block)) {
+        read.extendTo(System.nanoTime() + deadline.toNanos());
         fetchNear(cached, block + 1, read.advance(block));
         fetchAhead(cached, block);
         failures = cached.arrival(block).get() ? 0 : failures + 1;
-      } catch (InterruptedException | ExecutionException e) {
-        log.debug("{} stays incomplete", version, e);
-        return;
       }
+    } catch (InterruptedException | ExecutionException e) {
+      log.debug("{} stays incomplete", version, e);
     }
   }
 
