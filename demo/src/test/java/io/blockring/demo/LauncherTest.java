@@ -91,6 +91,17 @@ class LauncherTest {
         .containsEntry("InitialHeapSize", "" + (32L << 20));
   }
 
+  @Test
+  void a_maximum_below_the_usual_first_heap_is_obeyed() throws IOException {
+    write("cache-mount.jar", "");
+
+    assertThat(flags("serve", "-Xmx1g -Xmx96m")).containsEntry("MaxHeapSize", "" + (96L << 20));
+    assertThat(flags("mount", "-Xmx65536k " + LARGE_HOST))
+        .containsEntry("MaxHeapSize", "" + (64L << 20));
+    assertThat(flags("serve", "-Xmx512m " + LARGE_HOST))
+        .containsEntry("InitialHeapSize", "" + (128L << 20));
+  }
+
   /** Returns what a real JVM makes of the launcher's flags. */
   private Map<String, String> flags(String command, String options) throws IOException {
     List<String> java = new ArrayList<>(List.of(Programs.ofJdk("java"), "-XX:+PrintFlagsFinal"));
