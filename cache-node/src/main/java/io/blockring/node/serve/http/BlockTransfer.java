@@ -116,7 +116,7 @@ public record BlockTransfer(
       onChunk.accept(bytes);
     }
     if (isWritten && bytes < length) {
-      connection.later(() -> send(offset + bytes, length - bytes), 0);
+      connection.nextTurn(() -> send(offset + bytes, length - bytes), onEnd);
     } else {
       onEnd.accept(isWritten);
     }

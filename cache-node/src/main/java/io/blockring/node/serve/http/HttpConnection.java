@@ -288,6 +288,22 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     return channel.eventLoop().schedule(step, nanos, TimeUnit.NANOSECONDS);
   }
 
+  /**
+   * Goes on with a transfer after the loop's pending work. If the loop ends before that, the
+   * transfer's end gets false, so that its owner stops waiting and releases its bytes.
+   */
+  final void nextTurn(Runnable step, Consumer<Boolean> end) {
+    channel
+        .eventLoop()
+        .schedule(step, 0, TimeUnit.NANOSECONDS)
+        .addListener(
+            turn -> {
+              if (turn.isCancelled()) {
+                end.accept(false);
+              }
+            });
+  }
+
   /** Runs a step on the event loop, from any thread. After the loop has ended, runs it here. */
   public final void onLoop(Runnable step) {
     try {

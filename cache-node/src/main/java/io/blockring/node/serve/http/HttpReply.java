@@ -478,7 +478,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
             sent(bytes, tier);
           }
           if (isWritten && source.hasRemaining()) {
-            connection.later(() -> writeChunks(source, tier, end), 0);
+            connection.nextTurn(() -> writeChunks(source, tier, end), end);
           } else {
             end.accept(isWritten);
           }

@@ -63,6 +63,36 @@ class HttpPortTest {
     assertThat(buffers.unsentBytes()).isEqualTo(BYTES);
   }
 
+  @Test
+  void a_transfer_that_waits_for_its_turn_ends_with_the_event_loop() throws Exception {
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    ConnectionLimit limit = new ConnectionLimit("test", 8, new LongAdder());
+    HttpPort<Silent> port =
+        new HttpPort<>(
+            new EventLoops("test", 1, false),
+            limit,
+            ByteBufAllocator.DEFAULT,
+            BYTES,
+            socket -> {
+              Silent connection = new Silent(socket, limit);
+              connection.onLoop(
+                  () -> {
+                    socket.eventLoop().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+                    takeTurns(connection, ended);
+                  });
+              return connection;
+            });
+    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port.bind("127.0.0.1", 0))) {
+      assertThat(ended.get(1, TimeUnit.MINUTES)).isFalse();
+    } finally {
+      port.close(Duration.ZERO);
+    }
+  }
+
+  private static void takeTurns(Silent connection, CompletableFuture<Boolean> ended) {
+    connection.nextTurn(() -> takeTurns(connection, ended), ended::complete);
+  }
+
   private static Buffers buffersFor(InetAddress reader) throws Exception {
     assumeTrue(Epoll.isAvailable(), "no epoll");
     CompletableFuture<Buffers> seen = new CompletableFuture<>();
