@@ -116,9 +116,7 @@ class ConcurrentStoreTest {
             "disk-test",
             System::nanoTime)) {
       TestBlocks.commit(reserve(disk, key, length), TestBlocks.bytes(key, length));
-      for (int i = 0; i < READ_THREADS; i++) {
-        disk.readers.tryRun(() -> awaitQuietly(mayGoOn), () -> {});
-      }
+      keepBusy(READ_THREADS, task -> disk.readers.tryRun(task, () -> {}), mayGoOn);
       try (BlockLease lease = Objects.requireNonNull(disk.lease(key, FingerprintMap.of(key)))) {
         Objects.requireNonNull(
                 lease.readDirect(ByteBuffer.allocateDirect(length), released::countDown))
@@ -135,6 +133,12 @@ class ConcurrentStoreTest {
   /** Every thread is busy before the queue is filled: none can take a task out of it any more. */
   private static void occupy(int threads, Predicate<Runnable> run, CountDownLatch mayGoOn)
       throws InterruptedException {
+    keepBusy(threads, run, mayGoOn);
+    while (run.test(() -> {})) {}
+  }
+
+  private static void keepBusy(int threads, Predicate<Runnable> run, CountDownLatch mayGoOn)
+      throws InterruptedException {
     CountDownLatch areBusy = new CountDownLatch(threads);
     for (int i = 0; i < threads; i++) {
       assertThat(
@@ -146,7 +150,6 @@ class ConcurrentStoreTest {
           .isTrue();
     }
     assertThat(areBusy.await(60, TimeUnit.SECONDS)).isTrue();
-    while (run.test(() -> {})) {}
   }
 
   private static Reservation reserve(Disk disk, BlockKey key, int length) {
