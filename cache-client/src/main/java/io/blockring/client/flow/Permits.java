@@ -234,8 +234,8 @@ public final class Permits {
     }
   }
 
-  @GuardedBy("this")
-  private int held(Holder holder) {
+  /** Returns how much of the pool a holder has now. */
+  public synchronized int held(Holder holder) {
     return byHolder.getOrDefault(holder, 0);
   }
 

@@ -212,7 +212,7 @@ public final class Fills {
     if (store.contains(wanted.key()) || !store.isWritable() || !tiers.isFirst(wanted)) {
       return true;
     }
-    Permits.Permit turn = budget.tryHinted(scope.holder());
+    Permits.Permit turn = budget.tryHinted(scope.holder(), tiers.maxHints(wanted));
     if (turn != null) {
       BlockRange block = BlockRange.whole(wanted.version(), wanted.blockIndex());
       Thread.ofVirtual()

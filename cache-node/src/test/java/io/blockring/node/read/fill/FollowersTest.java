@@ -238,6 +238,32 @@ class FollowersTest {
   }
 
   @Test
+  void a_holder_gets_no_more_hints_than_the_origin_allows() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    origin.put("k", "\"2\"", FakeOrigin.content(6, 4 * BLOCK));
+    Version large = origin.version(name, BLOCK);
+    Tier bucket = new Tier("bucket", new OriginSource(origin, TierName.ORIGIN));
+    Fills narrow =
+        new Fills(
+            new ByteBudget(16L * BLOCK, BLOCK),
+            store,
+            new FixedTiers(List.of(), List.of(bucket), 1),
+            new Fills.Limits(Duration.ofSeconds(1), Duration.ofMinutes(1), Duration.ZERO),
+            counters,
+            List.of());
+    ReadScope other = scope.ahead().heldBy(new Permits.Holder("another key", "another host"));
+
+    assertThat(narrow.hint(BlockRange.whole(large, 1), scope.ahead())).isTrue();
+    assertThat(narrow.hint(BlockRange.whole(large, 2), scope.ahead())).isFalse();
+    assertThat(narrow.hint(BlockRange.whole(large, 3), other)).isTrue();
+
+    gate.countDown();
+    FillsTest.await(() -> narrow.hint(BlockRange.whole(large, 2), scope.ahead()));
+    FillsTest.await(() -> store.contains(large.block(2)));
+  }
+
+  @Test
   void hints_fill_with_half_of_the_buffers_and_leave_one_for_a_reader() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     origin.gate = gate;
