@@ -42,6 +42,17 @@ public interface BlockStore extends AutoCloseable {
    */
   boolean isBehind();
 
+  /**
+   * Announces a block that is fetched ahead of its reader. It is not evicted before its first read,
+   * but waits for that only about 10 s. Its fill does not count as a use. Touches no disk.
+   *
+   * @return false when such blocks take half of the disk, or half of their volume's room on it
+   */
+  boolean expect(BlockKey key, VolumeId volume);
+
+  /** Ends {@link #expect} for a block that did not come, or that was read while it came. */
+  void endExpecting(BlockKey key);
+
   /** Whether at least one disk is healthy enough to take new blocks. */
   boolean isWritable();
 

@@ -55,6 +55,7 @@ final class BlockTable {
   private final SmallBlocks small = new SmallBlocks();
   private final FingerprintMap map = new FingerprintMap(this::fingerprintOf);
   private final Leases leases = new Leases();
+  private final UnreadBlocks unread = new UnreadBlocks();
   private final Eviction eviction;
   private final Tenants tenants;
   private final StoreCounters counters;
@@ -225,9 +226,49 @@ final class BlockTable {
     leases.drainUses(
         extent -> {
           if (isFilled(extent)) {
-            eviction.use(extent);
+            use(extent);
           }
         });
+    unread.expire(
+        tenants.nowSeconds(),
+        (wait, name) -> {
+          int extent = wait.extent();
+          if (extent != ExtentTable.NONE && isFilled(extent) && identity(extent) == name) {
+            eviction.admit(extent);
+          }
+        });
+  }
+
+  private void use(int extent) {
+    unread.remove(identity(extent));
+    eviction.use(extent);
+  }
+
+  /** See {@link BlockStore#expect}. */
+  synchronized boolean expect(long fingerprint, VolumeId volume) {
+    countUses();
+    if (find(fingerprint) != null) {
+      return true;
+    }
+    int share = tenants.shareOf(volume);
+    long room = ExtentFiles.room(extentBytes, extentBytes);
+    long unpinned = Math.min((limitBytes - bytesOf(Tenants.PINNED)) / room, maxBlocks);
+    boolean hasRoom =
+        2L * unread.count() < unpinned
+            && 2 * room * unread.count(share) < roomFor(Set.of(volume), false);
+    if (hasRoom) {
+      unread.add(fingerprint, new UnreadBlocks.Wait(share, ExtentTable.NONE, tenants.nowSeconds()));
+    }
+    return hasRoom;
+  }
+
+  /** See {@link BlockStore#endExpecting}. */
+  synchronized void endExpecting(long fingerprint) {
+    unread.remove(fingerprint);
+    Place place = find(fingerprint);
+    if (place != null) {
+      use(place.extent());
+    }
   }
 
   synchronized void renew(long fingerprint) {
@@ -356,11 +397,20 @@ final class BlockTable {
     countUses();
     int extent = place.extent();
     insert(fingerprint, place, slot, isCopy);
+    boolean isUnread = unread.remove(fingerprint) && !isCopy;
+    if (isUnread) {
+      unread.add(identity(extent), new UnreadBlocks.Wait(share, extent, tenants.nowSeconds()));
+    }
     if (place.isSmall()) {
-      if (eviction.isCopy(extent)) {
+      if (isUnread) {
+        eviction.withhold(extent);
+      } else if (eviction.isCopy(extent)) {
         eviction.use(extent);
       }
       release(place);
+    } else if (isUnread) {
+      eviction.addWithheld(extent, share, extents.room(extent));
+      eviction.setMark(extent, tenants.markNow(share));
     } else {
       enter(extent, share, isCopy);
     }
@@ -554,7 +604,7 @@ final class BlockTable {
   }
 
   /** Sizes the table for at most this many blocks. Call it before the first {@link #restore}. */
-  synchronized void expect(long blocks) {
+  synchronized void sizeFor(long blocks) {
     map.expect(Math.min(blocks, maxBlocks));
   }
 

@@ -109,7 +109,7 @@ final class Disk implements AutoCloseable {
             tenants,
             counters,
             this::changed);
-    table.expect(IndexLog.maxBlocks(directory));
+    table.sizeFor(IndexLog.maxBlocks(directory));
     this.log = IndexLog.open(directory, format, table, table::restore);
     directory.sync();
     if (!table.restored()) {

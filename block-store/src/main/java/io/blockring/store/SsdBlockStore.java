@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -181,12 +182,27 @@ public final class SsdBlockStore implements BlockStore {
     if (contains(key)) {
       return null;
     }
-    long fingerprint = FingerprintMap.of(key);
-    return disks.stream()
-        .filter(disk -> disk.health.isWritable())
-        .min(Comparator.comparingDouble(disk -> score(fingerprint, disk)))
+    return diskFor(FingerprintMap.of(key))
         .map(disk -> disk.reserve(key, volume, placementHash, length, isCopy))
         .orElse(null);
+  }
+
+  @Override
+  public boolean expect(BlockKey key, VolumeId volume) {
+    long fingerprint = FingerprintMap.of(key);
+    return diskFor(fingerprint).map(disk -> disk.table.expect(fingerprint, volume)).orElse(false);
+  }
+
+  @Override
+  public void endExpecting(BlockKey key) {
+    long fingerprint = FingerprintMap.of(key);
+    disks.forEach(disk -> disk.table.endExpecting(fingerprint));
+  }
+
+  private Optional<Disk> diskFor(long fingerprint) {
+    return disks.stream()
+        .filter(disk -> disk.health.isWritable())
+        .min(Comparator.comparingDouble(disk -> score(fingerprint, disk)));
   }
 
   /**

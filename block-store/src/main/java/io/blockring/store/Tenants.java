@@ -142,6 +142,10 @@ final class Tenants {
     return rules.tenants().stream().anyMatch(tenant -> tenant.ttl().isPositive());
   }
 
+  long nowSeconds() {
+    return seconds.getAsLong();
+  }
+
   /** The mark of a block that is filled now. */
   int markNow(int share) {
     return markOf(share, (int) seconds.getAsLong());

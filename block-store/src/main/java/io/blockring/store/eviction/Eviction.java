@@ -129,6 +129,28 @@ public final class Eviction {
     charge(entry, bytes);
   }
 
+  /** Adds an owned entry that is {@linkplain #withhold withheld}, without counting a use. */
+  public void addWithheld(int entry, int share, long bytes) {
+    links.setShare(entry, share);
+    copies.clear(entry);
+    list(entry).addWithheld();
+    charge(entry, bytes);
+  }
+
+  /** Keeps an entry from being a victim until it is used, renewed or admitted. */
+  public void withhold(int entry) {
+    list(entry).remove(entry);
+    list(entry).addWithheld();
+  }
+
+  /** Lets a withheld entry compete as a newcomer. Does nothing to another entry. */
+  public void admit(int entry) {
+    if (links.list(entry) == NONE) {
+      list(entry).remove(entry);
+      list(entry).add(entry);
+    }
+  }
+
   public void remove(int entry, long bytes) {
     list(entry).remove(entry);
     charge(entry, -bytes);
@@ -168,6 +190,7 @@ public final class Eviction {
 
   /** Counts a use of what the entry holds. */
   public void use(int entry) {
+    admit(entry);
     if (isCopy(entry)) {
       Order order = orders[share(entry)];
       usedNow.set(entry);

@@ -40,6 +40,10 @@ final class SegmentedOrder {
   private final int[] newest = {NONE, NONE, NONE};
   private final int[] oldest = {NONE, NONE, NONE};
   private final int[] sizes = new int[LISTS];
+
+  /** The number of entries that have their room, but are in no list yet. */
+  private int withheld;
+
   private Policy policy = Policy.ALL.getFirst();
   private int random = 0x2545_F491;
 
@@ -91,8 +95,17 @@ final class SegmentedOrder {
     push(PROBATION, entry);
   }
 
+  /** Counts an entry that is in no list, and so is no victim, until it is removed. */
+  void addWithheld() {
+    withheld++;
+  }
+
   void remove(int entry) {
     int list = links.list(entry);
+    if (list == NONE) {
+      withheld--;
+      return;
+    }
     int towardsNewer = links.newer(entry);
     int towardsOlder = links.older(entry);
     if (towardsNewer == NONE) {
@@ -115,6 +128,13 @@ final class SegmentedOrder {
   int victim(IntPredicate mayGo) {
     boolean isWindowFull = sizes[WINDOW] >= policy.window(size());
     int candidate = isWindowFull ? oldest(WINDOW, mayGo) : NONE;
+    if (candidate == NONE
+        && withheld > 0
+        && sizes[PROBATION] > 0
+        && mayGo.test(newest[PROBATION])) {
+      // Withheld entries push others out of the window when no room is needed. Those compete now.
+      candidate = newest[PROBATION];
+    }
     int resident = oldest(PROBATION, mayGo);
     if (resident == NONE) {
       resident = oldest(PROTECTED, mayGo);

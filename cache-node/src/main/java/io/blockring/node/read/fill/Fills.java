@@ -201,7 +201,7 @@ public final class Fills {
    * Fills a block that a reader will need soon, if this node is its first owner. A fill that runs
    * already takes on the hint's traffic class. Never blocks.
    *
-   * @return false when there is no buffer for the holder now
+   * @return false when there is no buffer for the holder now, or too many blocks wait for a reader
    */
   public boolean hint(BlockRange wanted, ReadScope scope) {
     Fill known = running.get(wanted.key());
@@ -213,13 +213,16 @@ public final class Fills {
       return true;
     }
     Permits.Permit turn = budget.tryHinted(scope.holder(), tiers.maxHints(wanted));
-    if (turn != null) {
-      BlockRange block = BlockRange.whole(wanted.version(), wanted.blockIndex());
-      Thread.ofVirtual()
-          .name("hint-" + scope.traceId())
-          .start(() -> fillHinted(block, turn, scope));
+    if (turn == null) {
+      return false;
     }
-    return turn != null;
+    if (!store.expect(wanted.key(), wanted.version().name().volume())) {
+      turn.close();
+      return false;
+    }
+    BlockRange block = BlockRange.whole(wanted.version(), wanted.blockIndex());
+    Thread.ofVirtual().name("hint-" + scope.traceId()).start(() -> fillHinted(block, turn, scope));
+    return true;
   }
 
   private void fillHinted(BlockRange block, Permits.Permit turn, ReadScope scope) {
@@ -229,10 +232,13 @@ public final class Fills {
       if (view != null) {
         view.close();
       }
-      if (view != null && view.end().join().isResident()) {
-        unread.replace(block.key(), view.tier());
-      } else {
+      boolean awaitsReader =
+          view != null
+              && view.end().join().isResident()
+              && unread.replace(block.key(), view.tier()) != null;
+      if (!awaitsReader) {
         unread.remove(block.key());
+        store.endExpecting(block.key());
       }
     }
   }

@@ -25,6 +25,8 @@ public final class FakeStore implements BlockStore {
   public final Set<BlockKey> copies = ConcurrentHashMap.newKeySet();
   public final AtomicInteger openReservations = new AtomicInteger();
   public final AtomicInteger commits = new AtomicInteger();
+  public final Set<BlockKey> expected = ConcurrentHashMap.newKeySet();
+  public volatile int maxExpected = Integer.MAX_VALUE;
   public volatile boolean isRefusing;
 
   /** Refuses, for the moment. */
@@ -57,6 +59,20 @@ public final class FakeStore implements BlockStore {
   public @Nullable Reservation reserveCopy(
       BlockKey key, VolumeId volume, long placementHash, int length) {
     return reserve(key, true);
+  }
+
+  @Override
+  public boolean expect(BlockKey key, VolumeId volume) {
+    if (expected.size() >= maxExpected) {
+      return false;
+    }
+    expected.add(key);
+    return true;
+  }
+
+  @Override
+  public void endExpecting(BlockKey key) {
+    expected.remove(key);
   }
 
   @Override

@@ -288,6 +288,26 @@ class FollowersTest {
     assertThat(origin.gets).hasValue(3);
   }
 
+  @Test
+  void the_store_holds_a_hinted_block_only_if_no_reader_has_joined_its_fill() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    origin.gate = gate;
+    origin.put("k", "\"2\"", FakeOrigin.content(6, 4 * BLOCK));
+    Version large = origin.version(name, BLOCK);
+
+    store.maxExpected = 0;
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isFalse();
+    store.maxExpected = 2;
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isTrue();
+    assertThat(fills.hint(BlockRange.whole(large, 2), scope.ahead())).isTrue();
+    FillsTest.await(() -> origin.gets.get() == 2);
+    fills.fill(BlockRange.whole(large, 1), scope, Kind.READ).close();
+    gate.countDown();
+
+    FillsTest.await(() -> fills.inFlight() == 0 && store.expected.size() < 2);
+    assertThat(store.expected).containsExactly(large.block(2));
+  }
+
   private Prefetch prefetch() {
     return Objects.requireNonNull(fills.prefetch(BlockRange.whole(version, 0), scope));
   }
