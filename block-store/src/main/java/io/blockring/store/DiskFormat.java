@@ -58,6 +58,22 @@ record DiskFormat(long diskId, int extentBytes, int segmentExtents) {
     return fresh;
   }
 
+  /** See {@link StoreSettings#segmentFiles}. A format that cannot be used gets replaced. */
+  static long segmentFiles(Path directory, int extentBytes, long budgetBytes) {
+    long extents = budgetBytes / extentBytes;
+    Path file = directory.resolve(FILE);
+    long whenNew = Math.min(extents / SEGMENT_EXTENTS.getFirst(), StoreSettings.FILES_PER_DISK);
+    try {
+      return Files.isRegularFile(file) && Files.size(file) <= MAX_BYTES
+          ? parse(Files.readString(file, StandardCharsets.ISO_8859_1), extentBytes)
+              .map(format -> Math.ceilDiv(extents, format.segmentExtents))
+              .orElse(whenNew)
+          : whenNew;
+    } catch (IOException e) {
+      return whenNew; // The disk reports its trouble when it is opened.
+    }
+  }
+
   private static Optional<DiskFormat> read(Path directory, int extentBytes) throws IOException {
     Path file = directory.resolve(FILE);
     if (!Files.exists(file)) {
@@ -82,11 +98,15 @@ record DiskFormat(long diskId, int extentBytes, int segmentExtents) {
               + ", and this version of Blockring reads only format "
               + BlockHeader.VERSION);
     }
+    return parse(text, extentBytes)
+        .or(() -> startEmpty(file, "says\n" + text + "but extents have " + extentBytes + " bytes"));
+  }
+
+  private static Optional<DiskFormat> parse(String text, int extentBytes) {
     return SEGMENT_EXTENTS.stream()
         .map(extents -> new DiskFormat(idIn(text), extentBytes, extents))
         .filter(format -> format.text().equals(text))
-        .findAny()
-        .or(() -> startEmpty(file, "says\n" + text + "but extents have " + extentBytes + " bytes"));
+        .findAny();
   }
 
   private static Optional<DiskFormat> startEmpty(Path file, String why) {

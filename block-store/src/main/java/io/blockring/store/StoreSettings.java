@@ -42,7 +42,7 @@ public record StoreSettings(
     double localCopies,
     Map<VolumeId, VolumeKeeping> volumes) {
 
-  /** A disk that is full of full blocks has at most this many files, up to 64 TiB. */
+  /** A new disk that is full of full blocks has at most this many files, up to 64 TiB. */
   public static final int FILES_PER_DISK = 256;
 
   static final int EXTENT_BYTES = 4 << 20;
@@ -73,6 +73,14 @@ public record StoreSettings(
     require(readDeadline.isPositive(), "readDeadline", readDeadline, "above 0");
     require(retryAfter.isPositive(), "retryAfter", retryAfter, "above 0");
     require(scrubPeriod.isPositive(), "scrubPeriod", scrubPeriod, "above 0");
+  }
+
+  /**
+   * Returns how many files a disk has when it is full of full blocks. They stay open, each with two
+   * descriptors. A disk that was used before keeps the size of its files, which this reads there.
+   */
+  public static long segmentFiles(Path disk, long budgetBytes) {
+    return DiskFormat.segmentFiles(disk, EXTENT_BYTES, budgetBytes);
   }
 
   /** Returns the default settings for these disks. */

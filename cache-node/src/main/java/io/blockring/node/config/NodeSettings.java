@@ -41,9 +41,6 @@ public record NodeSettings(
 
   private static final int FILES_PER_DISK = 64;
 
-  /** The least size of a disk's files. They stay open, each with two descriptors. */
-  private static final long SEGMENT_BYTES = 2L << 30;
-
   /** All floors together may take this share. The rest is for volumes without a floor. */
   private static final double MAX_FLOORS = 0.9;
 
@@ -174,7 +171,9 @@ public record NodeSettings(
             - usual;
     long disks = store.disksOr(node).size();
     long segments =
-        Math.min(store.budgetBytes(node) / SEGMENT_BYTES, StoreSettings.FILES_PER_DISK * disks);
+        store.disksOr(node).stream()
+            .mapToLong(disk -> StoreSettings.segmentFiles(disk.path(), disk.budgetBytes()))
+            .sum();
     long connections = limits.portDescriptors();
     return OWN_FILES + connections + requests + FILES_PER_DISK * disks + 2 * segments;
   }

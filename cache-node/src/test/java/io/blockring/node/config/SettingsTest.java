@@ -10,6 +10,7 @@ import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.origin.IdentityMode;
 import java.io.IOException;
 import java.net.BindException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -461,6 +463,22 @@ class SettingsTest {
         .isInstanceOf(StartException.class)
         .hasMessageContaining("may need 40000")
         .hasMessageContaining("limits.connections");
+  }
+
+  @Test
+  void a_disk_that_has_small_files_needs_more_open_files() throws Exception {
+    Path file = directory.resolve("node.yaml");
+    Files.writeString(file, "store: {disks: [{path: '%s', budget: 7000GiB}]}".formatted(directory));
+    NodeSettings settings = Settings.read(List.of("--config=" + file), Map.of());
+    long whenNew = settings.openFilesNeeded();
+    String head =
+        "blockring block store\nformat 2\ndisk 0000000000000001\nslot-bytes 4194304\nsegment-slots 512\n";
+    CRC32C crc = new CRC32C();
+    crc.update(head.getBytes(StandardCharsets.ISO_8859_1));
+    Files.writeString(
+        directory.resolve("format"), head + "crc32c %08x\n".formatted(crc.getValue()));
+
+    assertThat(settings.openFilesNeeded() - whenNew).isEqualTo(2 * (3500 - 256));
   }
 
   @Test
