@@ -399,8 +399,9 @@ public final class ReadAhead {
         isTicking = true;
         nextTick.execute(this::tick);
       }
-      for (int block; senders < MAX_SENDERS && (block = take()) >= 0; ) {
-        int first = block;
+      // One more sender at a time, so that an owner without room refuses few hints.
+      int first = senders < MAX_SENDERS ? take() : -1;
+      if (first >= 0) {
         senders++;
         if (!runs.isEmpty()) {
           versions.put(version.digest(), runs);
