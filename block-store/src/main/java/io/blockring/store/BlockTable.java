@@ -63,7 +63,7 @@ final class BlockTable {
   /** The regions that new small blocks go to, by {@link #regionIndex}. */
   private final int[] openRegions = new int[2 * Eviction.MAX_SHARES];
 
-  private final long capacityBytes;
+  private long capacityBytes;
 
   /** The capacity, or less when the file system cannot give that much. */
   private long limitBytes;
@@ -160,6 +160,12 @@ final class BlockTable {
   /** The room of the extents that hold only copies. */
   synchronized long copyBytes() {
     return eviction.copyBytes();
+  }
+
+  /** Changes the capacity, because the index needs more or less room on the disk. */
+  synchronized void resize(long newBytes) {
+    limitBytes += newBytes - capacityBytes;
+    capacityBytes = newBytes;
   }
 
   /** Notes how many more bytes the file system can give; negative when it is already too full. */

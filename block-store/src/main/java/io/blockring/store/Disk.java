@@ -362,7 +362,8 @@ final class Disk implements AutoCloseable {
   /**
    * How a disk's budget is divided among the extents, their headers and the index.
    *
-   * @param indexBytes the room for the index, which exists twice while it is rewritten
+   * @param indexBytes the room that is set aside for the index, which exists twice while it is
+   *     rewritten
    * @param bytes the room for blocks and their headers
    * @param extents how many full extents fit into that room
    */
@@ -378,6 +379,9 @@ final class Disk implements AutoCloseable {
 
     /** Blocks that take less room on average fill the index before they fill the disk. */
     static final int MIN_ROOM = INDEX_BYTES_PER_BLOCK * (INDEX_SHARE - 1);
+
+    /** Room for this many blocks is set aside. The index takes more only when it has more. */
+    private static final long RESERVED_BLOCKS = 1 << 24;
 
     private static final int MIN_EXTENTS = 4;
 
@@ -397,8 +401,8 @@ final class Disk implements AutoCloseable {
       long inMemory =
           BlockTable.blocksWithin(
               settings.indexMemoryBytes() / settings.disks().size(), budget / perExtent);
-      long maxNeeded = MIN_INDEX_BYTES + INDEX_BYTES_PER_BLOCK * inMemory;
-      long index = Math.min(Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES), maxNeeded);
+      long maxIndex = Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES);
+      long index = Math.min(maxIndex, MIN_INDEX_BYTES + INDEX_BYTES_PER_BLOCK * RESERVED_BLOCKS);
       long bytes = Math.min(budget - index, perExtent * (SmallBlocks.EXTENT_LIMIT - 1));
       long extents = bytes / perExtent;
       if (extents < MIN_EXTENTS) {
@@ -411,8 +415,13 @@ final class Disk implements AutoCloseable {
                     MIN_EXTENTS,
                     settings.extentBytes()));
       }
-      long maxBlocks = Math.min(inMemory, index / INDEX_BYTES_PER_BLOCK);
+      long maxBlocks = Math.min(inMemory, maxIndex / INDEX_BYTES_PER_BLOCK);
       return new Capacity(budget, index, bytes, (int) extents, (int) maxBlocks);
+    }
+
+    /** Returns the room for blocks and their headers while the index names this many blocks. */
+    long bytesWith(int blocks) {
+      return Math.min(bytes, budgetBytes - (long) INDEX_BYTES_PER_BLOCK * blocks);
     }
 
     /** Whether an index of this length, naming this many blocks, should be rewritten. */

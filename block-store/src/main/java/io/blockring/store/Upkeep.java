@@ -141,7 +141,12 @@ final class Upkeep {
 
   private void lookAtSpace() throws IOException {
     freeBytes = fileStore.getUsableSpace();
+    table.resize(capacityBytes());
     table.limitGrowth(freeBytes - floorBytes - INDEX_MARGIN_BYTES);
+  }
+
+  private long capacityBytes() {
+    return disk.capacity.bytesWith(table.blocks());
   }
 
   private void rewrite() throws IOException {
@@ -163,7 +168,7 @@ final class Upkeep {
     long end = nanoTime.getAsLong() + HANDING_BACK_NANOS;
     do {
       lookAtSpace();
-      boolean isTooLarge = freeBytes < floorBytes || table.usedBytes() > disk.capacity.bytes();
+      boolean isTooLarge = freeBytes < floorBytes || table.usedBytes() > capacityBytes();
       if (!handBack() && !(isTooLarge && table.shrink() && handBack())) {
         return;
       }

@@ -192,6 +192,20 @@ class BlockTableTest {
   }
 
   @Test
+  void a_growing_index_takes_room_from_blocks_and_is_no_lack_of_space() {
+    BlockTable table = table(8);
+    long room = ExtentFiles.room(EXTENT_BYTES, EXTENT_BYTES);
+
+    table.resize(6 * room);
+    for (int i = 0; i < 20; i++) {
+      isHit(table, i, EXTENT_BYTES);
+    }
+
+    assertThat(table.blocks()).isEqualTo(6);
+    assertThat(table.isOutOfSpace()).isFalse();
+  }
+
+  @Test
   void limit_of_blocks_is_kept_by_evicting() {
     BlockTable table = table(8, 1000);
     for (int i = 0; i < 20_000; i++) {

@@ -72,6 +72,21 @@ class RestartTest {
   }
 
   @Test
+  void the_room_for_blocks_follows_their_number_and_not_the_heap() {
+    long budget = 1_000_000_000_000L;
+    StoreSettings large = settings(8L << 30, budget);
+    Disk.Capacity capacity = Disk.Capacity.of(large.disks().getFirst(), large, budget);
+    StoreSettings small = settings(64 << 20, budget);
+
+    assertThat(capacity.bytes())
+        .isEqualTo(Disk.Capacity.of(small.disks().getFirst(), small, budget).bytes())
+        .isGreaterThan(budget - 1_700_000_000L);
+    assertThat(capacity.maxBlocks()).isGreaterThan(100_000_000);
+    assertThat(capacity.bytesWith(1_000_000)).isEqualTo(capacity.bytes());
+    assertThat(capacity.bytesWith(100_000_000)).isEqualTo(budget - 10_000_000_000L);
+  }
+
+  @Test
   void a_large_disk_gets_large_files_and_an_existing_store_keeps_its_own() throws IOException {
     try (Directory old = Directory.take(directory.resolve("old"));
         Directory fresh = Directory.take(directory.resolve("fresh"))) {
