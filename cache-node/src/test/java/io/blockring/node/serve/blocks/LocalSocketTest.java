@@ -44,6 +44,7 @@ class LocalSocketTest {
   private Certificates ours;
   private PeerCredentials member;
   private PeerCredentials reader;
+  private Path above;
   private LocalSocket local;
   private PortFixture node;
 
@@ -52,9 +53,10 @@ class LocalSocketTest {
     ours = new Certificates(folder.resolve("ours"));
     member = PeerCredentials.ofCertificate(ours.issue("node"), ours.key("node"), ours.ca);
     reader = ours.reader("mount");
-    Path run = Files.createDirectories(folder.toRealPath().resolve("host/run"));
+    above = folder.toRealPath().resolve("host");
+    Path run = Files.createDirectories(above.resolve("run"));
     chmod(run, "rwxr-xr-x");
-    chmod(run.getParent(), "rwxr-xr-x");
+    chmod(above, "rwxr-xr-x");
     System.setProperty(LocalSocket.PROPERTY, run.toString());
     local = LocalSocket.ofHost();
     node = node("first");
@@ -104,21 +106,20 @@ class LocalSocketTest {
 
   @Test
   void a_reader_does_not_connect_where_another_user_could_listen() throws IOException {
-    for (Path open : List.of(local.folder(), local.folder().getParent())) {
+    for (Path open : List.of(local.folder(), above)) {
       for (String permissions : List.of("rwxrwxr-x", "rwxr-xrwx")) {
         chmod(open, permissions);
         assertThat(wayOf(client(reader), node)).isEqualTo("encrypted port");
       }
       chmod(open, "rwxr-xr-x");
     }
-    Path link = Files.createSymbolicLink(folder.resolve("link"), local.folder().getParent());
+    Path link = Files.createSymbolicLink(folder.resolve("link"), above);
     assertThat(new LocalSocket(link.resolve("run")).isSafe()).isFalse();
   }
 
   @Test
   void only_root_can_give_the_folder_to_another_user() throws IOException {
     assumeTrue(Files.getAttribute(folder, "unix:uid").equals(0), "only root can change owners");
-    Path above = local.folder().getParent();
     Files.setAttribute(local.folder(), "unix:uid", 4711);
     assertThat(local.isSafe()).isTrue();
     Files.setAttribute(above, "unix:mode", 0b1_111_111_111);

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(180)
 @ParameterizedClass(name = "TLS: {0}")
 @ValueSource(booleans = {false, true})
+@SuppressWarnings("NullAway.Init") // JUnit calls start before each run of the class.
 class S3HitsTest {
   private static final int BLOCK = 4 << 20;
   private static final byte[] CONTENT = new byte[2 * BLOCK + 1_000_000];
