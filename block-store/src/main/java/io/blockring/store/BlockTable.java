@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,14 +40,8 @@ final class BlockTable {
   /** Bounds the work for one new block. */
   private static final int MAX_EVICTED = 64;
 
-  /** The most memory that a block takes in {@link SmallBlocks} and in the map. */
-  private static final int BLOCK_MEMORY_BYTES = 32;
-
-  /** The most memory that an extent takes in the {@link ExtentTable} and in the eviction. */
-  private static final int EXTENT_MEMORY_BYTES = 28;
-
   private final int extentBytes;
-  private final int maxBlocks;
+  private final IndexLimits most;
 
   /** Gets the index record of every removal, and of every change to a committed block. */
   private final Consumer<IndexRecord> changes;
@@ -82,7 +77,7 @@ final class BlockTable {
   BlockTable(
       long capacityBytes,
       int extentBytes,
-      int maxBlocks,
+      IndexLimits most,
       double copyFraction,
       Tenants tenants,
       StoreCounters counters,
@@ -92,33 +87,19 @@ final class BlockTable {
     this.capacityBytes = capacityBytes;
     this.limitBytes = capacityBytes;
     this.extentBytes = extentBytes;
-    this.maxBlocks = maxBlocks;
+    this.most = most;
     this.changes = changes;
     this.tenants = tenants;
     this.counters = counters;
     this.eviction =
         new Eviction(
-            Math.min(fullExtents, maxBlocks),
+            Math.min(fullExtents, most.extents()),
             extentRoom,
             tenants.shares(),
             copyFraction,
             this::identity);
-    this.extents = new ExtentTable(fullExtents, maxBlocks, extentBytes, eviction::growTo);
+    this.extents = new ExtentTable(fullExtents, most.extents(), extentBytes, eviction::growTo);
     Arrays.fill(openRegions, ExtentTable.NONE);
-  }
-
-  /**
-   * Returns how many blocks a table may have, so that it never takes more than this memory. No part
-   * of a table shrinks, so the bound counts the most extents and the most small blocks together.
-   */
-  static int blocksWithin(long memoryBytes, long fullExtents) {
-    long ofAllExtents =
-        (long) EXTENT_MEMORY_BYTES * ExtentTable.maxExtents(fullExtents, Long.MAX_VALUE);
-    long blocks =
-        Math.max(
-            (memoryBytes - ofAllExtents) / BLOCK_MEMORY_BYTES,
-            memoryBytes / (BLOCK_MEMORY_BYTES + EXTENT_MEMORY_BYTES));
-    return Math.clamp(blocks, 1, SmallBlocks.COUNT_LIMIT);
   }
 
   /** Each share fills one region with owned blocks and one with copies. */
@@ -137,11 +118,11 @@ final class BlockTable {
 
   /** The room that new blocks can take before anything is evicted. */
   synchronized long leftBytes() {
+    long leftBlocks = Math.min(most.blocks() - blocks, most.extents() - (blocks - small.count()));
     return Math.max(
         0,
         Math.min(
-            limitBytes - usedBytes(),
-            (long) (maxBlocks - blocks) * ExtentFiles.room(extentBytes, extentBytes)));
+            limitBytes - usedBytes(), leftBlocks * ExtentFiles.room(extentBytes, extentBytes)));
   }
 
   /** See {@link BlockStore#roomFor}. */
@@ -180,7 +161,11 @@ final class BlockTable {
 
   /** Whether the index is nearly full although the disk has much room. */
   synchronized boolean isIndexFull() {
-    return blocks >= 0.9 * maxBlocks && usedBytes() < 0.8 * limitBytes;
+    boolean isNearlyFull =
+        blocks >= 0.9 * most.blocks()
+            || blocks - small.count() >= 0.9 * most.extents()
+            || small.count() >= 0.9 * most.smallBlocks();
+    return isNearlyFull && usedBytes() < 0.8 * limitBytes;
   }
 
   long leases() {
@@ -258,7 +243,7 @@ final class BlockTable {
     }
     int share = tenants.shareOf(volume);
     long room = ExtentFiles.room(extentBytes, extentBytes);
-    long unpinned = Math.min((limitBytes - bytesOf(Tenants.PINNED)) / room, maxBlocks);
+    long unpinned = Math.min((limitBytes - bytesOf(Tenants.PINNED)) / room, most.extents());
     boolean hasRoom =
         2L * unread.count() < unpinned
             && 2 * room * unread.count(share) < roomFor(Set.of(volume), false);
@@ -379,7 +364,7 @@ final class BlockTable {
     if (storedBytes < length || Place.isSmall(length, extentBytes)) {
       return takeInRegion(share, isCopy, length, storedBytes);
     }
-    if (!makeRoom(share, isCopy, ExtentFiles.room(length, extentBytes), true)) {
+    if (!makeRoom(share, isCopy, ExtentFiles.room(length, extentBytes), true, false)) {
       return null;
     }
     int extent = extents.take(length == extentBytes);
@@ -611,7 +596,7 @@ final class BlockTable {
 
   /** Sizes the table for at most this many blocks. Call it before the first {@link #restore}. */
   synchronized void sizeFor(long blocks) {
-    map.expect(Math.min(blocks, maxBlocks));
+    map.expect(Math.min(blocks, most.blocks()));
   }
 
   /** Applies a record of the index as it is read at start. */
@@ -750,7 +735,7 @@ final class BlockTable {
     }
     int offset = isNew ? 0 : extents.length(extent);
     int room = ExtentFiles.wholePages(offset + recordBytes) - ExtentFiles.wholePages(offset);
-    if (!makeRoom(share, isCopy, room, isNew)) {
+    if (!makeRoom(share, isCopy, room, isNew, true)) {
       return null;
     }
     if (isNew) {
@@ -774,13 +759,16 @@ final class BlockTable {
   }
 
   @GuardedBy("this")
-  private boolean makeRoom(int share, boolean isCopy, int room, boolean needsExtent) {
+  private boolean makeRoom(
+      int share, boolean isCopy, int room, boolean needsExtent, boolean isSmall) {
     long before = extents.usedBytes();
     for (int evicted = 0; evicted < MAX_EVICTED; evicted++) {
+      boolean needsRegion = isSmall && small.count() >= most.smallBlocks();
       // A store above its limit only stops growing here. Upkeep shrinks it.
       boolean isFull =
           extents.usedBytes() + room > Math.max(limitBytes, before)
-              || blocks >= maxBlocks
+              || blocks >= most.blocks()
+              || needsRegion
               || (needsExtent && !extents.hasEmpty());
       // A share above a lowered ceiling gives twice what it takes.
       boolean mustGive =
@@ -789,7 +777,9 @@ final class BlockTable {
         eviction.admitted(room);
         return true;
       }
-      if (!evict(eviction.victim(share, isCopy, room, this::mayGo))) {
+      IntPredicate helps =
+          one -> mayGo(one) && (!needsRegion || extents.state(one) == State.REGION);
+      if (!evict(eviction.victim(share, isCopy, room, helps))) {
         if (share != Tenants.PINNED) {
           // The open regions may be all that this share could evict.
           seal(regionIndex(share, false));
@@ -941,7 +931,7 @@ final class BlockTable {
       restoreEmpty(known.extent());
     }
     int extent = place.extent();
-    while (blocks >= maxBlocks) {
+    while (blocks >= most.blocks()) {
       hasRestoredAll = false;
       int victim = eviction.anyVictim(_ -> true);
       if (victim == Eviction.NONE) {
@@ -950,6 +940,10 @@ final class BlockTable {
       restoreEmpty(victim);
     }
     int share = tenants.shareOf(record.tenant());
+    if (place.isSmall() && small.count() >= most.smallBlocks() && share != Tenants.PINNED) {
+      hasRestoredAll = false;
+      return;
+    }
     boolean isInRegion = place.isSmall() && extents.state(extent) == State.REGION;
     if (isInRegion && eviction.share(extent) != share) {
       move(extent, share, false);

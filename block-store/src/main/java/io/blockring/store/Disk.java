@@ -91,9 +91,12 @@ final class Disk implements AutoCloseable {
         DiskFormat.openOrReset(
             directory, extentBytes, Math.max(capacity.budgetBytes(), fileStore.getTotalSpace()));
     this.health = new DiskHealth(directory.path(), settings.retryAfter(), nanoTime);
+    IndexLimits limits =
+        IndexLimits.forDisk(
+            directory, format, capacity, settings.indexMemoryBytes() / settings.disks().size());
     this.files =
         new ExtentFiles(
-            directory, format, ExtentTable.maxExtents(capacity.extents(), capacity.maxBlocks()));
+            directory, format, ExtentTable.maxExtents(capacity.extents(), limits.extents()));
     this.tenants =
         new Tenants(
             volumes,
@@ -104,7 +107,7 @@ final class Disk implements AutoCloseable {
         new BlockTable(
             capacity.bytes(),
             extentBytes,
-            capacity.maxBlocks(),
+            limits,
             settings.localCopies(),
             tenants,
             counters,
@@ -115,9 +118,10 @@ final class Disk implements AutoCloseable {
     if (!table.restored()) {
       LOG.warn(
           "{}: some blocks are evicted, because the budget or the heap is smaller than before; the"
-              + " index has room for {} blocks",
+              + " index has room for {} extents and {} small blocks, and loses even pinned blocks in later extents",
           this,
-          capacity.maxBlocks());
+          limits.extents(),
+          limits.smallBlocks());
       log.markIncomplete();
     }
     files.open(table.highWater());
@@ -399,7 +403,7 @@ final class Disk implements AutoCloseable {
           };
       long perExtent = ExtentFiles.room(settings.extentBytes(), settings.extentBytes());
       long inMemory =
-          BlockTable.blocksWithin(
+          IndexLimits.blocksWithin(
               settings.indexMemoryBytes() / settings.disks().size(), budget / perExtent);
       long maxIndex = Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES);
       long index = Math.min(maxIndex, MIN_INDEX_BYTES + INDEX_BYTES_PER_BLOCK * RESERVED_BLOCKS);

@@ -29,6 +29,9 @@ final class ExtentTable {
 
   static final int NONE = -1;
 
+  /** A table has this many extents more than blocks, for open regions. */
+  static final int SPARE = 16;
+
   private static final State[] STATES = State.values();
   private static final int LENGTH_MASK = (1 << 25) - 1;
   private static final int STATE_SHIFT = 25;
@@ -77,10 +80,11 @@ final class ExtentTable {
 
   /**
    * Returns four times the full extents, since a large block may fill only a quarter of its extent,
-   * but no more than there can be blocks. A few more are for open regions.
+   * but no more than there can be blocks.
    */
   static int maxExtents(long fullExtents, long maxBlocks) {
-    return (int) Math.min(Math.min(4 * fullExtents, maxBlocks) + 16, SmallBlocks.EXTENT_LIMIT - 1);
+    return (int)
+        Math.min(Math.min(4 * fullExtents, maxBlocks) + SPARE, SmallBlocks.EXTENT_LIMIT - 1);
   }
 
   boolean isExtent(int extent) {

@@ -47,8 +47,14 @@ final class SmallBlocks {
   private volatile long[][] chunks = new long[1][];
   private int freeHead = NONE;
   private int used;
+  private int count;
+
+  int count() {
+    return count;
+  }
 
   int add(long fingerprint, Place place, int slot, int next) {
+    count++;
     int entry = freeHead;
     if (entry != NONE) {
       freeHead = next(entry);
@@ -77,6 +83,7 @@ final class SmallBlocks {
   }
 
   void remove(int entry) {
+    count--;
     setNext(entry, freeHead);
     freeHead = entry;
   }

@@ -29,7 +29,7 @@ class BlockTableTest {
     return new BlockTable(
         extents * room,
         EXTENT_BYTES,
-        maxBlocks,
+        IndexLimits.of(maxBlocks),
         0.25,
         new Tenants(Map.of(), extents, room, () -> 0),
         new StoreCounters(),
@@ -238,7 +238,7 @@ class BlockTableTest {
   void no_sequence_of_sizes_makes_a_table_outgrow_its_memory() {
     int memoryBytes = 8 << 20;
     int extents = 1_500_000;
-    int maxBlocks = BlockTable.blocksWithin(memoryBytes, extents);
+    int maxBlocks = IndexLimits.blocksWithin(memoryBytes, extents);
     BlockTable table = table(extents, maxBlocks);
     long number = 0;
     for (int length : new int[] {EXTENT_BYTES, 10_000, 1_153_433}) {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +70,48 @@ class RestartTest {
       assertThat(store.statistics().blocks()).as("evicted blocks stay away").isEqualTo(kept);
       assertThat(store.statistics().disks().getFirst().isIndexFull()).isFalse();
     }
+  }
+
+  @Test
+  void large_blocks_that_fit_the_memory_survive_every_start_and_leave_room_for_small_ones()
+      throws IOException {
+    int blocks = 190_000;
+    writeIndex(blocks, i -> TestBlocks.added(FingerprintMap.mix(i), Place.large(i, EXTENT_BYTES)));
+
+    for (int start = 0; start < 2; start++) {
+      try (Disk disk = openLarge(8 << 20)) {
+        assertThat(disk.table.blocks()).isEqualTo(blocks);
+      }
+    }
+    try (Disk disk = openLarge(8 << 20)) {
+      for (int i = 0; i < 100_000; i++) {
+        Place place = disk.table.take(Tenants.OTHERS, false, LENGTH, LENGTH);
+        if (place != null) {
+          disk.table.publish(FingerprintMap.mix(blocks + i), place, 0, Tenants.OTHERS, false);
+        }
+      }
+      assertThat(disk.table.blocks()).isGreaterThan(blocks + 30_000);
+      assertThat(Footprint.of(disk.table)).isLessThan(8 << 20);
+    }
+  }
+
+  @Test
+  void small_blocks_give_their_memory_to_a_pinned_block_in_a_late_extent() throws IOException {
+    int blocks = 30_000;
+    IndexRecord pinned =
+        IndexRecord.added(-1, Place.large(25_000, EXTENT_BYTES), 0, 0, false, -1, 0);
+    writeIndex(blocks + 1, i -> i < blocks ? small(i) : pinned);
+
+    try (Disk disk = openLarge(1 << 20)) {
+      assertThat(disk.pins.isPinned(-1)).isTrue();
+      assertThat(disk.table.blocks()).isBetween(4_000, 5_000);
+    }
+  }
+
+  private Disk openLarge(long indexMemoryBytes) throws IOException {
+    StoreSettings settings = settings(indexMemoryBytes, LARGE_DISK_BYTES);
+    return Disk.open(
+        settings.disks().getFirst(), settings, new StoreCounters(), "disk", System::nanoTime);
   }
 
   @Test
@@ -139,15 +182,22 @@ class RestartTest {
     return StoreSettings.of(List.of(disk), 1, 1, 0.25, indexMemoryBytes);
   }
 
+  private static IndexRecord small(int number) {
+    int offset = number % IN_REGION * Place.recordBytes(LENGTH, LENGTH);
+    return TestBlocks.added(
+        FingerprintMap.mix(number), TestBlocks.small(number / IN_REGION, offset, LENGTH));
+  }
+
   private void writeIndex(int blocks) throws IOException {
+    writeIndex(blocks, RestartTest::small);
+  }
+
+  private void writeIndex(int blocks, IntFunction<IndexRecord> records) throws IOException {
     try (Directory taken = Directory.take(directory)) {
       DiskFormat format = DiskFormat.openOrReset(taken, EXTENT_BYTES, 0);
       IndexLog log = IndexLog.open(taken, format, new Object(), record -> {});
       for (int i = 0; i < blocks; i++) {
-        int offset = i % IN_REGION * Place.recordBytes(LENGTH, LENGTH);
-        log.add(
-            TestBlocks.added(
-                FingerprintMap.mix(i), TestBlocks.small(i / IN_REGION, offset, LENGTH)));
+        log.add(records.apply(i));
         if (i % 100_000 == 0) {
           log.write();
         }

@@ -72,7 +72,14 @@ class TenantsTest {
     Tenants tenants = new Tenants(volumes, EXTENTS, ROOM, seconds::get);
     StoreCounters counters = new StoreCounters();
     return new Disk(
-        new BlockTable(EXTENTS * ROOM, EXTENT_BYTES, 1 << 24, 0.25, tenants, counters, log::add),
+        new BlockTable(
+            EXTENTS * ROOM,
+            EXTENT_BYTES,
+            IndexLimits.of(1 << 24),
+            0.25,
+            tenants,
+            counters,
+            log::add),
         tenants,
         counters);
   }

@@ -21,7 +21,7 @@ class UnreadBlocksTest {
       new BlockTable(
           EXTENTS * ROOM,
           BLOCK,
-          1 << 24,
+          IndexLimits.of(1 << 24),
           0.25,
           new Tenants(Map.of(), EXTENTS, ROOM, () -> seconds),
           new StoreCounters(),
