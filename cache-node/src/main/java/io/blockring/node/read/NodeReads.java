@@ -97,10 +97,9 @@ public final class NodeReads implements BlockSource {
     if (volumes.isBypassed(range.version())) {
       return null;
     }
-    try (BlockLease lease = StoreSource.lease(store, range)) {
-      if (lease != null) {
-        return lease.isPlain() ? ownDisks.prefetch(lease, range, budget, scope) : null;
-      }
+    BlockLease lease = StoreSource.lease(store, range);
+    if (lease != null) {
+      return ownDisks.hold(lease, range, budget, scope);
     }
     boolean isCopied = shouldCopy(range, scope);
     boolean isKept = isCopied ? range.length() == range.blockLength() : tiers.isOwner(range);

@@ -61,6 +61,35 @@ public final class StoreSource implements BlockSource {
   }
 
   /**
+   * Reads a block ahead, and keeps it in the store until its reader has come. The lease has counted
+   * as the block's first read, so a full store would otherwise evict it next.
+   *
+   * @param lease is taken over
+   * @return null for a compressed block, which needs a buffer of the caller
+   */
+  @Nullable Prefetch hold(BlockLease lease, BlockRange range, ByteBudget budget, ReadScope scope) {
+    if (!lease.isPlain()) {
+      lease.close();
+      return null;
+    }
+    Prefetch ahead = prefetch(lease, range, budget, scope);
+    return new Prefetch() {
+      @Override
+      public Answer copyTo(ByteSink sink, ReadScope reader) throws IOException {
+        Answer answer = ahead.copyTo(sink, reader);
+        return answer instanceof Answer.Absent ? read(range, sink, reader) : answer;
+      }
+
+      @Override
+      public void close() {
+        try (lease) {
+          ahead.close();
+        }
+      }
+    };
+  }
+
+  /**
    * Begins to read a plain block from its disk: into a borrowed buffer where the store bypasses the
    * page cache, and otherwise into the page cache, from where the reader reads it.
    */

@@ -3,6 +3,7 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectName;
@@ -30,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -54,6 +56,7 @@ class StoreSourceTest {
           new ObjectName(VOLUME, "k"), new Identity(Identity.Kind.ETAG, "\"1\""), BLOCK, BLOCK);
   private final byte[] content = new byte[BLOCK];
   private final ByteBuffer read = ByteBuffer.allocate(BLOCK);
+  private final ByteBuffer hot = ByteBuffer.allocateDirect(BLOCK);
   private final ByteBudget budget = new ByteBudget(4L * BLOCK, BLOCK);
   private final ReadScope scope = ReadScope.forReader(60_000);
   private SsdBlockStore store;
@@ -103,6 +106,41 @@ class StoreSourceTest {
     read.clear();
     assertThat(read(0, BLOCK)).isInstanceOf(Answer.Complete.class);
     assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(content));
+  }
+
+  @Test
+  void a_full_store_keeps_a_block_that_is_read_ahead_until_its_reader_has_come() throws Exception {
+    BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)));
+    BlockRange whole = BlockRange.whole(version, 0);
+    try (Prefetch ahead =
+        Objects.requireNonNull(new StoreSource(store).hold(lease, whole, budget, scope))) {
+      for (int i = 0; i < 100; i++) {
+        storeHotBlock(i);
+      }
+      assertThat(ahead.copyTo(new ByteSink.IntoBuffer(read), scope))
+          .isInstanceOf(Answer.Complete.class);
+      assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(content));
+    }
+    for (int i = 100; store.contains(version.block(0)); i++) {
+      storeHotBlock(i);
+    }
+  }
+
+  /** Waits for room, stores a block of another key, and reads the latest such blocks again. */
+  private void storeHotBlock(int number) throws Exception {
+    Reservation room;
+    while ((room = store.reserve(hotBlock(number), VOLUME, 0, BLOCK)) == null) {
+      Thread.sleep(5);
+    }
+    room.commit(hot.clear()).get();
+    for (int earlier = Math.max(0, number - 100); earlier <= number; earlier++) {
+      Optional.ofNullable(store.lease(hotBlock(earlier))).ifPresent(BlockLease::close);
+    }
+  }
+
+  private BlockKey hotBlock(int number) {
+    return new Version(new ObjectName(VOLUME, "hot-" + number), version.identity(), BLOCK, BLOCK)
+        .block(0);
   }
 
   @Test
