@@ -110,11 +110,37 @@ public final class PageStore implements AutoCloseable {
     Arrays.setAll(locks, _ -> new ReentrantReadWriteLock());
     Maps opened;
     try {
+      if (Files.exists(file) && Files.exists(inUse())) {
+        recover(file);
+      }
       opened = open(file, Files.exists(file));
     } catch (IOException | RuntimeException e) {
       opened = begin(e);
     }
     this.maps = opened;
+    try {
+      SecretFile.recreate(inUse());
+    } catch (IOException e) {
+      log.warn("{} cannot be made, so a crash may lose the last names: {}", inUse(), e.toString());
+    }
+  }
+
+  /** This file exists from the start until a clean stop. */
+  private Path inUse() {
+    return file.resolveSibling(file.getFileName() + ".in-use");
+  }
+
+  /**
+   * Finds the last commit of a killed process, by reading the whole file. MVStore's quick recovery
+   * stops a few commits earlier once space is reused, and would forget marks and doubts.
+   */
+  private static void recover(Path file) {
+    new MVStore.Builder()
+        .fileName(file.toString())
+        .recoveryMode()
+        .autoCommitDisabled()
+        .open()
+        .close();
   }
 
   private static Maps open(@Nullable Path file, boolean isKept) throws IOException {
@@ -330,7 +356,17 @@ public final class PageStore implements AutoCloseable {
 
   /** Writes all changes to the file, so that they survive the end of this process. */
   void commit() {
-    run(0L, null, now -> now.store().commit());
+    run(
+        false,
+        null,
+        now -> {
+          now.store().commit();
+          if (now.store().isPersistent()) {
+            // The store's own thread may have taken the changes, and may still be writing them.
+            now.store().executeFilestoreOperation(() -> {});
+          }
+          return true;
+        });
   }
 
   /** Evicts pages that were not used for long, until the rest fits. Returns their number. */
@@ -653,7 +689,8 @@ public final class PageStore implements AutoCloseable {
     threads.awaitEnd(TIMEOUT);
     try {
       maps.store().close();
-    } catch (MVStoreException e) {
+      Files.deleteIfExists(inUse());
+    } catch (MVStoreException | IOException e) {
       log.warn("{} could not be written: {}", file, e.getMessage());
     }
   }
