@@ -70,11 +70,11 @@ await_no_handles()
 os.remove(data)
 with open(data.replace(".data", ".part"), "wb") as part:
     part.truncate(size)
+os.truncate(data.replace(".data", ".sums"), 0)
 subprocess.run(["cp", "/dev/zero", local + "/other"], stderr=subprocess.DEVNULL)
 with open(path, "rb") as file:
     check(file.read())
-while glob.glob(local + "/copies/*.part"):
-    time.sleep(0.02)
-assert percent() == 0
+# Below the disk's floor, the unfinished file stays and gets no block.
+assert glob.glob(local + "/copies/*.part") and percent() == 0
 os.remove(local + "/other")
 print("read with a full disk")
