@@ -38,6 +38,7 @@ final class Directories {
   private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
+  private final KeptNames kept;
   private final ListingsAhead ahead;
   private final Replies replies;
   private final LongSupplier nanoTime;
@@ -57,6 +58,7 @@ final class Directories {
     this.folders = folders;
     this.lookups = lookups;
     this.inodes = inodes;
+    this.kept = new KeptNames(inodes, nanoTime);
     this.ahead = ahead;
     this.replies = new Replies(settings.owner());
     this.nanoTime = nanoTime;
@@ -72,13 +74,17 @@ final class Directories {
    */
   void answer(
       Inode.Directory parent,
+      @Nullable String name,
       Lookups.Found found,
       PendingRequest pending,
       @Nullable ReadScope scope)
       throws IOException {
     Children.Child child = found.child();
     if (child == null) {
-      pending.answer(Replies.noEntry(found.valid()));
+      if (name != null) {
+        kept.missing(parent, name, found.valid());
+      }
+      pending.answer(Replies.noEntry(KeptNames.timeout(found.valid())));
       return;
     }
     FolderTimes.Shown folder = null;
@@ -88,7 +94,8 @@ final class Directories {
         return;
       }
     }
-    Attributes.Entry entry = entry(inodes.lookUp(parent, child), folder, found.valid());
+    Inode inode = kept.present(parent, child, found.valid());
+    Attributes.Entry entry = entry(inode, folder, found.valid());
     if (!pending.answer(replies.entry(entry))) {
       inodes.forget(entry.id(), 1);
     }
@@ -156,7 +163,7 @@ final class Directories {
   private DirectoryStream stream(Inode.Directory directory, long handle) {
     DirectoryStream.Source source = (startAfter, scope) -> list(directory, startAfter, scope);
     return streams.computeIfAbsent(
-        handle, _ -> new DirectoryStream(directory, source, times, nanoTime));
+        handle, _ -> new DirectoryStream(directory, source, kept, times, nanoTime));
   }
 
   /** Returns the next part of a directory, and has what probably follows listed ahead. */
@@ -220,15 +227,16 @@ final class Directories {
   }
 
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {
-    Inode inode = inodes.lookUp(parent, child);
+    Inode inode = kept.present(parent, child, valid);
     return entry(inode, inode instanceof Inode.Directory folder ? times.last(folder) : null, valid);
   }
 
   private static Attributes.Entry entry(
       Inode inode, FolderTimes.@Nullable Shown folder, Duration valid) {
+    Duration timeout = KeptNames.timeout(valid);
     return folder == null
-        ? new Attributes.Entry(inode.id(), inode.attributes(), valid, FILE_ATTRIBUTES_VALID)
-        : new Attributes.Entry(inode.id(), folder.attributes(), valid, folder.valid());
+        ? new Attributes.Entry(inode.id(), inode.attributes(), timeout, FILE_ATTRIBUTES_VALID)
+        : new Attributes.Entry(inode.id(), folder.attributes(), timeout, folder.valid());
   }
 
   private static Attributes.Entry shown(Attributes attributes) {

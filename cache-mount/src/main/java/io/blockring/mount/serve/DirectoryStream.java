@@ -1,7 +1,5 @@
 package io.blockring.mount.serve;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.tree.Children;
@@ -30,10 +28,12 @@ final class DirectoryStream {
 
   private final Inode.Directory directory;
   private final Source source;
+  private final KeptNames kept;
   private final FolderTimes times;
   private final LongSupplier nanoTime;
   private final CRC32C digest = new CRC32C();
   private Children rules;
+  private KeptNames.@Nullable Pass pass;
   private List<Children.Child> names = List.of();
   private long firstPosition = AFTER_DOTS;
   private boolean hasListed;
@@ -46,19 +46,21 @@ final class DirectoryStream {
   private long firstToExpireNanos;
 
   DirectoryStream(
-      Inode.Directory directory, Source source, FolderTimes times, LongSupplier nanoTime) {
+      Inode.Directory directory,
+      Source source,
+      KeptNames kept,
+      FolderTimes times,
+      LongSupplier nanoTime) {
     this.directory = directory;
     this.source = source;
+    this.kept = kept;
     this.times = times;
     this.nanoTime = nanoTime;
     this.rules = new Children(directory.prefix());
   }
 
   static long cookieAfter(long position, String name) {
-    // String.hashCode collides for numbered names; a CRC does not.
-    CRC32C hash = new CRC32C();
-    hash.update(name.getBytes(UTF_8));
-    return (hash.getValue() >>> 1) << 32 | (position + 1);
+    return (long) (Children.hash(name) >>> 1) << 32 | (position + 1);
   }
 
   /** Returns the position at which the listing continues after a cookie. */
@@ -114,14 +116,18 @@ final class DirectoryStream {
 
   private void listAfter(String startAfter, ReadScope scope) throws ErrnoException {
     Folders.Listing listing = source.list(startAfter, scope);
+    if (pass == null || startAfter.isEmpty()) {
+      pass = kept.new Pass(directory);
+    }
+    firstPosition += names.size();
+    names = pass.correct(rules.of(listing.page().entries()), listing.page().isLast());
     hasListed = true;
     listedNanos = nanoTime.getAsLong();
-    expiresNanos = listedNanos + listing.valid().toNanos();
+    // Corrected names must not renew what the kernel keeps.
+    expiresNanos = listedNanos + (pass.hasCorrected() ? 0 : listing.valid().toNanos());
     if (startAfter.isEmpty() || expiresNanos - firstToExpireNanos < 0) {
       firstToExpireNanos = expiresNanos;
     }
-    firstPosition += names.size();
-    names = rules.of(listing.page().entries());
     FolderTimes.digest(digest, names);
     next = listing.page().isLast() ? null : listing.page().nextStartAfter();
     if (next == null) {

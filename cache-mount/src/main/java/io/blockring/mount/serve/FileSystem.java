@@ -102,7 +102,8 @@ public final class FileSystem {
       case FuseRequest.Lookup asked -> {
         Inode.Directory parent = directory(asked);
         ReadScope scope = scope();
-        directories.answer(parent, lookups.find(parent, asked.name(), scope), pending, scope);
+        Lookups.Found found = lookups.find(parent, asked.name(), scope);
+        directories.answer(parent, asked.name(), found, pending, scope);
       }
       case FuseRequest.Forget forgotten ->
           forgotten.inodes().forEach(one -> inodes.forget(one.inode(), one.lookups()));
@@ -137,7 +138,7 @@ public final class FileSystem {
       Inode.Directory parent = directory(asked);
       Lookups.Found found = lookups.cached(parent, asked.name());
       if (found != null) {
-        directories.answer(parent, found, pending, null);
+        directories.answer(parent, asked.name(), found, pending, null);
       }
     } else if (request instanceof FuseRequest.GetAttributes asked) {
       directories.answerAttributes(inode(asked), pending, null);

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,13 @@ public final class Children {
         && part.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES;
   }
 
+  /** Returns a CRC of a name, because {@link String#hashCode} collides for numbered names. */
+  public static int hash(String name) {
+    CRC32C hash = new CRC32C();
+    hash.update(name.getBytes(StandardCharsets.UTF_8));
+    return (int) hash.getValue();
+  }
+
   /** Returns the names on the next page. */
   public List<Child> of(List<ListPage.Entry> page) {
     List<Child> children = new ArrayList<>();
@@ -97,5 +105,9 @@ public final class Children {
    *
    * @param stamp null for a directory
    */
-  public record Child(String name, @Nullable Stamp stamp) {}
+  public record Child(String name, @Nullable Stamp stamp) {
+    public int nameHash() {
+      return hash(name);
+    }
+  }
 }

@@ -9,11 +9,13 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * All inodes that the kernel knows, each with its number of look-ups. The table is a mapped file:
- * an inode costs about 100 bytes plus its path, and the next daemon finds the inode again. An id is
+ * an inode costs about 120 bytes plus its path, and the next daemon finds the inode again. An id is
  * a serial number in the upper half and the record's address in the lower half. Safe for many
  * threads.
  */
@@ -30,11 +32,15 @@ public final class InodeTable {
   private static final int MODIFIED_MILLIS = 16;
   private static final int IDENTITY = 24;
   private static final int VOLUME_ID = 28;
-  private static final int IS_RETIRED = 36;
+  private static final int NEXT_IN_FOLDER = 36;
+  private static final int PREVIOUS_IN_FOLDER = 40;
+  private static final int KEPT_UNTIL_NANOS = 44;
+  private static final int IS_KEPT = 52;
+  private static final int IS_RETIRED = 53;
   // The rest is the inode's name: size (-1 for a directory), seconds, "volume/key\0etag".
-  private static final int SIZE = 37;
-  private static final int SECONDS = 45;
-  private static final int TEXT = 53;
+  private static final int SIZE = 54;
+  private static final int SECONDS = 62;
+  private static final int TEXT = 70;
 
   // Values at IDENTITY. Any other value is the address of a record with the identity's text.
   private static final int UNBOUND = 0;
@@ -49,6 +55,10 @@ public final class InodeTable {
 
   @GuardedBy("this")
   private int[] chainsByName = new int[1024];
+
+  /** These chains are linked both ways, because a folder can have millions of inodes. */
+  @GuardedBy("this")
+  private final int[] chainsByFolder = new int[1 << 16];
 
   @GuardedBy("this")
   private int size;
@@ -76,6 +86,10 @@ public final class InodeTable {
     if (record == null) {
       return id == ROOT ? root : null;
     }
+    return inode(id, record);
+  }
+
+  private static Inode inode(long id, ByteBuffer record) {
     String text = text(record, TEXT);
     int slash = text.indexOf('/');
     int end = text.indexOf('\0');
@@ -88,16 +102,55 @@ public final class InodeTable {
     return inode(id, text.substring(0, slash), text.substring(slash + 1, end), stamp);
   }
 
-  /** Returns the inode of a name in a directory, and counts one more look-up of it. */
-  public Inode lookUp(Inode.Directory parent, Children.Child child) {
-    return switch (parent.child(child)) {
-      case Inode.Directory directory ->
-          lookUp(directory.volume(), directory.prefix(), OF_DIRECTORY);
-      case Inode.File file -> lookUp(file.volume(), file.key(), file.stamp());
-    };
+  /**
+   * Returns the inode of a name in a directory, and counts one more look-up of it.
+   *
+   * @param keptUntilNanos until when the kernel may keep the name, by {@link System#nanoTime}
+   */
+  public synchronized Inode lookUp(
+      Inode.Directory parent, Children.Child child, long keptUntilNanos) {
+    expire(parent, child.name());
+    Inode inode =
+        switch (parent.child(child)) {
+          case Inode.Directory directory ->
+              lookUp(directory.volume(), directory.prefix(), OF_DIRECTORY);
+          case Inode.File file -> lookUp(file.volume(), file.key(), file.stamp());
+        };
+    records.get((int) inode.id()).putLong(KEPT_UNTIL_NANOS, keptUntilNanos).put(IS_KEPT, (byte) 1);
+    return inode;
   }
 
-  private synchronized Inode lookUp(String volume, String key, Stamp stamp) {
+  /** Notes that a name in the kernel no longer leads to any of the inodes that it has had. */
+  public synchronized void expire(Inode.Directory parent, String name) {
+    String path = folder(parent) + name;
+    for (int address = chainsByName[chain(path)]; address != 0; ) {
+      ByteBuffer record = records.get(address);
+      if (path(record).equals(path)) {
+        record.put(IS_KEPT, (byte) 0);
+      }
+      address = record.getInt(NEXT_IN_CHAIN);
+    }
+  }
+
+  /** Visits the names in a directory that the kernel may still keep, with the table locked. */
+  public synchronized void forEachKept(
+      Inode.Directory parent, long nowNanos, Consumer<Children.Child> visitor) {
+    String folder = folder(parent);
+    for (int address = chainsByFolder[folderChain(folder)]; address != 0; ) {
+      ByteBuffer record = records.get(address);
+      if (record.get(IS_KEPT) != 0 && record.getLong(KEPT_UNTIL_NANOS) - nowNanos > 0) {
+        String path = path(record);
+        if (path.startsWith(folder) && path.indexOf('/', folder.length()) < 0) {
+          Stamp stamp = inode(0, record) instanceof Inode.File file ? file.stamp() : null;
+          visitor.accept(new Children.Child(path.substring(folder.length()), stamp));
+        }
+      }
+      address = record.getInt(NEXT_IN_FOLDER);
+    }
+  }
+
+  @GuardedBy("this")
+  private Inode lookUp(String volume, String key, Stamp stamp) {
     ByteBuffer wanted = newRecord(volume, key, stamp);
     int found = find(wanted);
     int address = found != 0 ? found : add(wanted);
@@ -125,6 +178,7 @@ public final class InodeTable {
       return false;
     }
     unlink((int) id);
+    unlinkFromFolder(record);
     records.remove((int) id);
     if (record.getInt(IDENTITY) > 0) {
       records.remove(record.getInt(IDENTITY));
@@ -209,7 +263,7 @@ public final class InodeTable {
   /** The address of the inode with this name, else 0. */
   @GuardedBy("this")
   private int find(ByteBuffer wanted) {
-    for (int address = chainsByName[chain(wanted)]; address != 0; ) {
+    for (int address = chainsByName[chain(path(wanted))]; address != 0; ) {
       ByteBuffer record = records.get(address);
       if (record.get(IS_RETIRED) == 0 && record.position(SIZE).equals(wanted.position(SIZE))) {
         return address;
@@ -226,7 +280,7 @@ public final class InodeTable {
     int serial = counter.getInt(Integer.BYTES) % Integer.MAX_VALUE + 1;
     counter.putInt(Integer.BYTES, serial);
     int address = records.add(wanted.putInt(SERIAL, serial).array());
-    link(address, chain(wanted));
+    link(address);
     if (++size > chainsByName.length) {
       rehash();
     }
@@ -237,23 +291,46 @@ public final class InodeTable {
   @SuppressWarnings("GuardedBy") // The lambda runs within this call.
   private void rehash() {
     chainsByName = new int[Math.max(chainsByName.length, 4 * size) | 1];
+    Arrays.fill(chainsByFolder, 0);
     records.forEachSlot(
         address -> {
           if (isInode(address)) {
-            link(address, chain(records.get(address)));
+            link(address);
           }
         });
   }
 
   @GuardedBy("this")
-  private void link(int address, int chain) {
-    records.get(address).putInt(NEXT_IN_CHAIN, chainsByName[chain]);
-    chainsByName[chain] = address;
+  private void link(int address) {
+    ByteBuffer record = records.get(address);
+    String path = path(record);
+    record.putInt(NEXT_IN_CHAIN, chainsByName[chain(path)]);
+    chainsByName[chain(path)] = address;
+    int next = chainsByFolder[folderChain(path)];
+    record.putInt(NEXT_IN_FOLDER, next).putInt(PREVIOUS_IN_FOLDER, 0);
+    if (next != 0) {
+      records.get(next).putInt(PREVIOUS_IN_FOLDER, address);
+    }
+    chainsByFolder[folderChain(path)] = address;
+  }
+
+  @GuardedBy("this")
+  private void unlinkFromFolder(ByteBuffer record) {
+    int next = record.getInt(NEXT_IN_FOLDER);
+    int previous = record.getInt(PREVIOUS_IN_FOLDER);
+    if (next != 0) {
+      records.get(next).putInt(PREVIOUS_IN_FOLDER, previous);
+    }
+    if (previous != 0) {
+      records.get(previous).putInt(NEXT_IN_FOLDER, next);
+    } else {
+      chainsByFolder[folderChain(path(record))] = next;
+    }
   }
 
   @GuardedBy("this")
   private void unlink(int address) {
-    int chain = chain(records.get(address));
+    int chain = chain(path(records.get(address)));
     int next = records.get(address).getInt(NEXT_IN_CHAIN);
     if (chainsByName[chain] == address) {
       chainsByName[chain] = next;
@@ -267,8 +344,27 @@ public final class InodeTable {
   }
 
   @GuardedBy("this")
-  private int chain(ByteBuffer record) {
-    return Math.floorMod(record.position(TEXT).hashCode(), chainsByName.length);
+  private int chain(String path) {
+    return Math.floorMod(Children.hash(path), chainsByName.length);
+  }
+
+  /** Returns the chain of the folder that ends at the path's last slash. */
+  @GuardedBy("this")
+  private int folderChain(String path) {
+    String folder = path.substring(0, path.lastIndexOf('/') + 1);
+    return Math.floorMod(Children.hash(folder), chainsByFolder.length);
+  }
+
+  /** Returns "volume/key". A directory's path has no slash at its end. */
+  private static String path(ByteBuffer record) {
+    String text = text(record, TEXT);
+    int end = text.indexOf('\0');
+    return text.substring(0, text.charAt(end - 1) == '/' ? end - 1 : end);
+  }
+
+  /** Returns what the paths of a directory's names begin with. */
+  private static String folder(Inode.Directory directory) {
+    return directory.isListOfVolumes() ? "" : directory.volume() + "/" + directory.prefix();
   }
 
   @GuardedBy("this")

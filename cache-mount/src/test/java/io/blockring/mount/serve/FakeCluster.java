@@ -241,6 +241,10 @@ final class FakeCluster implements Namespace, Folders {
     return new Listing(part.page(), valid(part.nanos()));
   }
 
+  void forgetListings() {
+    parts.clear();
+  }
+
   @Override
   public List<ListPage.Entry> following(VolumeInfo volume, String name, int count) {
     followings.incrementAndGet();

@@ -8,7 +8,6 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseRequest;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -79,38 +78,13 @@ class FileSystemTest {
     long directory = kernel.lookUp(ROOT, "d").inode();
     for (boolean isWithEntries : new boolean[] {false, true}) {
       long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(directory))).handle();
-      assertThat(names(directory, handle, 0, isWithEntries)).isEqualTo(expected);
-      assertThat(names(directory, handle, 1_500, isWithEntries))
+      assertThat(kernel.names(directory, handle, 0, isWithEntries)).isEqualTo(expected);
+      assertThat(kernel.names(directory, handle, 1_500, isWithEntries))
           .isEqualTo(expected.subList(1_500, expected.size()));
     }
     int asked = cluster.lists.get() + cluster.checks.get();
     assertThat(kernel.lookUp(directory, "00017").inode()).isPositive();
     assertThat(cluster.lists.get() + cluster.checks.get()).as("remembered").isEqualTo(asked);
-  }
-
-  private List<String> names(long inode, long handle, long cookie, boolean isWithEntries)
-      throws Exception {
-    List<String> names = new ArrayList<>();
-    while (true) {
-      ByteBuffer bytes =
-          kernel
-              .ask(
-                  new FuseRequest.ReadDirectory(
-                      kernel.header(inode), handle, cookie, 4_096, isWithEntries))
-              .bytes();
-      if (!bytes.hasRemaining()) {
-        return names;
-      }
-      int at = 0;
-      while (at < bytes.limit()) {
-        int entry = at + (isWithEntries ? 128 : 0);
-        byte[] name = new byte[bytes.getInt(entry + 16)];
-        bytes.get(entry + 24, name);
-        names.add(new String(name, StandardCharsets.UTF_8));
-        cookie = bytes.getLong(entry + 8);
-        at = entry + (24 + name.length + 7) / 8 * 8;
-      }
-    }
   }
 
   @Test
@@ -241,7 +215,7 @@ class FileSystemTest {
     cluster.put("d/f", 10, "1");
     long directory = kernel.lookUp(ROOT, "d").inode();
     long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(directory))).handle();
-    names(directory, handle, 0, false);
+    kernel.names(directory, handle, 0, false);
     cluster.put("d/f", 10, "2");
     long old = kernel.lookUp(directory, "f").inode();
     assertThat(kernel.open(old).errno()).isEqualTo(Errno.ESTALE);

@@ -47,7 +47,7 @@ class NamesTest {
     assertThat(kernel.lookUp(folder, "f").bytes().getLong(16))
         .as("seconds for the kernel")
         .isZero();
-    assertThat(kernel.lookUp(ROOT, "d").bytes().getLong(16)).as("seconds for the kernel").isOne();
+    assertThat(secondsForKernel("d")).isOne();
 
     assertThat(cluster.calls).hasValue(2);
   }
@@ -104,6 +104,31 @@ class NamesTest {
     assertThat(secondsForKernel("f")).isEqualTo(7);
     cluster.freshness = Duration.ZERO;
     assertThat(List.of(secondsForKernel("f"), secondsForKernel("missing"))).containsOnly(0L);
+  }
+
+  @Test
+  void a_listing_shows_a_deleted_name_while_the_kernel_keeps_it() throws Exception {
+    for (String key : List.of("d/f", "f", "g", "h", "i")) {
+      cluster.put(key, 1, "1");
+    }
+    for (String path : List.of("d/f", "f", "g", "i")) {
+      find(path);
+    }
+    cluster.put("i", 1, "2");
+    cluster.objects.keySet().removeAll(List.of("d/f", "f", "h"));
+    pass(29);
+    assertThat(listAnew()).containsExactlyInAnyOrder("d", "f", "g", "i");
+    pass(1);
+    assertThat(listAnew()).containsExactly("g", "i");
+  }
+
+  @Test
+  void a_listing_leaves_a_new_name_out_while_the_kernel_keeps_it_as_missing() throws Exception {
+    assertThat(find("f")).isZero();
+    cluster.put("f", 1, "1");
+    assertThat(listAnew()).isEmpty();
+    pass(1);
+    assertThat(listAnew()).containsExactly("f");
   }
 
   @Test
@@ -248,7 +273,16 @@ class NamesTest {
   }
 
   private long secondsForKernel(String name) throws InterruptedException {
-    return kernel.lookUp(ROOT, name).bytes().getLong(16);
+    ByteBuffer entry = kernel.lookUp(ROOT, name).bytes();
+    Duration timeout = Duration.ofSeconds(entry.getLong(16), entry.getInt(32));
+    return timeout.isZero() ? 0 : timeout.plus(KeptNames.MARGIN).toSeconds();
+  }
+
+  /** The mount has lost its copy of the listing, so it gets a newer one than the kernel's names. */
+  private List<String> listAnew() throws InterruptedException {
+    cluster.forgetListings();
+    long handle = kernel.ask(new FuseRequest.OpenDirectory(kernel.header(ROOT))).handle();
+    return kernel.names(ROOT, handle, DirectoryStream.AFTER_DOTS, false);
   }
 
   private static void await(BooleanSupplier condition) throws InterruptedException {

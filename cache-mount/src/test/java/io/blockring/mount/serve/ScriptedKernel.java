@@ -9,8 +9,10 @@ import io.blockring.mount.tree.InodeTable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -119,6 +121,29 @@ final class ScriptedKernel implements KernelChannel {
     long handle = ask(new FuseRequest.OpenDirectory(header(inode))).handle();
     return ask(new FuseRequest.ReadDirectory(header(inode), handle, 1_000_000, 4_096, false))
         .errno();
+  }
+
+  /** Returns the names of an open directory from a cookie on. */
+  List<String> names(long inode, long handle, long cookie, boolean isWithEntries)
+      throws InterruptedException {
+    List<String> names = new ArrayList<>();
+    while (true) {
+      ByteBuffer bytes =
+          ask(new FuseRequest.ReadDirectory(header(inode), handle, cookie, 4_096, isWithEntries))
+              .bytes();
+      if (!bytes.hasRemaining()) {
+        return names;
+      }
+      int at = 0;
+      while (at < bytes.limit()) {
+        int entry = at + (isWithEntries ? 128 : 0);
+        byte[] name = new byte[bytes.getInt(entry + 16)];
+        bytes.get(entry + 24, name);
+        names.add(new String(name, StandardCharsets.UTF_8));
+        cookie = bytes.getLong(entry + 8);
+        at = entry + (24 + name.length + 7) / 8 * 8;
+      }
+    }
   }
 
   Answer open(long inode) throws InterruptedException {
