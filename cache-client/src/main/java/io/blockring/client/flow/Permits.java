@@ -7,14 +7,18 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +39,9 @@ import org.slf4j.LoggerFactory;
  *   <li>At most {@link #MAX_WAITING} callers wait. One more ends the newest wait of the holder with
  *       the longest queue.
  * </ul>
+ *
+ * <p>While nobody waits, a permit comes and goes without a lock, because hits pass here. The limit
+ * is always exact. Callers that come at the same moment may pass their share by one permit each.
  */
 public final class Permits {
   public static final int MAX_WAITING = 4096;
@@ -42,6 +49,9 @@ public final class Permits {
   private static final Logger LOG = LoggerFactory.getLogger(Permits.class);
   private static final long HOLDER_FACTOR = 7;
   private static final long GROUP_FACTOR = 15;
+
+  /** Beyond this number, the holders without a permit are forgotten. */
+  private static final int MAX_COUNTED = 2 * MAX_WAITING;
 
   /** A shorter wait is no shortage. */
   private static final long LONG_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -78,14 +88,10 @@ public final class Permits {
   private final LongSupplier nanoClock;
   private final OncePerMinute warnings;
 
-  @GuardedBy("this")
-  private final Map<Holder, Integer> byHolder = new HashMap<>();
-
-  @GuardedBy("this")
-  private final Map<String, Integer> byCredential = new HashMap<>();
-
-  @GuardedBy("this")
-  private final Map<String, Integer> byAddress = new HashMap<>();
+  private final AtomicInteger inUse = new AtomicInteger();
+  private final Map<Holder, AtomicInteger> byHolder = new ConcurrentHashMap<>();
+  private final Map<String, AtomicInteger> byCredential = new ConcurrentHashMap<>();
+  private final Map<String, AtomicInteger> byAddress = new ConcurrentHashMap<>();
 
   /** The holder that was served longest ago comes first. No queue is empty. */
   @GuardedBy("this")
@@ -95,11 +101,11 @@ public final class Permits {
   @GuardedBy("this")
   private final Map<Holder, SequencedMap<Permit, Runnable>> stalls = new HashMap<>();
 
-  @GuardedBy("this")
-  private int inUse;
-
-  @GuardedBy("this")
-  private int waiting;
+  /**
+   * It changes under the lock. A waiter raises it and then reads the counts; a caller that leaves
+   * lowers the counts and then reads it. So one of the two serves the waiter.
+   */
+  private final AtomicInteger waiting = new AtomicInteger();
 
   @GuardedBy("this")
   private long refused;
@@ -132,21 +138,23 @@ public final class Permits {
    *
    * @param amount at most 7/8 of the limit; 0 is granted at once
    */
-  public synchronized Permit request(Holder holder, int amount) {
+  public Permit request(Holder holder, int amount) {
     Permit permit = new Permit(holder, amount, nanoClock.getAsLong());
-    if (amount == 0 || needsNoWait(permit)) {
-      grant(permit);
-      return permit;
+    if (!grantAtOnce(permit)) {
+      enqueue(permit);
     }
-    queues.computeIfAbsent(holder, first -> new LinkedHashSet<>()).add(permit);
-    waiting++;
+    return permit;
+  }
+
+  private synchronized void enqueue(Permit permit) {
+    queues.computeIfAbsent(permit.holder, first -> new LinkedHashSet<>()).add(permit);
+    waiting.incrementAndGet();
     serveQueues();
-    if (waiting > MAX_WAITING) {
+    if (waiting.get() > MAX_WAITING) {
       Collections.max(queues.values(), Comparator.comparingInt(SequencedSet::size))
           .getLast()
           .close();
     }
-    return permit;
   }
 
   /**
@@ -170,13 +178,9 @@ public final class Permits {
   }
 
   /** Returns one unit of the pool if the holder need not wait for it, or else null. */
-  public synchronized @Nullable Permit tryAcquire(Holder holder) {
+  public @Nullable Permit tryAcquire(Holder holder) {
     Permit permit = new Permit(holder, 1, nanoClock.getAsLong());
-    if (!needsNoWait(permit)) {
-      return null;
-    }
-    grant(permit);
-    return permit;
+    return grantAtOnce(permit) ? permit : null;
   }
 
   /** Changes the limit. Permits beyond a lower limit last until they are closed. */
@@ -198,8 +202,12 @@ public final class Permits {
     return limit;
   }
 
+  public int inUse() {
+    return inUse.get();
+  }
+
   public synchronized Stats stats() {
-    return new Stats(inUse, waiting, refused, evicted);
+    return new Stats(inUse.get(), waiting.get(), refused, evicted);
   }
 
   /**
@@ -215,11 +223,15 @@ public final class Permits {
 
   @GuardedBy("this")
   private String describe() {
-    Holder most = byHolder.keySet().stream().max(this::compareShares).orElse(null);
+    Holder most =
+        byHolder.keySet().stream()
+            .filter(one -> held(one) > 0)
+            .max(this::compareShares)
+            .orElse(null);
     return most == null
         ? "the pool " + name + " is too small for a request"
         : "the pool %s is full: %s holds %d of %d (%d with this credential), and %d wait"
-            .formatted(name, most, held(most), limit, byCredential.get(most.credential()), waiting);
+            .formatted(name, most, held(most), limit, heldByCredential(most), waiting.get());
   }
 
   @GuardedBy("this")
@@ -235,34 +247,55 @@ public final class Permits {
   }
 
   /** Returns how much of the pool a holder has now. */
-  public synchronized int held(Holder holder) {
-    return byHolder.getOrDefault(holder, 0);
+  public int held(Holder holder) {
+    return count(byHolder, holder);
   }
 
-  @GuardedBy("this")
   private int heldByCredential(Holder holder) {
-    return byCredential.getOrDefault(holder.credential(), 0);
+    return count(byCredential, holder.credential());
   }
 
-  private synchronized int compareShares(Holder one, Holder other) {
+  private int compareShares(Holder one, Holder other) {
     int credentials = heldByCredential(one) - heldByCredential(other);
     return credentials != 0 ? credentials : held(one) - held(other);
   }
 
-  @GuardedBy("this")
-  private boolean needsNoWait(Permit permit) {
-    return !queues.containsKey(permit.holder) && fits(permit);
+  private boolean grantAtOnce(Permit permit) {
+    boolean isGranted =
+        permit.amount == 0 || (waiting.get() == 0 ? take(permit) : takeBesideQueues(permit));
+    return isGranted && permit.turn.complete(true);
   }
 
-  @GuardedBy("this")
-  private boolean fits(Permit permit) {
-    long free = limit - inUse - permit.amount + 1L; // The last unit of the permit counts as free.
+  private synchronized boolean takeBesideQueues(Permit permit) {
+    serveQueues(); // A caller that has just left may still wait for the lock.
+    return !queues.containsKey(permit.holder) && take(permit);
+  }
+
+  /** Counts a permit as held, if it fits. */
+  private boolean take(Permit permit) {
+    int before;
+    do {
+      before = inUse.get();
+      if (!fits(permit, before)) {
+        return false;
+      }
+    } while (!inUse.compareAndSet(before, before + permit.amount));
+    Holder holder = permit.holder;
+    permit.counts.set(
+        List.of(
+            add(byHolder, holder, permit.amount),
+            add(byCredential, holder.credential(), permit.amount),
+            add(byAddress, holder.address(), permit.amount)));
+    return true;
+  }
+
+  private boolean fits(Permit permit, int used) {
+    long free = limit - used - permit.amount + 1L; // The last unit of the permit counts as free.
     if (permit.holder.equals(Holder.SELF)) {
       return free > 0;
     }
     int group =
-        Math.max(
-            heldByCredential(permit.holder), byAddress.getOrDefault(permit.holder.address(), 0));
+        Math.max(heldByCredential(permit.holder), count(byAddress, permit.holder.address()));
     return held(permit.holder) + permit.amount <= HOLDER_FACTOR * free
         && group + permit.amount <= GROUP_FACTOR * free;
   }
@@ -273,8 +306,10 @@ public final class Permits {
     while (!queues.isEmpty()) {
       Permit next = neediest(true);
       if (next != null) {
-        dequeue(next);
-        grant(next);
+        if (take(next)) {
+          dequeue(next);
+          next.turn.complete(true);
+        }
       } else if (!evictFor(neediest(false))) {
         return;
       }
@@ -287,7 +322,7 @@ public final class Permits {
     Permit best = null;
     for (SequencedSet<Permit> queue : queues.values()) {
       Permit first = queue.getFirst();
-      if ((!mustFit || fits(first))
+      if ((!mustFit || fits(first, inUse.get()))
           && (best == null || compareShares(first.holder, best.holder) < 0)) {
         best = first;
       }
@@ -310,10 +345,12 @@ public final class Permits {
       return false;
     }
     noteShortage();
-    evicted++;
     Map.Entry<Permit, Runnable> oldest = Objects.requireNonNull(stalls.get(most)).firstEntry();
-    release(oldest.getKey());
-    oldest.getValue().run();
+    oldest.getKey().resumed();
+    if (oldest.getKey().release()) { // Its own work may have just ended.
+      evicted++;
+      oldest.getValue().run();
+    }
     return true;
   }
 
@@ -321,37 +358,28 @@ public final class Permits {
   private void dequeue(Permit permit) {
     SequencedSet<Permit> queue = Objects.requireNonNull(queues.remove(permit.holder));
     queue.remove(permit);
-    waiting--;
+    waiting.decrementAndGet();
     if (!queue.isEmpty()) {
       queues.put(permit.holder, queue);
     }
   }
 
-  @GuardedBy("this")
-  private void grant(Permit permit) {
-    permit.isHeld = true;
-    count(permit.holder, permit.amount);
-    permit.turn.complete(true);
+  private static <K> int count(Map<K, AtomicInteger> counts, K key) {
+    AtomicInteger count = counts.get(key);
+    return count == null ? 0 : count.get();
   }
 
-  @GuardedBy("this")
-  private void release(Permit permit) {
-    permit.resumed();
-    permit.isHeld = false;
-    count(permit.holder, -permit.amount);
-  }
-
-  @GuardedBy("this")
-  private void count(Holder holder, int amount) {
-    inUse += amount;
-    add(byHolder, holder, amount);
-    add(byCredential, holder.credential(), amount);
-    add(byAddress, holder.address(), amount);
-  }
-
-  private static <K> void add(Map<K, Integer> sums, K key, int amount) {
-    sums.merge(key, amount, Integer::sum);
-    sums.remove(key, 0);
+  /** Returns the count, so that the permit lowers the same one even if that was forgotten. */
+  private static <K> AtomicInteger add(Map<K, AtomicInteger> counts, K key, int amount) {
+    AtomicInteger count = counts.get(key);
+    if (count == null) {
+      if (counts.size() > MAX_COUNTED) {
+        counts.values().removeIf(idle -> idle.get() == 0);
+      }
+      count = counts.computeIfAbsent(key, first -> new AtomicInteger());
+    }
+    count.addAndGet(amount);
+    return count;
   }
 
   /** A place in the queue, and then a part of the pool. Closing it twice is harmless. */
@@ -360,7 +388,11 @@ public final class Permits {
     private final int amount;
     private final long askedNanos;
     private final CompletableFuture<Boolean> turn = new CompletableFuture<>();
-    private boolean isHeld; // The pool's lock guards it.
+
+    /** The counts that have this permit's amount; null unless it is held. */
+    private final AtomicReference<@Nullable List<AtomicInteger>> counts = new AtomicReference<>();
+
+    private volatile boolean hasStalled;
 
     private Permit(Holder holder, int amount, long askedNanos) {
       this.holder = holder;
@@ -399,8 +431,9 @@ public final class Permits {
      * @param evict ends the work after that. It must neither block nor call here
      */
     public void stalled(Runnable evict) {
+      hasStalled = true;
       synchronized (Permits.this) {
-        if (isHeld
+        if (counts.get() != null
             && amount > 0
             && stalls.computeIfAbsent(holder, first -> new LinkedHashMap<>()).put(this, evict)
                 == null) {
@@ -411,6 +444,9 @@ public final class Permits {
 
     /** Notes that the client goes on. */
     public void resumed() {
+      if (!hasStalled) {
+        return;
+      }
       synchronized (Permits.this) {
         Map<Permit, Runnable> own = stalls.get(holder);
         if (own != null && own.remove(this) != null && own.isEmpty()) {
@@ -423,14 +459,27 @@ public final class Permits {
       return nanoClock.getAsLong() - askedNanos >= LONG_WAIT_NANOS;
     }
 
+    /** Returns false unless the permit was held. */
+    private boolean release() {
+      List<AtomicInteger> counted = counts.getAndSet(null);
+      if (counted != null) {
+        counted.forEach(count -> count.addAndGet(-amount));
+        inUse.addAndGet(-amount);
+      }
+      return counted != null;
+    }
+
     /** Releases the permit, or ends its wait. */
     @Override
     public void close() {
+      if (release() && !hasStalled && waiting.get() == 0) {
+        return;
+      }
       synchronized (Permits.this) {
-        if (isHeld) {
-          release(this);
-        } else if (isWaiting()) {
-          if (hasWaitedLong() || waiting > MAX_WAITING) {
+        resumed();
+        // The permit may have been granted since the first attempt.
+        if (!release() && isWaiting()) {
+          if (hasWaitedLong() || waiting.get() > MAX_WAITING) {
             noteShortage();
           }
           dequeue(this);

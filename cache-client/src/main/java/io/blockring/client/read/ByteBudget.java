@@ -1,16 +1,16 @@
 package io.blockring.client.read;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.flow.Permits.Permit;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -31,8 +31,7 @@ public final class ByteBudget {
   private final Permits spare;
   private final Permits hinted;
 
-  @GuardedBy("idle")
-  private final Deque<ByteBuffer> idle = new ArrayDeque<>();
+  private final Deque<ByteBuffer> idle = new ConcurrentLinkedDeque<>();
 
   private final LongAdder refused = new LongAdder();
 
@@ -116,7 +115,7 @@ public final class ByteBudget {
 
   /** Whether more than the last quarter is free. */
   public boolean isQuiet() {
-    return buffers - all.stats().inUse() > buffers / 4;
+    return buffers - all.inUse() > buffers / 4;
   }
 
   /** Returns the pools, for metrics and status. */
@@ -134,7 +133,7 @@ public final class ByteBudget {
   }
 
   public long bytesInFlight() {
-    return (long) all.stats().inUse() * bufferBytes;
+    return (long) all.inUse() * bufferBytes;
   }
 
   public long refusals() {
@@ -142,11 +141,9 @@ public final class ByteBudget {
   }
 
   private ByteBuffer take() {
-    synchronized (idle) {
-      ByteBuffer buffer = idle.pollLast();
-      if (buffer != null) {
-        return buffer.clear();
-      }
+    ByteBuffer buffer = idle.pollLast();
+    if (buffer != null) {
+      return buffer.clear();
     }
     // A disk can read past the page cache only into aligned memory.
     return ByteBuffer.allocateDirect(bufferBytes + 2 * PAGE_BYTES)
@@ -156,8 +153,7 @@ public final class ByteBudget {
 
   /** A borrowed buffer, which closing gives back. Closing twice is harmless. */
   public final class Loan implements AutoCloseable {
-    @GuardedBy("idle")
-    private @Nullable ByteBuffer buffer;
+    private final AtomicReference<@Nullable ByteBuffer> buffer;
 
     private final Permit permit;
     private final @Nullable Permit spareTurn;
@@ -165,27 +161,24 @@ public final class ByteBudget {
     private Loan(ByteBuffer buffer, Permit permit, @Nullable Permit spareTurn) {
       this.permit = permit;
       this.spareTurn = spareTurn;
-      this.buffer = buffer;
+      this.buffer = new AtomicReference<>(buffer);
     }
 
     public ByteBuffer buffer() {
-      synchronized (idle) {
-        if (buffer == null) {
-          throw new IllegalStateException("the buffer was given back");
-        }
-        return buffer;
+      ByteBuffer lent = buffer.get();
+      if (lent == null) {
+        throw new IllegalStateException("the buffer was given back");
       }
+      return lent;
     }
 
     @Override
     public void close() {
-      synchronized (idle) {
-        if (buffer == null) {
-          return;
-        }
-        idle.addLast(buffer);
-        buffer = null;
+      ByteBuffer lent = buffer.getAndSet(null);
+      if (lent == null) {
+        return;
       }
+      idle.addLast(lent);
       if (spareTurn != null) {
         spareTurn.close();
       }

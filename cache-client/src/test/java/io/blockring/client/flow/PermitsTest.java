@@ -10,6 +10,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -161,5 +167,51 @@ class PermitsTest {
     open.forEach(Permit::close);
     assertThat(pool.stats().inUse()).as("seed %d", seed).isZero();
     assertThat(pool.stats().waiting()).as("seed %d", seed).isZero();
+  }
+
+  @Test
+  void a_caller_that_need_not_wait_takes_no_lock() throws Exception {
+    Permits shared = new Permits("shared", 8);
+    FutureTask<Integer> hit =
+        new FutureTask<>(
+            () -> {
+              try (Permits.Permit _ = shared.request(new Permits.Holder("key", "host"), 2)) {
+                return shared.inUse();
+              }
+            });
+    synchronized (shared) {
+      new Thread(hit).start();
+      assertThat(hit.get(1, TimeUnit.MINUTES)).isEqualTo(2);
+    }
+    assertThat(shared.inUse()).isZero();
+  }
+
+  @Test
+  void racing_callers_never_pass_the_limit_and_all_get_their_turns() throws Exception {
+    Permits shared = new Permits("shared", 3);
+    AtomicInteger inside = new AtomicInteger();
+    AtomicInteger most = new AtomicInteger();
+    List<Callable<Boolean>> callers = new ArrayList<>();
+    for (int i = 0; i < 6; i++) {
+      Permits.Holder holder = new Permits.Holder("key " + i % 2, "host " + i % 3);
+      callers.add(
+          () -> {
+            for (int round = 0; round < 20_000; round++) {
+              try (Permits.Permit _ = shared.acquire(holder, 1, Duration.ofMinutes(1))) {
+                most.accumulateAndGet(inside.incrementAndGet(), Math::max);
+                Thread.onSpinWait();
+                inside.decrementAndGet();
+              }
+            }
+            return true;
+          });
+    }
+    try (ExecutorService threads = Executors.newFixedThreadPool(callers.size())) {
+      for (Future<Boolean> caller : threads.invokeAll(callers)) {
+        caller.get();
+      }
+    }
+    assertThat(most.get()).isBetween(1, 3);
+    assertThat(shared.stats()).isEqualTo(new Permits.Stats(0, 0, 0, 0));
   }
 }
