@@ -32,6 +32,10 @@ disks: []
 # The node's id and the cluster state go to STATE_DIR/RELEASE.NAMESPACE on each server.
 stateDir: /var/lib/blockring-pods
 
+# Repositories of the Hugging Face Hub, such as "org/model,org/*" or "*". Nodes then serve them as /hub, and to HF_ENDPOINT
+# on port 7074: see docs/operate/hub.md. Empty: none.
+hub: ""
+
 # Any keys of docs/reference/settings.md, above all `volumes`. A change restarts the nodes.
 settings: {}
 
@@ -67,7 +71,7 @@ service:
 # Who may connect, besides the chart's own pods. Each list has NetworkPolicy peers; an empty list admits nobody.
 networkPolicy:
   enabled: true
-  # Port 7070.
+  # Port 7070, and port 7074 of the Hub endpoint.
   s3: [{namespaceSelector: {}}]
   # Port 7073: gates, cachectl, Prometheus.
   admin: [{namespaceSelector: {}}]

@@ -60,6 +60,10 @@ security:
   tls: {certificate: /etc/blockring/node.pem, key: /etc/blockring/node-key.pem}
   mtls: {certificate: /etc/blockring/node.pem, key: /etc/blockring/node-key.pem, ca: /etc/blockring/ca.pem}
   {{- end }}
+{{- with .Values.hub }}
+volumes:
+  hub: {origin: {url: "hf://", repositories: {{ quote . }}}}
+{{- end }}
 {{- with .Values.disks }}
 store:
   disks:

@@ -1,6 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- if .Values.hostNetwork }}
-{{- fail "hostNetwork is true, and a NetworkPolicy does not protect such pods: set networkPolicy.enabled to false, and guard ports 5701 and 7070 to 7073 with the servers' firewall" }}
+{{- fail "hostNetwork is true, and a NetworkPolicy does not protect such pods: set networkPolicy.enabled to false, and guard ports 5701 and 7070 to 7074 with the servers' firewall" }}
 {{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -29,7 +29,7 @@ spec:
         {{- end }}
     {{- /* A rule with an empty `from` would admit everybody. */}}
     {{- with .Values.networkPolicy.s3 }}
-    - ports: [{port: 7070}]
+    - ports: [{port: 7070}{{ if $.Values.hub }}, {port: 7074}{{ end }}]
       from: {{ toJson . }}
     {{- end }}
 {{- end }}

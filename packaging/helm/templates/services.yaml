@@ -15,6 +15,9 @@ spec:
     - {name: s3, port: 7070}
     - {name: control, port: 7072}
     - {name: admin, port: 7073}
+    {{- if .Values.hub }}
+    - {name: hub, port: 7074}
+    {{- end }}
 ---
 # The addresses of all nodes, for cluster.join and for Prometheus.
 apiVersion: v1

@@ -231,7 +231,7 @@ final class AdminParts {
             declared.routes(),
             new BlocksHandler(cluster, namespace, node.control, node.owners, listings).routes(),
             new ListingHandler(listings, namespace).routes(),
-            new WarmupsHandler(node.warmups, namespace).routes())
+            new WarmupsHandler(node.warmups, namespace, node.repositories::pathOf).routes())
         .flatMap(List::stream)
         .toList();
   }

@@ -35,6 +35,7 @@ import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.metadata.PathFreshness;
 import io.blockring.node.read.BlockTiers;
+import io.blockring.node.read.ContentNames;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.NodeBlocks;
 import io.blockring.node.read.NodeNamespace;
@@ -43,6 +44,7 @@ import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
+import io.blockring.node.serve.hub.Repositories;
 import io.blockring.node.volumes.Budgets;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.LiveVolumes;
@@ -51,6 +53,7 @@ import io.blockring.node.volumes.VolumeFactory;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Background;
 import io.blockring.node.warm.ChecksumComparison;
+import io.blockring.node.warm.HashChecks;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
@@ -117,11 +120,13 @@ final class NodeParts {
 
   final Mirrors mirrors;
   final LiveVolumes liveVolumes;
+  final HashChecks hashes;
   final OwnerClient owners;
   final StoredWarmSets warmSets;
   final Warmups warmups;
   final Imports imports;
   final Writes writes;
+  final Repositories repositories;
 
   /**
    * @param closeables gets each part that must be closed, also when a later part fails
@@ -164,25 +169,31 @@ final class NodeParts {
     // Read objects.
     readCounters = new ReadCounters(tier -> ReadMeters.latency(metrics, tier));
     localCopies = closing(localCopies());
-    blocks = new NodeBlocks(store, fills, volumes, readCounters);
+    blocks =
+        new NodeBlocks(
+            store, fills, volumes, readCounters, new ContentNames(volumes, metadata.client));
     namespace = namespace();
 
     // Keep the volumes open, warm them up, and pass writes on.
-    VolumeFactory factory = new VolumeFactory(settings, budgets, largestBlock);
+    VolumeFactory factory = new VolumeFactory(settings, budgets, largestBlock, metadata::originsOf);
     mirrors = new Mirrors(cluster, clusterState, factory::writer, namespace);
     liveVolumes = closing(liveVolumes(factory));
+    hashes =
+        new HashChecks(namespace, volumes, metadata.notes, clusterState, cluster::view, control);
     owners =
         new OwnerClient(
             cluster,
             control,
             namespace,
             metadata.listings,
-            new ChecksumComparison(namespace, volumes));
+            new ChecksumComparison(namespace, volumes),
+            hashes);
     warmSets = new StoredWarmSets(cluster, clusterState);
     closing(WarmSetFreshness.follow(warmSets, pathFreshness, System::currentTimeMillis));
     warmups = closing(new Warmups(cluster, control, warmSets, owners));
     imports = closing(new Imports(metadata.listings, volumes, cluster, clusterState));
     writes = writes();
+    repositories = new Repositories(volumes, metadata);
   }
 
   /** Returns the part, which is closed before all parts that were made earlier. */

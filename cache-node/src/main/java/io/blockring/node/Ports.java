@@ -23,6 +23,8 @@ import io.blockring.node.serve.control.NamesService;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.LibraryLogs;
 import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.node.serve.hub.HubEndpoint;
+import io.blockring.node.serve.hub.Repositories;
 import io.blockring.node.serve.s3.Buckets;
 import io.blockring.node.serve.s3.S3Endpoint;
 import io.blockring.node.serve.s3.S3Settings;
@@ -32,10 +34,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens the four ports of a node, each with its handlers and its meters. */
+/** Opens the ports of a node, each with its handlers and its meters. */
 final class Ports {
   private static final Logger log = LoggerFactory.getLogger(Ports.class);
 
@@ -65,8 +68,9 @@ final class Ports {
     int blockPort = openBlocks();
     S3Endpoint s3 = node.closing(s3());
     int s3Port = openS3(s3);
+    HubEndpoint hub = openHub();
     int adminPort = openAdmin(admin.routes(isReady::get));
-    node.closing((AutoCloseable) () -> drainReaders(s3, isReady));
+    node.closing((AutoCloseable) () -> drainReaders(s3, hub, isReady));
     return new MemberAddress(
         settings.advertisedHost(),
         blockPort,
@@ -167,6 +171,36 @@ final class Ports {
     }
   }
 
+  /** Returns null when this node cannot have a volume of a Hub. */
+  private @Nullable HubEndpoint openHub() throws StartException {
+    if (!Repositories.mayExist(settings)) {
+      return null;
+    }
+    HubEndpoint endpoint =
+        node.closing(
+            new HubEndpoint(
+                S3Settings.Limits.of(settings.limits()),
+                node.security.tls(),
+                hostNames(),
+                node.repositories,
+                node.namespace));
+    EdgeMeters.bindHub(node.metrics, endpoint);
+    admin.watch(endpoint.connectionLimit(), endpoint.pools());
+    try {
+      int port = endpoint.listen(host, settings.ports().hub());
+      health.watch("Hub", endpoint.eventLoops());
+      admin.sampler.watch(endpoint::traces);
+      log.info(
+          "the Hub endpoint is up: HF_ENDPOINT={}://{}:{}",
+          node.security.scheme(),
+          settings.advertisedHost(),
+          port);
+      return endpoint;
+    } catch (IOException e) {
+      throw StartException.port("Hub endpoint", "ports.hub", host, settings.ports().hub(), e);
+    }
+  }
+
   private int openAdmin(List<Route> routes) throws StartException {
     int port = settings.ports().admin();
     AdminAccess access =
@@ -184,14 +218,22 @@ final class Ports {
   }
 
   /** Lets load balancers send the readers elsewhere while all ports still answer. */
-  private void drainReaders(S3Endpoint s3, AtomicBoolean isReady) throws InterruptedException {
+  private void drainReaders(S3Endpoint s3, @Nullable HubEndpoint hub, AtomicBoolean isReady)
+      throws InterruptedException {
     s3.endKeepAlive();
+    if (hub != null) {
+      hub.endKeepAlive();
+    }
     if (isReady.getAndSet(false)) {
       Duration delay = settings.timeouts().shutdownDelay();
       log.info("not ready any more; serving for {} ms (timeouts.shutdownDelay)", delay.toMillis());
       Thread.sleep(delay);
     }
+    long endNanos = System.nanoTime() + settings.timeouts().shutdown().toNanos();
     s3.close(settings.timeouts().shutdown());
+    if (hub != null) {
+      hub.close(Duration.ofNanos(Math.max(0, endNanos - System.nanoTime())));
+    }
   }
 
   private HostNames hostNames() {

@@ -94,6 +94,7 @@ class ArchitectureTest {
                   "node.admin.http.HttpServers",
                   // See ADR 0039.
                   "node.serve.s3",
+                  "node.serve.hub",
                   // gRPC needs Netty's channel for a Unix socket. See ADR 0043.
                   "mount.csi.CsiPlugin",
                   // gRPC takes the version and the sessions of TLS only from Netty's settings.
@@ -190,10 +191,10 @@ class ArchitectureTest {
   }
 
   @Test
-  void only_the_s3_port_knows_a_kind_of_origin() {
+  void only_the_port_of_its_protocol_knows_a_kind_of_origin() {
     check(
         noClasses()
-            .that(not(areIn("origin", "node.serve.s3")))
+            .that(not(areIn("origin", "node.serve.s3", "node.serve.hub")))
             .should()
             .dependOnClassesThat(
                 resideInAPackage(OURS + "origin.*..").and(not(areIn("origin.providers")))),

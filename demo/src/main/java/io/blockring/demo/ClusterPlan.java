@@ -52,6 +52,10 @@ public record ClusterPlan(
     public VolumePlan with(String key, String value) {
       return new VolumePlan(origin, put(settings, key, value));
     }
+
+    boolean hasHub() {
+      return origin.equals("hf://") || settings.containsValue("hf://");
+    }
   }
 
   private static final List<String> JVM_FLAGS =

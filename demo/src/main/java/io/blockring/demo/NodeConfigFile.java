@@ -30,6 +30,9 @@ final class NodeConfigFile {
     put(root, "ports.blocks", ports.blocks());
     put(root, "ports.control", ports.control());
     put(root, "ports.admin", ports.admin());
+    if (plan.volumes().values().stream().anyMatch(VolumePlan::hasHub)) {
+      put(root, "ports.hub", ports.hub());
+    }
     plan.settingsOf(index + 1).forEach((key, value) -> put(root, key, value));
     plan.volumes().forEach((name, volume) -> putVolume(root, name, volume));
     return new Yaml().dump(root);

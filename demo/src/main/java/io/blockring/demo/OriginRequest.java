@@ -1,6 +1,6 @@
 package io.blockring.demo;
 
-import io.blockring.node.volumes.BucketHealth;
+import io.blockring.origin.Origin;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ public record OriginRequest(
     return switch (method) {
       case "GET" -> {
         if (isObject) {
-          yield path.endsWith("/" + BucketHealth.PROBE_KEY) ? Operation.PROBE : Operation.GET;
+          yield path.endsWith("/" + Origin.PROBE_KEY) ? Operation.PROBE : Operation.GET;
         }
         yield query.contains("list-type=") || query.contains("prefix=")
             ? Operation.LIST

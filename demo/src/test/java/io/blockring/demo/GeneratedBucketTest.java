@@ -3,7 +3,7 @@ package io.blockring.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.node.volumes.BucketHealth;
+import io.blockring.origin.Origin;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -51,7 +51,7 @@ class GeneratedBucketTest {
   @Test
   void the_probe_of_a_node_gets_404() {
     S3Reader reader = new S3Reader(bucket.endpoint());
-    assertThatThrownBy(() -> reader.read("b", BucketHealth.PROBE_KEY, 0, 1))
+    assertThatThrownBy(() -> reader.read("b", Origin.PROBE_KEY, 0, 1))
         .hasMessageContaining("404 with 37 bytes");
   }
 

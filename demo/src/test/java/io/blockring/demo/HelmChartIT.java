@@ -83,6 +83,18 @@ class HelmChartIT {
   }
 
   @Test
+  void one_option_of_init_or_of_the_chart_adds_the_hub() throws Exception {
+    init("--hub 'acme/*,datasets/acme/text'");
+    NodeSettings node = settings("");
+    assertThat(node.volumes()).containsOnlyKeys("models", "hub");
+    assertThat(node.volumes().values())
+        .anyMatch(volume -> volume.origin().options().containsValue("acme/*,datasets/acme/text"));
+    assertThat(run(0, TEMPLATE)).doesNotContain("7074");
+    assertThat(run(0, TEMPLATE + "--set hub=acme/model"))
+        .contains("{name: hub, port: 7074}", "{port: 7074}]", "repositories: acme/model");
+  }
+
+  @Test
   void mounts_is_the_old_name_of_volumes() throws Exception {
     init("--disks /nvme");
     String old = "--set settings.mounts.old.origin.url=s3://old";

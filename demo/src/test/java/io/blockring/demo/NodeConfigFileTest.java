@@ -27,8 +27,8 @@ class NodeConfigFileTest {
                 "small", VolumePlan.bucket("s3://small", endpoint).with("blockBytes", "1MiB"))
             .withStoreBudget("300MiB")
             .withSetting("cluster.grace", "30s");
-    NodePorts first = new NodePorts(1001, 1002, 1003, 1004, 1005);
-    NodePorts second = new NodePorts(2001, 2002, 2003, 2004, 2005);
+    NodePorts first = new NodePorts(1001, 1002, 1003, 1004, 1005, 1006);
+    NodePorts second = new NodePorts(2001, 2002, 2003, 2004, 2005, 2006);
 
     NodeSettings settings =
         read(directory, NodeConfigFile.text(plan, 1, directory, second, List.of(first, second)));
@@ -56,7 +56,7 @@ class NodeConfigFileTest {
   @Test
   void three_nodes_of_the_default_plan_fit_the_usual_limit_of_open_files(@TempDir Path directory)
       throws Exception {
-    NodePorts ports = new NodePorts(1, 2, 3, 4, 5);
+    NodePorts ports = new NodePorts(1, 2, 3, 4, 5, 6);
     ClusterPlan plan = ClusterPlan.ofWeights(1);
     String text = NodeConfigFile.text(plan, 0, directory, ports, List.of(ports));
     // The JVM raises its soft limit to the hard limit, which Linux sets to 4096 by default.

@@ -4,9 +4,13 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.origin.Copies;
-import io.blockring.origin.Origin;
+import io.blockring.origin.Registry;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -24,7 +28,7 @@ final class BucketDiff {
   private static final int REMEMBERED = 1 << 18;
   private static final long SECOND = 1_000;
 
-  private final Origin source;
+  private final Replicator.Source source;
   private final Copies own;
   private final long callNanos;
   private final long[] current = new long[REMEMBERED];
@@ -32,7 +36,7 @@ final class BucketDiff {
   /**
    * @param callNanos the timeout of each request
    */
-  BucketDiff(Origin source, Copies own, long callNanos) {
+  BucketDiff(Replicator.Source source, Copies own, long callNanos) {
     this.source = source;
     this.own = own;
     this.callNanos = callNanos;
@@ -40,8 +44,7 @@ final class BucketDiff {
 
   /** One walk over both buckets. Several workers may share it, but only one walk runs at a time. */
   final class Walk {
-    private final Listing theirs =
-        new Listing(after -> source.list("", "", after, PAGE, deadline()));
+    private final Listing theirs = new Listing(BucketDiff.this::listSource);
     private final Listing ours = new Listing(after -> own.list(after, PAGE, deadline()));
     private boolean hasFailed;
 
@@ -64,6 +67,21 @@ final class BucketDiff {
         hasFailed = true;
         throw e;
       }
+    }
+  }
+
+  /** A registry cannot list its names. The cluster knows those that readers have asked for. */
+  private ListPage listSource(@Nullable String startAfter) throws OriginException {
+    if (source.origin().unwrap(Registry.class) == null) {
+      return source.origin().list("", "", startAfter, PAGE, deadline());
+    }
+    ReadScope scope = ReadScope.of(TrafficClass.MIRROR, Duration.ofNanos(callNanos));
+    String after = Objects.requireNonNullElse(startAfter, "");
+    try {
+      return source.cluster().list(source.volume(), "", "", after, PAGE, scope);
+    } catch (ReadException e) {
+      throw new OriginException(
+          OriginException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e);
     }
   }
 

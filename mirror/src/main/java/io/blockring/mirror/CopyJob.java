@@ -11,19 +11,23 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.origin.ContentHash;
 import io.blockring.origin.Copies;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies objects, one at a time and on one thread. It reads a version through the cluster, with one
  * part in memory, and stores it with that version's mark. Every copy is verified: the bucket checks
- * each part, the whole is compared with the source's MD5 if there is one, and the mark is read
- * back.
+ * each part, the whole is compared with the source's hash or MD5 if there is one, and the mark is
+ * read back.
  */
 final class CopyJob {
   private static final int PART = 8 << 20;
@@ -94,11 +98,13 @@ final class CopyJob {
   private void store(String key, OpenObject object, ObjectMetadata wanted)
       throws ReadException, OriginException, InterruptedException, IOException {
     MessageDigest md5 = Digest.algorithm("MD5");
+    ContentHash hash = ContentHash.begin(Objects.requireNonNull(object.version()));
+    Consumer<ByteBuffer> sum = hash == null ? md5::update : hash::add;
     int partBytes = partBytes(key, wanted.size());
     if (wanted.size() <= partBytes) {
       ByteBuffer bytes = read(object, 0, (int) wanted.size());
-      md5.update(bytes.duplicate());
-      requireMd5(key, wanted, md5);
+      sum.accept(bytes.duplicate());
+      requireRight(key, wanted, md5, hash);
       own.put(key, wanted, bytes, deadline());
       onBytes.accept(wanted.size());
       return;
@@ -106,11 +112,11 @@ final class CopyJob {
     try (Copies.Upload upload = own.begin(key, wanted, deadline())) {
       for (long at = 0; at < wanted.size(); at += partBytes) {
         ByteBuffer bytes = read(object, at, (int) Math.min(partBytes, wanted.size() - at));
-        md5.update(bytes.duplicate());
+        sum.accept(bytes.duplicate());
         upload.part(bytes.duplicate(), deadline());
         onBytes.accept(bytes.remaining());
       }
-      requireMd5(key, wanted, md5);
+      requireRight(key, wanted, md5, hash);
       upload.complete(deadline());
     }
   }
@@ -128,9 +134,17 @@ final class CopyJob {
     return part.flip();
   }
 
-  /** Compares with the source's MD5, unless that belongs to a version that was written since. */
-  private void requireMd5(String key, ObjectMetadata wanted, MessageDigest md5)
+  /**
+   * Compares with the hash that names the version. Without one it compares with the source's MD5,
+   * unless that belongs to a version that was written since.
+   */
+  private void requireRight(
+      String key, ObjectMetadata wanted, MessageDigest md5, @Nullable ContentHash hash)
       throws OriginException, IOException {
+    String difference = hash == null ? null : hash.difference();
+    if (difference != null) {
+      throw new IOException(key + ": " + difference);
+    }
     String vouched = source.origin().md5(key, deadline());
     String found = HexFormat.of().formatHex(md5.digest());
     boolean isOfThis = !vouched.isEmpty() && wanted.etag().contains(vouched);

@@ -86,7 +86,7 @@ public final class Replicator implements AutoCloseable {
     this.isRunner = isRunner;
     this.listener = listener;
     this.rate = new TokenBucket(limits::bytesPerSecond, Duration.ZERO, System::nanoTime);
-    this.comparison = new BucketDiff(source.origin(), own, limits.callTimeout().toNanos());
+    this.comparison = new BucketDiff(source, own, limits.callTimeout().toNanos());
     this.progress = new Counts(node);
     this.task =
         new PeriodicTask(

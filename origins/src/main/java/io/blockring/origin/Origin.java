@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Keys are relative to the volume: an implementation adds and removes its prefix.
  */
 public interface Origin extends AutoCloseable {
+  /** The health probe reads this key. The expected answer is that it does not exist. */
+  String PROBE_KEY = ".blockring-probe";
+
   /** How long an origin may take to answer a write: copying a large object takes minutes. */
   Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
 

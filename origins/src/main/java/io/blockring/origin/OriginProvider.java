@@ -20,6 +20,11 @@ public interface OriginProvider {
   /** Opens an origin without sending a request: each call finds out whether the origin exists. */
   Origin open(OriginSettings settings, OriginCounters counters);
 
+  /** Opens an origin for a node's volume. Only a {@link Registry} needs the context. */
+  default Origin open(OriginSettings settings, OriginCounters counters, OriginContext context) {
+    return open(settings, counters);
+  }
+
   /** Refuses settings that could not be opened. */
   default void check(OriginSettings settings) {}
 

@@ -53,11 +53,15 @@ public final class WarmSetRunner implements AutoCloseable {
 
   /** What only this runner knows about a set. The runner's lock guards it. */
   private static final class Notes {
-    private final PinnedVersions pins = new PinnedVersions();
+    private final PinnedVersions pins;
     private LastCheck lastCheck = LastCheck.NONE;
 
     /** Unpinning is tried again from this time on, after a member or the bucket was away. */
     private long unpinFromEpochMillis;
+
+    Notes(PinnedVersions pins) {
+      this.pins = pins;
+    }
   }
 
   private final WarmSetRecords records;
@@ -167,7 +171,8 @@ public final class WarmSetRunner implements AutoCloseable {
   }
 
   private synchronized Notes notesOf(WarmSetEntry entry) {
-    return notes.computeIfAbsent(entry.id(), _ -> new Notes());
+    return notes.computeIfAbsent(
+        entry.id(), id -> new Notes(new PinnedVersions(() -> pinnedSetsBeside(id))));
   }
 
   /** Registers the run that a set is due for. Returns null if there is none, or it has to wait. */
@@ -200,13 +205,16 @@ public final class WarmSetRunner implements AutoCloseable {
 
   /** Returns a test for the paths that other sets pin. */
   private Predicate<String> pinnedBeside(String id) {
+    return pinnedSetsBeside(id).stream().map(WarmSets::taken).reduce(_ -> false, Predicate::or);
+  }
+
+  private List<WarmSet> pinnedSetsBeside(String id) {
     long now = clock.epochMillis();
     return records.all().stream()
         .filter(entry -> !entry.id().equals(id) && !entry.isOver(now))
         .map(entry -> entry.set())
         .filter(WarmSets::hasPins)
-        .map(WarmSets::taken)
-        .reduce(path -> false, Predicate::or);
+        .toList();
   }
 
   /** Returns the kept sets that get their room first, so that two sets never evict each other. */

@@ -73,6 +73,27 @@ public interface WarmupCluster {
    */
   WarmupResult compare(String path, ReadScope scope) throws ReadException;
 
+  /**
+   * Says whether the bytes of an object match the hash that is its identity. The cluster computes
+   * that once, and rejects an object that differs. Like {@link #compare}, it ignores the deadline.
+   *
+   * @param mayCompute if false, an object that nobody has compared yet is REFUSED
+   */
+  default WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope)
+      throws ReadException {
+    return WarmupResult.OK;
+  }
+
+  /** Whether hashes name the objects of a path's volume. */
+  default boolean hasHashes(String path) {
+    return false;
+  }
+
+  /** Returns why the cluster no longer serves an object; null when it does. */
+  default @Nullable String rejection(ListPage.Entry entry) {
+    return null;
+  }
+
   /** Returns the first owner of a block. */
   String owner(Version version, int block);
 

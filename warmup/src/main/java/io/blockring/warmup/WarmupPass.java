@@ -51,6 +51,7 @@ final class WarmupPass {
     RENEW,
     FETCH,
     VERIFY,
+    HASH,
     UNPIN
   }
 
@@ -91,6 +92,7 @@ final class WarmupPass {
   private final Semaphore turns;
 
   private long listingHash;
+  private boolean hasHashes;
 
   /**
    * @param pins what earlier runs have pinned
@@ -119,7 +121,7 @@ final class WarmupPass {
           case LOOK -> new Look();
           case RENEW -> new Renew();
           case FETCH -> new Fetch();
-          case VERIFY -> this::verify;
+          case VERIFY, HASH -> this::verify;
           case UNPIN -> this::unpin;
         };
   }
@@ -134,6 +136,11 @@ final class WarmupPass {
     return listingHash;
   }
 
+  /** Whether a hash of its bytes names any object of the set. */
+  boolean hasHashes() {
+    return hasHashes;
+  }
+
   /** Goes over all objects. Returns whether all of them could be listed. */
   boolean run(SetListing listing) throws InterruptedException {
     boolean isWhole = true;
@@ -141,8 +148,9 @@ final class WarmupPass {
     listing.list(roots);
     progress.beginPass();
     pins.beginPass();
+    boolean readsObjects = kind == Kind.VERIFY || (kind == Kind.HASH && !set.getDryRun());
     try (BoundedThreads threads =
-            new BoundedThreads(kind == Kind.VERIFY ? MAX_CONCURRENT_COMPARISONS : blocksInFlight);
+            new BoundedThreads(readsObjects ? MAX_CONCURRENT_COMPARISONS : blocksInFlight);
         OwnerQueues<Small> queues =
             new OwnerQueues<>(calls.batchSize(OBJECTS_IN_CALL), this::batch)) {
       for (String root : roots) {
@@ -204,8 +212,15 @@ final class WarmupPass {
 
       // Objects are pinned one by one, so a set with pins has no batches.
       Version version = step instanceof BatchStep && !set.getPin() ? cluster.listed(entry) : null;
-      if (entry.size() == 0) {
-        progress.add(Outcome.RESIDENT, 1, 0);
+      boolean hasHash = entry.identity() != null && entry.identity().isContent();
+      hasHashes |= hasHash;
+      String rejection = hasHash && kind != Kind.UNPIN ? cluster.rejection(entry) : null;
+      if (rejection != null) {
+        count(entry, entry.size(), new WarmupResult(Outcome.DIFFERENT, rejection));
+      } else if (entry.size() == 0 || (kind == Kind.HASH && !hasHash)) {
+        progress.add(Outcome.RESIDENT, 1, entry.size());
+      } else if (kind == Kind.HASH) {
+        threads.submit(() -> checkHash(entry));
       } else if (version == null) {
         int blocks =
             Math.clamp(
@@ -498,6 +513,16 @@ final class WarmupPass {
     }
   }
 
+  private void checkHash(ListPage.Entry listed) throws InterruptedException {
+    WarmupResult result;
+    try {
+      result = calls.ask(0, scope -> cluster.checkHash(listed, !set.getDryRun(), scope));
+    } catch (ReadException | RuntimeException e) {
+      result = WarmupResult.of(e);
+    }
+    count(listed, listed.size(), result);
+  }
+
   /** Unpins an object, unless another set keeps it. */
   private void unpin(ListPage.Entry listed, Version version) throws InterruptedException {
     if (!isKeptBeside.test(listed.name())) {
@@ -508,7 +533,10 @@ final class WarmupPass {
   /** Returns the reason if the version may still be pinned somewhere. */
   private Optional<String> unpin(Version version) throws InterruptedException {
     try {
-      List<String> away = calls.ask(0, scope -> cluster.unpin(version, scope));
+      List<String> away =
+          pins.isPinnedByOthers(version, cluster, calls)
+              ? List.of()
+              : calls.ask(0, scope -> cluster.unpin(version, scope));
       if (!away.isEmpty()) {
         return Optional.of(String.join(", ", away) + " away");
       }

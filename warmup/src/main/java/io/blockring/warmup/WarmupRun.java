@@ -209,13 +209,31 @@ final class WarmupRun {
 
   /** Ends a run after a pass that found nothing to fetch. */
   private State end(WarmupPass pass) throws InterruptedException {
-    if (!progress.has(Outcome.REFUSED)) { // A refusal may hide current versions.
+    // A refusal may hide current versions.
+    if (!progress.has(Outcome.REFUSED) && !progress.has(Outcome.DIFFERENT)) {
       pass.unpinOutdated(isPinnedBeside);
+    }
+    return checkHashes(pass, endOr(State.COMPLETE));
+  }
+
+  /** Files that are named by hashes must match them. Of the dry runs, only a gate may ask that. */
+  private State checkHashes(WarmupPass last, State end) throws InterruptedException {
+    if (end != State.COMPLETE || (set.getDryRun() && !set.getNeedsHashes())) {
+      return end;
+    }
+    if (last.hasHashes()) {
+      state = State.CHECKING;
+      pass(Kind.HASH).run(listing);
+    } else if (set.getNeedsHashes()) {
+      progress.failure(set.getPaths(0), "its origin names no hashes, so it cannot be verified");
     }
     return endOr(State.COMPLETE);
   }
 
   private State endOr(State success) {
+    if (progress.has(Outcome.DIFFERENT)) {
+      return State.DIFFERENT;
+    }
     if (isListed && progress.isEmpty() && !progress.has(Outcome.REFUSED)) {
       return State.NOT_FOUND;
     }
@@ -324,9 +342,10 @@ final class WarmupRun {
    * Counts again before giving up, because the last pass counted all fetched blocks as resident.
    */
   private State giveUp(boolean isEvicted) throws InterruptedException {
-    pass(Kind.LOOK).run(listing);
+    WarmupPass look = pass(Kind.LOOK);
+    look.run(listing);
     if (!progress.isUnfinished() && !set.getPin()) {
-      return endOr(State.COMPLETE);
+      return checkHashes(look, endOr(State.COMPLETE));
     }
     progress.failure(
         set.getPaths(0),

@@ -57,6 +57,7 @@ public record Fact(
       return absent(key, span);
     }
     String storageClass = details.headers().getOrDefault("x-amz-storage-class", "");
+    Identity identity = details.identity();
     ListPage.Entry entry =
         new ListPage.Entry(
             key,
@@ -64,7 +65,8 @@ public record Fact(
             details.size(),
             details.etag(),
             details.lastModifiedEpochMillis(),
-            storageClass.equals("STANDARD") ? "" : storageClass);
+            storageClass.equals("STANDARD") ? "" : storageClass,
+            identity != null && identity.isContent() ? identity : Identity.ofEtag(details.etag()));
     return new Fact(key, entry, details, span.sent(), span, Trust.SETTLED);
   }
 

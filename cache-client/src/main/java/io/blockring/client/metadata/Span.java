@@ -7,6 +7,12 @@ package io.blockring.client.metadata;
 public record Span(long sent, long answered) {
   public static final Span NEVER = new Span(0, 0);
 
+  /**
+   * The time of a listing that cannot name all keys. It is never fresh, and every fact is newer. So
+   * it shows the known names, and proves an absence only in an outage.
+   */
+  public static final Span PARTIAL = new Span(1, 1);
+
   /** An owner replaces this with the moment at which it takes the evidence. */
   public static final Span ON_ARRIVAL = new Span(Long.MAX_VALUE, Long.MAX_VALUE);
 

@@ -28,7 +28,10 @@ public record Identity(Kind kind, String value) {
     WRITE('r'),
     /** Size, modification time and the weak ETag, if any. A bucket cannot be asked for it. */
     WEAK('w'),
-    FILE('f');
+    FILE('f'),
+
+    /** A hash of the bytes, in hex. All keys of a volume that have it share their blocks. */
+    CONTENT('c');
 
     private final char letter;
 
@@ -44,6 +47,11 @@ public record Identity(Kind kind, String value) {
     if (kind == Kind.ETAG && value.startsWith("W/")) {
       throw new IllegalArgumentException("a weak ETag is not an identity: " + value);
     }
+  }
+
+  /** Whether this is a hash of the bytes. */
+  public boolean isContent() {
+    return kind == Kind.CONTENT;
   }
 
   /** Returns the identity that a strong ETag is; null for a weak or an empty one. */

@@ -24,7 +24,8 @@ public record ObjectName(VolumeId volume, String key) {
 
   /**
    * Returns where this key's blocks go. That depends on the volume and the key, never on the
-   * identity, so the owners are known before any metadata is.
+   * identity, so the owners are known before any metadata is. A {@link Version} that is named by
+   * its content has a placement of its own.
    */
   public Placement placement() {
     return new Placement(Digest.of("place", volume.toString(), key));

@@ -6,6 +6,9 @@ import java.util.Objects;
  * One immutable content of one key: the same (volume, key, identity, size) names the same bytes for
  * ever. Everything cached is named by a version, so nothing cached is ever stale; only the question
  * which version is current can be.
+ *
+ * <p>If the identity is a hash of the content, the key has no part in the digest, the placement or
+ * equality: it only says where the origin has the bytes.
  */
 public final class Version {
   private static final String UNNAMED = "unnamed";
@@ -34,14 +37,15 @@ public final class Version {
     this.identity = identity;
     this.size = size;
     this.blockBytes = blockBytes;
-    this.digest =
-        Digest.of(
-            "version",
-            name.volume().toString(),
-            name.key(),
-            identity.toString(),
-            Long.toString(size));
-    this.placement = name.placement();
+    String bytes = Long.toString(size);
+    if (identity.isContent()) {
+      this.digest = Digest.of("content", name.volume().contentSpace(), identity.value(), bytes);
+      this.placement = new ObjectName.Placement(digest);
+    } else {
+      this.digest =
+          Digest.of("version", name.volume().toString(), name.key(), identity.toString(), bytes);
+      this.placement = name.placement();
+    }
     this.isNamed = true;
   }
 

@@ -19,6 +19,16 @@ public record VolumeId(Digest digest) {
         Digest.of("mount", location, endpoint, Integer.toString(blockBytes), identityMode));
   }
 
+  /** Returns the id of this volume's restricted view, which shares its blocks but no names. */
+  public VolumeId restricted() {
+    return new VolumeId(new Digest(digest.high(), ~digest.low()));
+  }
+
+  /** Returns the half of the id that a volume shares with its restricted view, as stores do. */
+  String contentSpace() {
+    return Long.toHexString(digest.high());
+  }
+
   public static VolumeId parse(String hex) {
     return new VolumeId(Digest.parse(hex));
   }

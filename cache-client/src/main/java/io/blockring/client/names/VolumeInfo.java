@@ -10,4 +10,11 @@ import java.time.Duration;
  * @param freshness how long an answer of the origin counts; zero when every open must ask
  */
 public record VolumeInfo(
-    String name, VolumeId id, int blockBytes, int replicas, Duration freshness) {}
+    String name, VolumeId id, int blockBytes, int replicas, Duration freshness) {
+  /**
+   * Returns the view of a Hub's volume that also has its gated repositories. Only members read it.
+   */
+  public VolumeInfo restricted() {
+    return new VolumeInfo(name, id.restricted(), blockBytes, replicas, freshness);
+  }
+}

@@ -8,6 +8,7 @@ import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.cluster.WireVersion;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.AdmitRequest;
 import io.blockring.wire.v1.BlockOffer;
@@ -28,6 +29,8 @@ import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.ObjectList;
 import io.blockring.wire.v1.OfferReply;
 import io.blockring.wire.v1.OfferedBlock;
+import io.blockring.wire.v1.OriginAnswer;
+import io.blockring.wire.v1.OriginQuestion;
 import io.blockring.wire.v1.PageChanges;
 import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.ResidencyReply;
@@ -211,6 +214,26 @@ public final class MemberClient extends ControlClient {
             .build();
     return callWatched(
         node, scope, (stub, reply) -> stub.fetchFirst(scoped, reply), FirstReply::getIsWorking);
+  }
+
+  /**
+   * Carries a question from a volume's origin to that of another member, and returns its answer.
+   */
+  public byte[] askOrigin(ControlAddress node, VolumeId volume, byte[] question, ReadScope scope)
+      throws ControlException {
+    OriginQuestion request =
+        OriginQuestion.newBuilder()
+            .setVolumeId(volume.toString())
+            .setQuestion(ByteString.copyFrom(question))
+            .setDeadlineMillis((int) scope.remainingMillis())
+            .build();
+    return this.<OriginAnswer>callWatched(
+            node,
+            scope,
+            (stub, reply) -> stub.askOrigin(request, reply),
+            OriginAnswer::getIsWorking)
+        .getAnswer()
+        .toByteArray();
   }
 
   /** Marks the keys of a write on a member, or ends the mark. */

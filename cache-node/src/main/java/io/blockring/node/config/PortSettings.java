@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Section {@code ports}: where this node listens. */
-public record PortSettings(String host, int s3, int blocks, int control, int admin) {
+public record PortSettings(String host, int s3, int blocks, int control, int admin, int hub) {
 
   public PortSettings {
     Map<Integer, String> taken = new HashMap<>();
@@ -16,6 +16,7 @@ public record PortSettings(String host, int s3, int blocks, int control, int adm
     take("blocks", blocks, taken);
     take("control", control, taken);
     take("admin", admin, taken);
+    checkPort("hub", hub); // Most nodes never open it.
   }
 
   private static void take(String key, int port, Map<Integer, String> taken) {

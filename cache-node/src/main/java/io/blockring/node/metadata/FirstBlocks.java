@@ -121,7 +121,11 @@ public final class FirstBlocks {
       throws OriginException {
     boolean isHere =
         expected != null && expected.size() > 0 && blocks.isHere().test(expected.block(0));
-    if (isHere || volume.localBucket() != null || mayBeHeldElsewhere(volume, name)) {
+    // A registry's blocks lie where their hash says, which only the answer tells.
+    if (isHere
+        || volume.localBucket() != null
+        || volume.registry() != null
+        || mayBeHeldElsewhere(volume, name)) {
       return head(volume, name.key(), scope);
     }
     long sent = clock.now();

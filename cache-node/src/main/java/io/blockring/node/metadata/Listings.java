@@ -60,7 +60,7 @@ public final class Listings {
       return client.list(volume, query.prefix(), query.startAfter(), query.maxKeys(), scope).page();
     }
     ListPage fresh =
-        query.delimiter().isEmpty() ? new Walk(volume, query, true, scope).page() : null;
+        query.delimiter().isEmpty() ? new Walk(volume, query, Pages.FRESH, scope).page() : null;
     return fresh != null ? fresh : load(volume, query, true, scope).page();
   }
 
@@ -79,7 +79,7 @@ public final class Listings {
           client.listKnown(volume, query.prefix(), query.startAfter(), query.maxKeys(), scope);
       return known == null ? null : known.page();
     }
-    return new Walk(volume, query, false, scope).page();
+    return new Walk(volume, query, Pages.KNOWN, scope).page();
   }
 
   /**
@@ -133,6 +133,14 @@ public final class Listings {
     if (volume == null) {
       throw new ReadException(
           ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
+    }
+    if (!volume.listsAll(Folder.ofKey(info.id(), query.prefix()))) {
+      // Only the pages know which names have been asked for.
+      ListPage page =
+          query.delimiter().equals("/")
+              ? list(info, query, scope)
+              : Objects.requireNonNull(new Walk(info, query, Pages.LISTED, scope).page());
+      return new Loaded(page, PageChanges.getDefaultInstance());
     }
     FutureTask<Loaded> request = new FutureTask<>(() -> ask(volume, query, scope));
     Supplier<Future<Loaded>> start =
@@ -204,19 +212,29 @@ public final class Listings {
     return new Loaded(listed, changes);
   }
 
+  /** The pages that a walk uses. */
+  private enum Pages {
+    /** Those of any age. */
+    KNOWN,
+    /** Those that are fresh already. */
+    FRESH,
+    /** Fresh ones, for which the origin is asked folder by folder. */
+    LISTED
+  }
+
   /** One page of a recursive listing, put together from the pages of the folders, depth first. */
   private final class Walk {
     private final VolumeInfo volume;
     private final Query query;
-    private final boolean mustBeFresh;
+    private final Pages used;
     private final ReadScope scope;
     private final List<ListPage.Entry> entries = new ArrayList<>();
     private long asOfEpochMillis = Long.MAX_VALUE;
 
-    Walk(VolumeInfo volume, Query query, boolean mustBeFresh, ReadScope scope) {
+    Walk(VolumeInfo volume, Query query, Pages used, ReadScope scope) {
       this.volume = volume;
       this.query = query;
-      this.mustBeFresh = mustBeFresh;
+      this.used = used;
       this.scope = scope;
     }
 
@@ -243,7 +261,9 @@ public final class Listings {
     private boolean walk(String prefix, Folders.@Nullable Listing first) throws ReadException {
       Folders.Listing part = first != null ? first : list(prefix, startOf(prefix));
       while (part != null
-          && (!mustBeFresh || part.valid().isPositive() || part.page().asOfEpochMillis() == 0)) {
+          && (used != Pages.FRESH
+              || part.valid().isPositive()
+              || part.page().asOfEpochMillis() == 0)) {
         ListPage page = part.page();
         if (page.asOfEpochMillis() != 0) {
           asOfEpochMillis = Math.min(asOfEpochMillis, page.asOfEpochMillis());
@@ -308,7 +328,9 @@ public final class Listings {
 
     private Folders.@Nullable Listing list(String prefix, String after) throws ReadException {
       int wanted = Math.min(MetadataClient.LISTING_NAMES, query.maxKeys() + 1 - entries.size());
-      return client.listKnown(volume, prefix, after, wanted, scope);
+      return used == Pages.LISTED
+          ? client.list(volume, prefix, after, wanted, scope)
+          : client.listKnown(volume, prefix, after, wanted, scope);
     }
 
     private void emit(ListPage.Entry entry) {

@@ -4,19 +4,25 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.OwnerCalls;
+import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.origin.OriginContext;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.RevocationRequest;
@@ -26,6 +32,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
 
@@ -54,6 +61,7 @@ public final class MetadataCache implements AutoCloseable {
   public final MetadataClient client;
 
   public final Listings listings;
+  public final Notes notes;
   final Refresher refresher;
   final PageHandoff handoff;
   private final PeriodicTask renewals;
@@ -101,6 +109,7 @@ public final class MetadataCache implements AutoCloseable {
     Resolver.Rules rules = new Resolver.Rules(volumes, freshness, marked, quorum, leases);
     resolver = new Resolver(pages, lookups, refresher, rules, clock, counters);
     listings = new Listings(volumes, client, pages, clock);
+    notes = new Notes(pages, members.calls(), this::ask, clock);
     members.cluster().onChange(this::follow);
   }
 
@@ -120,6 +129,28 @@ public final class MetadataCache implements AutoCloseable {
   private Revoked awaitRevocations(Routes.Member owner, RevocationRequest request)
       throws ControlException {
     return owner.isSelf() ? leases.await(request) : control.awaitRevocations(owner, request);
+  }
+
+  /** Returns the way from a volume's origin to that of the first owner of a folder. */
+  public OriginContext.Members originsOf(VolumeId volume) {
+    return (folder, question, deadlineNanos) -> {
+      ReadScope scope = new ReadScope(ReadScope.newTraceId(), TrafficClass.READ, deadlineNanos);
+      Shard shard = new Shard(new Folder(volume, folder), "", Folder.END);
+      try {
+        return calls
+            .first(
+                shard,
+                scope,
+                member ->
+                    member.isSelf()
+                        ? Optional.<byte[]>empty()
+                        : Optional.of(
+                            control.askOrigin(ControlAddress.of(member), volume, question, scope)))
+            .orElse(null);
+      } catch (ReadException e) {
+        return null; // A fault of the cluster only costs this node a request of its own.
+      }
+    };
   }
 
   /** Gives the mark of a write to an owner, which may be this node. */

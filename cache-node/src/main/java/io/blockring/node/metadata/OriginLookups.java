@@ -6,6 +6,7 @@ import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Shard;
@@ -116,8 +117,12 @@ final class OriginLookups {
     return keep(known, Fact.described(key, details, span));
   }
 
-  /** What a listing has brought. */
-  record Listed(Page page, boolean isInKeyOrder) {}
+  /**
+   * What a listing has brought.
+   *
+   * @param checksInBulk whether the next listing is a cheap way to check the same names again
+   */
+  record Listed(Page page, boolean checksInBulk) {}
 
   /**
    * Lists a part of a folder.
@@ -142,6 +147,11 @@ final class OriginLookups {
     Span span = new Span(sent, clock.now());
     Page page =
         Evidence.ofFolder(volume.id(), prefix, after, listed, span).slice("", range.through());
+    if (!volume.listsAll(page.folder())) {
+      List<Fact> facts = page.facts("", Folder.END);
+      Page partial = Page.of(page.folder(), page.after(), page.through(), Span.PARTIAL, facts);
+      return new Listed(keep(known, partial, span), false);
+    }
     return new Listed(keep(known, page, span), !listed.isSortedHere());
   }
 
@@ -170,6 +180,7 @@ final class OriginLookups {
     Version version = version(volume, fact);
     if (version == null
         || version.identity().kind() == Identity.Kind.VERSION_ID
+        || version.identity().isContent()
         || resident.getIfPresent(version.digest()) != null) {
       return true;
     }
@@ -203,7 +214,7 @@ final class OriginLookups {
     return true;
   }
 
-  private static @Nullable Version version(Volume volume, @Nullable Fact fact) {
+  static @Nullable Version version(Volume volume, @Nullable Fact fact) {
     ObjectMetadata known = fact == null ? null : fact.lastKnown();
     return fact == null || known == null
         ? null

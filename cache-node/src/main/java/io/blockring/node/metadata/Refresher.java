@@ -405,7 +405,7 @@ final class Refresher implements AutoCloseable {
           lookups.listing(
               volume, known, new Shard(folder, after, through), folder.prefix(), maxNames, scope);
       Page page = listed.page();
-      if (!listed.isInKeyOrder() || (page.size() > 0 && !confirms(page.fact(0)))) {
+      if (!listed.checksInBulk() || (page.size() > 0 && !confirms(page.fact(0)))) {
         singly.put(run.getFirst().range.folder(), true);
       }
       after = page.through();

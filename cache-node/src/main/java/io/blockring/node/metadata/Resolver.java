@@ -9,6 +9,7 @@ import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
@@ -211,6 +212,11 @@ public final class Resolver {
         }
         return known.reply().build();
       }
+      String rejection = need == Need.BIND ? rejection(known) : null;
+      if (rejection != null) {
+        OriginException refusal = new OriginException(OriginException.Kind.DENIED, rejection);
+        return known.reply().setIsOutage(false).setTrouble(ControlWire.wire(refusal)).build();
+      }
       if (!request.getAnew() && isFresh(known) && !mayBeGone(known)) {
         return fresh(known);
       }
@@ -225,6 +231,12 @@ public final class Resolver {
           counters.originWaitNanos.add(System.nanoTime() - startNanos);
         }
       }
+    }
+
+    /** A mount would serve a rejected version from its own file cache. */
+    private @Nullable String rejection(Known known) {
+      Version version = OriginLookups.version(volume, known.first().fact(name));
+      return version == null ? null : rules.volumes().rejection(version);
     }
 
     private PageReply renewed(Known known) {
@@ -409,6 +421,9 @@ public final class Resolver {
         if (isFresh(known)) {
           return fresh(known);
         }
+        if (isListing && !volume.listsAll(folder)) {
+          return known.reply().setIsDirect(true).build(); // It has the names that were asked for.
+        }
         if (found != null && (isListing ? found.listed() : found.fact(0).span()).sent() > begun) {
           PageReply terms = known.validity().terms();
           return with(terms, List.of(found)).setIsDirect(true).build();
@@ -483,6 +498,10 @@ public final class Resolver {
             && fact.span().sent() > terms.getNotBefore()) {
           asOfEpochMillis = fact.span().sent() / 1_000;
         }
+      }
+      if (volume.registry() != null && volume.listsAll(folder) && asOfEpochMillis == 0) {
+        // A commit never changes, so its listings and absences are as good as its entries.
+        asOfEpochMillis = known.first().listed().sent() / 1_000;
       }
       Outcome outcome = new Outcome(null, with(terms, stale).setIsStale(true).build());
       return stale.isEmpty() ? null : new LastKnown<>(outcome, asOfEpochMillis);

@@ -105,7 +105,7 @@ public final class BlockTiers implements FillTiers {
     asked.remove(block.key());
     Volume volume = volumes.of(block.version());
     if (volumes.isBypassed(block.version())) {
-      return volume.tiers();
+      return volumes.originTiers(block.version());
     }
     List<Tier> tiers = new ArrayList<>();
     tiers.add(new Tier("own SSD", ownDisks::readIfWorthWaiting));

@@ -2,8 +2,10 @@ package io.blockring.node.read;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire.Kind;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -15,6 +17,8 @@ import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,10 +33,18 @@ public final class NodeBlocks implements ServedBlocks {
   private final Fills fills;
   private final VolumeTable volumes;
   private final ReadCounters counters;
+  private final NameCheck names;
   // Suspicions beyond this limit are ignored: a reader that meets the block reports it again.
   private final Semaphore checks = new Semaphore(8);
 
-  public NodeBlocks(BlockStore store, Fills fills, VolumeTable volumes, ReadCounters counters) {
+  /** See {@link ServedBlocks#checkName}. */
+  public interface NameCheck {
+    @Nullable CompletionStage<Optional<Answer>> check(Version version, ReadScope scope);
+  }
+
+  public NodeBlocks(
+      BlockStore store, Fills fills, VolumeTable volumes, ReadCounters counters, NameCheck names) {
+    this.names = names;
     this.counters = counters;
     this.store = store;
     this.fills = fills;
@@ -47,6 +59,11 @@ public final class NodeBlocks implements ServedBlocks {
   public int blockBytes(VolumeId volume) {
     Volume bound = volumes.byId(volume);
     return bound == null ? -1 : bound.info().blockBytes();
+  }
+
+  @Override
+  public @Nullable CompletionStage<Optional<Answer>> checkName(Version version, ReadScope scope) {
+    return names.check(version, scope);
   }
 
   @Override

@@ -74,7 +74,7 @@ public final class NodeReads implements BlockSource {
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     Version version = range.version();
-    List<Tier> tiers = volumes.isBypassed(version) ? volumes.of(version).tiers() : path;
+    List<Tier> tiers = volumes.isBypassed(version) ? volumes.originTiers(version) : path;
     return ReadPath.read(tiers, range, sink, scope);
   }
 

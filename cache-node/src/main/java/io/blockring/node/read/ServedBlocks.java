@@ -2,14 +2,18 @@ package io.blockring.node.read;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.store.BlockLease;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** What the block port asks of its node. No method blocks, so an event loop may call them. */
@@ -21,6 +25,15 @@ public interface ServedBlocks extends ReadAhead.Owners {
    * @return -1 when this node does not know the volume
    */
   int blockBytes(VolumeId volume);
+
+  /**
+   * Checks that a client's key really has the hash that the client names.
+   *
+   * @return null when nothing has to be checked; else it completes with why the client is refused
+   */
+  default @Nullable CompletionStage<Optional<Answer>> checkName(Version version, ReadScope scope) {
+    return null;
+  }
 
   /**
    * Leases the block of a range. Returns null when the block is not here, or its volume is

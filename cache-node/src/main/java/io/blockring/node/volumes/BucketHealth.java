@@ -30,9 +30,6 @@ import org.slf4j.LoggerFactory;
  * request can fail because of its key or its deadline. Safe for many threads.
  */
 public final class BucketHealth {
-  /** The probe reads this key. The expected answer is 404. */
-  public static final String PROBE_KEY = ".blockring-probe";
-
   /** The usual time that the bucket has to answer a probe. */
   public static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -131,7 +128,7 @@ public final class BucketHealth {
    */
   public static void probe(Origin origin, long deadlineNanos) throws OriginException {
     try {
-      origin.getFirst(PROBE_KEY, 1, deadlineNanos).close();
+      origin.getFirst(Origin.PROBE_KEY, 1, deadlineNanos).close();
     } catch (OriginException e) {
       if (e.kind() != Kind.UNAVAILABLE
           || !e.isOfOrigin()
@@ -139,7 +136,7 @@ public final class BucketHealth {
         throw e;
       }
       try {
-        origin.list(PROBE_KEY, "", "", 1, deadlineNanos);
+        origin.list(Origin.PROBE_KEY, "", "", 1, deadlineNanos);
       } catch (OriginException _) {
         throw e;
       }

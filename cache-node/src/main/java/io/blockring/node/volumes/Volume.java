@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
@@ -13,6 +14,7 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSource;
 import io.blockring.origin.PersistentSource;
+import io.blockring.origin.Registry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,8 @@ public final class Volume implements AutoCloseable {
   private final @Nullable LocalBucket localBucket;
   private final BucketHealth health;
   private final List<Tier> tiers;
+  private final @Nullable Registry registry;
+  private final @Nullable Volume restricted;
 
   /** Takes over the origin and the local bucket, and closes them with itself. */
   public Volume(
@@ -35,6 +39,24 @@ public final class Volume implements AutoCloseable {
       Origin origin,
       @Nullable LocalBucket localBucket,
       BucketHealth health) {
+    this(info, settings, origin, null, localBucket, health);
+  }
+
+  /**
+   * @param restrictedOrigin see {@link Registry#restricted}; null for another kind of origin
+   */
+  Volume(
+      VolumeInfo info,
+      VolumeSettings settings,
+      Origin origin,
+      @Nullable Origin restrictedOrigin,
+      @Nullable LocalBucket localBucket,
+      BucketHealth health) {
+    this.restricted =
+        restrictedOrigin == null
+            ? null
+            : new Volume(info.restricted(), settings, restrictedOrigin, null, health);
+    this.registry = origin.unwrap(Registry.class);
     this.info = info;
     this.settings = settings;
     this.origin = origin;
@@ -45,7 +67,8 @@ public final class Volume implements AutoCloseable {
     // Fills that wait for a hanging bucket would hold the buffers that resident blocks need.
     BlockSource guarded =
         (range, sink, scope) -> {
-          OriginException refusal = health.totalOutage();
+          boolean isFree = registry != null && !range.version().identity().isContent();
+          OriginException refusal = isFree ? null : health.totalOutage();
           return refusal != null ? OriginSource.answer(refusal) : source.read(range, sink, scope);
         };
     Tier last = new Tier(settings.isMirror() ? "source region" : "bucket", guarded);
@@ -55,7 +78,8 @@ public final class Volume implements AutoCloseable {
 
   /** Returns this volume with other settings. Both share the connections, so close only one. */
   Volume with(VolumeSettings changed) {
-    return new Volume(changed.info(name()), changed, origin, localBucket, health);
+    Origin hidden = restricted == null ? null : restricted.origin;
+    return new Volume(changed.info(name()), changed, origin, hidden, localBucket, health);
   }
 
   public String name() {
@@ -78,6 +102,24 @@ public final class Volume implements AutoCloseable {
   /** The origin whose versions count. For a mirror, that is the source region's. */
   public Origin origin() {
     return origin;
+  }
+
+  /** Returns the origin as a registry; null when it is none. */
+  public @Nullable Registry registry() {
+    return registry;
+  }
+
+  /**
+   * Returns the view with the repositories that need a reader's own credential; null unless the
+   * origin is a registry. No name leads to that view, so only members can ask about it.
+   */
+  public @Nullable Volume restricted() {
+    return restricted;
+  }
+
+  /** See {@link Registry#listsAll}. A bucket lists all keys. */
+  public boolean listsAll(Folder folder) {
+    return registry == null || registry.listsAll(folder.prefix());
   }
 
   /** A mirror's bucket in this region; null when the volume has none. */

@@ -1,6 +1,7 @@
 package io.blockring.node.volumes;
 
 import io.blockring.client.flow.Breaker;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.TierName;
 import io.blockring.mirror.LocalBucket;
 import io.blockring.node.config.AllowedOrigins;
@@ -11,11 +12,14 @@ import io.blockring.origin.BudgetedOrigin;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginBudget;
+import io.blockring.origin.OriginContext;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
+import io.blockring.origin.Registry;
 import java.time.Duration;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Opens volumes: it connects their settings to the origins that they name. */
@@ -29,11 +33,18 @@ public final class VolumeFactory {
   private final NodeSettings settings;
   private final Budgets budgets;
   private final int largestBlock;
+  private final Function<VolumeId, OriginContext.Members> members;
 
   /**
    * @param largestBlock the size of this node's buffers, in bytes
+   * @param members gives the way to the other members' origins of a volume
    */
-  public VolumeFactory(NodeSettings settings, Budgets budgets, int largestBlock) {
+  public VolumeFactory(
+      NodeSettings settings,
+      Budgets budgets,
+      int largestBlock,
+      Function<VolumeId, OriginContext.Members> members) {
+    this.members = members;
     this.settings = settings;
     this.budgets = budgets;
     this.largestBlock = largestBlock;
@@ -46,7 +57,9 @@ public final class VolumeFactory {
    */
   Volume open(String name, VolumeSettings set) {
     OriginCounters counted = budgets.counters(name, Volume.tierOf(set));
-    Origin origin = Origins.open(set.authoritativeOrigin().settings(settings, set), counted);
+    OriginSettings place = set.authoritativeOrigin().settings(settings, set);
+    OriginContext context = new OriginContext(members.apply(set.id()), () -> copies(set));
+    Origin origin = place.location().provider().open(place, counted, context);
     try {
       BucketHealth health =
           new BucketHealth(
@@ -56,10 +69,13 @@ public final class VolumeFactory {
               set.isMirror() ? set.mirror().sourceTimeout() : BucketHealth.PROBE_TIMEOUT,
               set.staleIfError(),
               System::nanoTime);
+      OriginBudget budget = budget(name, set);
+      Registry registry = origin.unwrap(Registry.class);
       return new Volume(
           set.info(name),
           set,
-          new BudgetedOrigin(origin, budget(name, set)),
+          new BudgetedOrigin(origin, budget),
+          registry == null ? null : new BudgetedOrigin(registry.restricted(), budget),
           set.isMirror() && set.origin().isGiven() ? localBucket(name, set) : null,
           health);
     } catch (RuntimeException e) {
@@ -119,7 +135,11 @@ public final class VolumeFactory {
    * @return null when nothing is to be copied there; the caller closes it
    */
   public @Nullable Copies writer(VolumeSettings set) {
-    if (!set.isMirror() || !set.origin().isGiven() || !set.mirror().replicate()) {
+    return set.mirror().replicate() ? copies(set) : null;
+  }
+
+  private @Nullable Copies copies(VolumeSettings set) {
+    if (!set.isMirror() || !set.origin().isGiven()) {
       return null;
     }
     OriginSettings usual = set.origin().settings(settings, set);

@@ -4,12 +4,18 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.Tier;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +29,9 @@ public final class VolumeTable {
 
   /** The end of each bypass on the wall clock, by the name of its volume. */
   private volatile Map<String, Long> bypassedUntilMillis = Map.of();
+
+  /** The versions whose bytes did not match their hashes. */
+  private volatile Set<Version> rejected = Set.of();
 
   // The oldest is first.
   @GuardedBy("this")
@@ -40,6 +49,9 @@ public final class VolumeTable {
     Map<VolumeId, Volume> byId = new LinkedHashMap<>();
     left.forEach(volume -> byId.put(volume.id(), volume));
     byName.values().forEach(volume -> byId.put(volume.id(), volume));
+    List.copyOf(byId.values()).stream()
+        .flatMap(volume -> Stream.ofNullable(volume.restricted()))
+        .forEach(view -> byId.put(view.id(), view));
     return new Contents(byName, byId);
   }
 
@@ -117,11 +129,40 @@ public final class VolumeTable {
     bypassedUntilMillis = untilEpochMillis;
   }
 
-  /** Whether reads of this version go straight to its volume's buckets now. */
+  /** No port serves these versions, and it serves all others. */
+  public void reject(Set<Version> versions) {
+    rejected = Set.copyOf(versions);
+  }
+
+  /** Returns why no port serves a version; null for any other version. */
+  public @Nullable String rejection(Version version) {
+    return rejected.contains(version)
+        ? "its bytes did not match its hash, so it is not served until cachectl purge forgets it"
+        : null;
+  }
+
+  /** Whether reads of this version skip all caches now, and ask only {@link #originTiers}. */
   public boolean isBypassed(Version version) {
     Map<String, Long> until = bypassedUntilMillis;
-    return !until.isEmpty()
-        && until.getOrDefault(of(version).name(), 0L) > System.currentTimeMillis();
+    return rejected.contains(version)
+        || (!until.isEmpty()
+            && until.getOrDefault(of(version).name(), 0L) > System.currentTimeMillis());
+  }
+
+  /** Returns the tiers below the cluster. Those of a rejected version only refuse. */
+  public List<Tier> originTiers(Version version) {
+    String why = rejection(version);
+    if (why == null) {
+      return of(version).tiers();
+    }
+    Answer refusal = new Answer.OriginTrouble(OriginException.Kind.DENIED, why, Duration.ZERO);
+    return List.of(new Tier("bucket", (_, _, _) -> refusal));
+  }
+
+  /** Whether an id is that of a {@linkplain Volume#restricted restricted view}. */
+  public boolean isRestricted(VolumeId id) {
+    Volume open = byId(id.restricted());
+    return open != null && open.restricted() != null;
   }
 
   /** Returns them in the order of their names. */

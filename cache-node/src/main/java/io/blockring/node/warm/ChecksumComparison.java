@@ -12,14 +12,16 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.origin.ContentHash;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.warmup.WarmupResult;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Compares objects, as readers get them, with the checksums that their buckets keep of them. */
+/** Compares objects, as readers get them, with the checksums or hashes that their origins keep. */
 public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
   /** The size of one read. Each read has its own deadline, so an object may have any size. */
   private static final int READ_BYTES = 64 << 20;
@@ -31,11 +33,32 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
     OpenObject object =
         namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, scope(traceId));
     Version version = object.version();
+    ContentHash hash = version == null ? null : ContentHash.begin(version);
+    if (hash != null) {
+      read(object, hash::add, traceId);
+      String difference = hash.difference();
+      return difference == null
+          ? WarmupResult.OK
+          : new WarmupResult(WarmupResult.Outcome.DIFFERENT, difference);
+    }
     ObjectChecksum expected = version == null ? null : checksum(version);
     if (expected == null) {
       return WarmupResult.NO_CHECKSUM;
     }
-    Summing sink = new Summing(expected.algorithm().begin());
+    ObjectChecksum.Sum sum = expected.algorithm().begin();
+    read(object, sum::add, traceId);
+    String found = sum.value();
+    String difference =
+        "%s of the cached bytes is %s, the bucket has %s"
+            .formatted(expected.algorithm(), found, expected.value());
+    return found.equals(expected.value())
+        ? WarmupResult.OK
+        : new WarmupResult(WarmupResult.Outcome.DIFFERENT, difference);
+  }
+
+  private void read(OpenObject object, Consumer<ByteBuffer> sum, String traceId)
+      throws ReadException {
+    Summing sink = new Summing(sum);
     for (long offset = 0; offset < object.size(); offset += READ_BYTES) {
       long length = Math.min(READ_BYTES, object.size() - offset);
       try {
@@ -44,13 +67,6 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
         throw new IllegalStateException("adding up in memory cannot fail", e);
       }
     }
-    String found = sink.sum.value();
-    String difference =
-        "%s of the cached bytes is %s, the bucket has %s"
-            .formatted(expected.algorithm(), found, expected.value());
-    return found.equals(expected.value())
-        ? WarmupResult.OK
-        : new WarmupResult(WarmupResult.Outcome.DIFFERENT, difference);
   }
 
   private static ReadScope scope(String traceId) {
@@ -73,10 +89,10 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
 
   /** Feeds the bytes that it receives into a checksum. */
   private static final class Summing implements ByteSink {
-    private final ObjectChecksum.Sum sum;
+    private final Consumer<ByteBuffer> sum;
     private final ByteBuffer buffer = ByteBuffer.allocate(256 << 10);
 
-    Summing(ObjectChecksum.Sum sum) {
+    Summing(Consumer<ByteBuffer> sum) {
       this.sum = sum;
     }
 
@@ -87,7 +103,7 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
 
     @Override
     public void commit(int bytes, TierName tier) {
-      sum.add(buffer.slice(0, bytes));
+      sum.accept(buffer.slice(0, bytes));
     }
   }
 }

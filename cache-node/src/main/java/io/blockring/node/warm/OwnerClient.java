@@ -54,6 +54,7 @@ public record OwnerClient(
     Namespace namespace,
     Listings listings,
     ChecksumComparison comparison,
+    HashChecks hashes,
     int replicas,
     @Nullable Absences absences)
     implements WarmupCluster {
@@ -70,19 +71,28 @@ public record OwnerClient(
       MemberClient control,
       Namespace namespace,
       Listings listings,
-      ChecksumComparison comparison) {
-    this(cluster, control, namespace, listings, comparison, 1, null);
+      ChecksumComparison comparison,
+      HashChecks hashes) {
+    this(cluster, control, namespace, listings, comparison, hashes, 1, null);
   }
 
   @Override
   public OwnerClient withReplicas(int wanted) {
-    return new OwnerClient(cluster, control, namespace, listings, comparison, wanted, absences);
+    return new OwnerClient(
+        cluster, control, namespace, listings, comparison, hashes, wanted, absences);
   }
 
   @Override
   public OwnerClient forGate() {
     return new OwnerClient(
-        cluster, control, namespace, listings, comparison, replicas, new Absences(cluster.view()));
+        cluster,
+        control,
+        namespace,
+        listings,
+        comparison,
+        hashes,
+        replicas,
+        new Absences(cluster.view()));
   }
 
   @Override
@@ -164,7 +174,23 @@ public record OwnerClient(
 
   @Override
   public WarmupResult compare(String path, ReadScope scope) throws ReadException {
-    return comparison.of(path, scope.traceId());
+    return hashes.record(path, comparison.of(path, scope.traceId()), scope);
+  }
+
+  @Override
+  public WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope)
+      throws ReadException {
+    return hashes.check(entry, mayCompute, scope);
+  }
+
+  @Override
+  public boolean hasHashes(String path) {
+    return hashes.applyTo(path);
+  }
+
+  @Override
+  public @Nullable String rejection(ListPage.Entry entry) {
+    return hashes.rejection(entry);
   }
 
   @Override

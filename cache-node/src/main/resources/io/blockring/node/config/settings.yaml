@@ -62,6 +62,10 @@ ports:
   # Admin HTTP: API, metrics, health, for people and tools.
   admin: 7073                   # 0 to 65535
 
+  # The Hub endpoint, for HF_ENDPOINT. It opens only if a volume or security.declaredOrigins has hf://. Whoever reaches
+  # it reads the allowed public repositories.
+  hub: 7074                     # 0 to 65535
+
 # How the S3 port presents itself to clients.
 s3:
   # VOLUME.DOMAIN is a virtual-host address of a volume; your DNS must lead *.DOMAIN to the nodes. A host name without
@@ -89,7 +93,7 @@ security:
   # The node reads it again when it changes. Empty: events come with an operator's key.
   eventsSecretFile: ""
 
-  # TLS of the S3 and admin ports.
+  # TLS of the S3, Hub and admin ports.
   tls:
     # PEM file of the certificate and its chain. The node reads it again when it changes. Empty: plain HTTP.
     certificate: ""
@@ -230,10 +234,10 @@ volumes:
   NAME:
     # The volume's own bucket or directory. May be left out when source is there: a mirror without a bucket of its own.
     origin: &place
-      # Where the bytes are, such as s3://BUCKET, s3://BUCKET/PREFIX or file:///DIR.
+      # Where the bytes are, such as s3://BUCKET, s3://BUCKET/PREFIX, file:///DIR, or hf:// for the Hugging Face Hub.
       url: ""
 
-      # URL of the S3 endpoint. Empty: the endpoint of AWS for the region.
+      # URL of the S3 endpoint or of the Hub. Empty: the endpoint of AWS for the region, or huggingface.co.
       endpoint: ""
 
       # The keys of every provider of origins: settings.yaml

@@ -30,7 +30,8 @@ class SettingsTest {
   void defaults_alone_make_a_node_on_loopback() throws Exception {
     NodeSettings settings = Settings.read(List.of(), Map.of());
 
-    assertThat(settings.ports()).isEqualTo(new PortSettings("127.0.0.1", 7070, 7071, 7072, 7073));
+    assertThat(settings.ports())
+        .isEqualTo(new PortSettings("127.0.0.1", 7070, 7071, 7072, 7073, 7074));
     assertThat(settings.cluster().grace()).isEqualTo(Duration.ofMinutes(10));
     assertThat(settings.node().weight()).isEqualTo("auto");
     assertThat(settings.weightUnits()).isEqualTo(10);
@@ -107,7 +108,7 @@ class SettingsTest {
                 "BLOCKRING_VOLUMES_A_B_BLOCK_BYTES", "1MiB",
                 "BLOCKRING_CLUSTER_JOIN", "one:1, two:2"));
 
-    assertThat(settings.ports()).isEqualTo(new PortSettings("127.0.0.1", 1, 22, 33, 7073));
+    assertThat(settings.ports()).isEqualTo(new PortSettings("127.0.0.1", 1, 22, 33, 7073, 7074));
     assertThat(volume(settings, "a.b").blockBytes()).isEqualTo(new ByteSize(1 << 20));
     assertThat(volume(settings, "a.b").origin().options()).containsEntry("region", "there");
     assertThat(settings.cluster().join().stream().map(JoinEntry::toString))
@@ -119,7 +120,7 @@ class SettingsTest {
     String file = yaml("ports: {s3: 1, blocks: 2}").toString();
 
     assertThat(Settings.read(List.of(file, "--ports.blocks=3"), Map.of()).ports())
-        .isEqualTo(new PortSettings("127.0.0.1", 1, 3, 7072, 7073));
+        .isEqualTo(new PortSettings("127.0.0.1", 1, 3, 7072, 7073, 7074));
   }
 
   @Test

@@ -101,7 +101,8 @@ class LocalCopiesTest {
         new BlockPort(
             BlockPortSettings.defaults(),
             new PeerAdmission.Everyone(),
-            new NodeBlocks(ownersStore, ownersFills, volumes, new ReadCounters(_ -> _ -> {})),
+            new NodeBlocks(
+                ownersStore, ownersFills, volumes, new ReadCounters(_ -> _ -> {}), (_, _) -> null),
             () -> "",
             _ -> {});
     parts.push(port);

@@ -10,6 +10,7 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
+import io.blockring.origin.OriginContext;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,7 @@ class LiveVolumesTest {
             new LiveVolumes(
                 "a",
                 declared,
-                new VolumeFactory(settings, budgets, 4 << 20),
+                new VolumeFactory(settings, budgets, 4 << 20, _ -> OriginContext.ALONE.members()),
                 table,
                 TestVolumes.mirrors(cluster, clusterState),
                 all -> {

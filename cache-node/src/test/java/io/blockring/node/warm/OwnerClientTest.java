@@ -111,7 +111,9 @@ class OwnerClientTest {
             members.control,
             NAMESPACE,
             metadata.listings,
-            new ChecksumComparison(NAMESPACE, volumes));
+            new ChecksumComparison(NAMESPACE, volumes),
+            new HashChecks(
+                NAMESPACE, volumes, metadata.notes, state, members.a::view, members.control));
   }
 
   @AfterEach

@@ -40,7 +40,9 @@ final class GateCommand implements Callable<Integer> {
   private final Invocation invocation;
   private String lastLine = "";
 
-  @Parameters(paramLabel = "PATH", description = "A file or a folder, as /models/sd.")
+  @Parameters(
+      paramLabel = "PATH",
+      description = "A file or a folder, as /models/sd, or hf://ORG/MODEL[@REVISION].")
   private String path = "";
 
   @Option(names = "--include", paramLabel = "PATTERN", description = "As for the warm-up.")
@@ -48,6 +50,11 @@ final class GateCommand implements Callable<Integer> {
 
   @Option(names = "--exclude", paramLabel = "PATTERN", description = "As for the warm-up.")
   private List<String> exclude = List.of();
+
+  @Option(
+      names = "--verified",
+      description = "Also demand that a warm-up has compared each file of the Hub with its hash.")
+  private boolean isVerified;
 
   @Option(names = "--once", description = "Exit after one check, as a probe does.")
   private boolean isOnce;
@@ -129,7 +136,8 @@ final class GateCommand implements Callable<Integer> {
         Request.get("gate")
             .with("path", path)
             .with("include", String.join("\n", include))
-            .with("exclude", String.join("\n", exclude));
+            .with("exclude", String.join("\n", exclude))
+            .with("verified", isVerified ? "1" : "0");
     long since = System.nanoTime();
     long answered = since;
     for (int attempt = 1; ; attempt++) {
@@ -190,6 +198,7 @@ final class GateCommand implements Callable<Integer> {
       case "fits" -> "closed: " + amounts + "; a warm-up has to fetch the rest";
       case "does_not_fit" -> "closed: " + amounts + "; the rest does not fit" + why;
       case "not_found" -> "closed: no bytes are at or below " + path;
+      case "different" -> "closed: " + failures.getFirst().text("path") + why;
       case "checking" -> "closed: no check of " + path + " has ended within --timeout";
       default -> "closed: " + path + " could not be checked" + why;
     };

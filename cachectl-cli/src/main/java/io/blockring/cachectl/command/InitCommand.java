@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "  cachectl init",
-      "  cachectl init --bucket s3://acme-models --disks /nvme --members gpu-01,gpu-02,gpu-03"
+      "  cachectl init --bucket s3://acme-models --disks /nvme --members gpu-01,gpu-02,gpu-03",
+      "  cachectl init --hub sentence-transformers/*,Qwen/* --disks /nvme"
     })
 final class InitCommand implements Callable<Integer> {
   private final Invocation invocation;
@@ -67,6 +68,13 @@ final class InitCommand implements Callable<Integer> {
   /** The name that version 0.2 gave to {@code --volume}. */
   @Option(names = "--mount", hidden = true)
   private @Nullable String oldVolume;
+
+  @Option(
+      names = "--hub",
+      paramLabel = "REPOSITORY,...",
+      description =
+          "Also serve these repositories of the Hugging Face Hub, as org/model, org/* or *. With it, --bucket may be left out.")
+  private String hub = "";
 
   @Option(
       names = "--disks",
@@ -126,12 +134,16 @@ final class InitCommand implements Callable<Integer> {
       if (!namespace.isEmpty()) {
         members = new ChartFiles(namespace).service();
       }
-      if (bucket.isEmpty()) {
+      if (bucket.isEmpty() && hub.isEmpty()) {
         askQuestions();
       }
       Installation installation =
           new Installation(
-              new Installation.Bucket(volume, bucket, endpoint, region, isPathStyle, readKey()),
+              bucket.isEmpty() && !hub.isEmpty()
+                  ? null
+                  : new Installation.Bucket(
+                      volume, bucket, endpoint, region, isPathStyle, readKey()),
+              hub,
               split(disks).stream().map(Installation.Disk::parse).toList(),
               split(members),
               isNetworkTrusted);
@@ -200,7 +212,7 @@ final class InitCommand implements Callable<Integer> {
               + " Move a server's folder away, run init again, and compare the two");
     }
     if (!isCheckSkipped) {
-      BucketCheck.run(directory.installation().bucket(), invocation.environment());
+      BucketCheck.run(directory.installation(), invocation.environment());
     }
     if (keyFile.isEmpty() && bucket.startsWith("s3://")) {
       invocation
@@ -264,7 +276,16 @@ final class InitCommand implements Callable<Integer> {
     out.println("  cachectl --context blockring status");
     out.printf(
         "%nRead on a server, with the S3 key in %s or from a mount:%n", root.resolve("s3.env"));
-    out.printf("  sudo systemctl enable --now blockring-mount@%1$s  # /mnt/%1$s%n", volume);
+    out.printf(
+        "  sudo systemctl enable --now blockring-mount@%1$s  # /mnt/%1$s%n",
+        bucket.isEmpty() ? "hub" : volume);
+    if (!hub.isEmpty()) {
+      out.println("\nLoad models by their names on a server (docs/operate/hub.md):");
+      out.println(
+          installation.isEncrypted()
+              ? "  export HF_ENDPOINT=https://127.0.0.1:7074 SSL_CERT_FILE=/etc/blockring/ca.pem REQUESTS_CA_BUNDLE=/etc/blockring/ca.pem"
+              : "  export HF_ENDPOINT=http://127.0.0.1:7074");
+    }
   }
 
   private static String forShell(Path path) {

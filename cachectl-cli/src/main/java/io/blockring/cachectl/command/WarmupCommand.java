@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "  cachectl warmup /models/sd --dry-run",
       "  cachectl warmup /models/sd --wait",
+      "  cachectl warmup hf://sentence-transformers/all-MiniLM-L6-v2@main --wait",
       "  cachectl warmup /data/imagenet --freshness 24h",
       "  cachectl warmup /models/sd --name sd --keep --pin --include *.safetensors",
       "  cachectl warmup --from-file list.txt --rate 5GB/s --wait --timeout 15m --min-resident"
@@ -55,7 +56,10 @@ final class WarmupCommand implements Callable<Integer> {
 
   @Mixin private final Waiting waiting;
 
-  @Parameters(arity = "0..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "PATH",
+      description = "/VOLUME, /VOLUME/PREFIX, or hf://ORG/MODEL[@REVISION].")
   private List<String> paths = List.of();
 
   @Option(
@@ -157,6 +161,7 @@ final class WarmupCommand implements Callable<Integer> {
     AdminClient client = waiting.client();
     Json answer = client.ask(Request.post(body(), "warmups"));
     if (waiting.isWanted() || isDryRun) {
+      showCommits(answer);
       WarmupView view = new WarmupView(invocation);
       Json last = view.follow(client, waiting, answer);
       ExitCode end = view.end(last);
@@ -164,6 +169,16 @@ final class WarmupCommand implements Callable<Integer> {
     }
     invocation.print(answer, List.of(answer), WarmupView.columns());
     return 0;
+  }
+
+  /** The node has put the folder of a commit in the place of each repository's name. */
+  private void showCommits(Json warmup) throws CommandFailure {
+    List<String> stored = warmup.object("set").texts("paths");
+    for (int i = 0; i < paths.size() && !invocation.isJson(); i++) {
+      if (paths.get(i).contains("://")) {
+        invocation.err().println(paths.get(i) + " is " + stored.get(i));
+      }
+    }
   }
 
   private ParameterException refused(String message) {

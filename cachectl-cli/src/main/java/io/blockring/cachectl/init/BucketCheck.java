@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Tries a bucket with {@code cachectl serve --check}, and so with a node's own S3 client. */
+/** Tries the origins with {@code cachectl serve --check}, and so with a node's own clients. */
 public final class BucketCheck {
   /** The check has a shorter deadline of its own, but a source tree may build the node first. */
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
@@ -18,9 +18,12 @@ public final class BucketCheck {
   private BucketCheck() {}
 
   /** Prints the findings to standard error, and fails unless the bucket can be listed and read. */
-  public static void run(Installation.Bucket bucket, Environment environment)
+  public static void run(Installation installation, Environment environment)
       throws IOException, InterruptedException, CommandFailure {
-    environment.err().println("Trying " + bucket.url() + " ...");
+    Installation.Bucket bucket = installation.bucket();
+    String hub = installation.hub().isEmpty() ? "" : " or the Hub";
+    String origins = bucket == null ? "the Hub" : bucket.url() + hub;
+    environment.err().println("Trying " + origins.replace(" or ", " and ") + " ...");
     String launcher = environment.variables().getOrDefault("CACHECTL_LAUNCHER", "cachectl");
     Path directory = Files.createTempDirectory("cachectl-init");
     Path key = directory.resolve("bucket.key");
@@ -28,8 +31,8 @@ public final class BucketCheck {
     Path findings = directory.resolve("findings");
     // These run in reverse order, and after Ctrl-C too.
     List.of(directory, key, settings, findings).forEach(path -> path.toFile().deleteOnExit());
-    SecretFile.create(key, bucket.key());
-    SecretFile.create(settings, bucket.settings(directory.toString()));
+    SecretFile.create(key, installation.bucketKey());
+    SecretFile.create(settings, installation.volumes(directory.toString()));
     Process check =
         new ProcessBuilder(launcher, "serve", "--check", "--config=" + settings)
             .redirectErrorStream(true)
@@ -41,7 +44,7 @@ public final class BucketCheck {
       if (!isReadable) {
         throw new CommandFailure(
             ExitCode.UNAVAILABLE,
-            bucket.url()
+            origins
                 + " cannot be read, so nothing was written. Check --bucket-key, --endpoint, --region and --path-style, or add --no-check if only the servers reach the bucket. A wrong setting then shows only when the nodes run: check them with cachectl doctor");
       }
     } finally {

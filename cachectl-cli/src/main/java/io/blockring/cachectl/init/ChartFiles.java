@@ -68,10 +68,13 @@ public record ChartFiles(String namespace) {
                     "{path: %s, budget: %s}"
                         .formatted(Path.of(disk.path()).getParent(), disk.budget()))
             .toList();
+    Installation.Bucket bucket = installation.bucket();
     return "# Written by cachectl init; holds no secret. All keys: packaging/helm/values.yaml.\n"
-        + "trustedNetwork: %s\ndisks: %s\nsettings:\n"
-            .formatted(installation.isNetworkTrusted(), disks)
-        + installation.bucket().settings(Installation.ETC).indent(2);
+        + "trustedNetwork: %s\ndisks: %s\n".formatted(installation.isNetworkTrusted(), disks)
+        + (installation.hub().isEmpty() ? "" : "hub: '" + installation.hub() + "'\n")
+        + (bucket == null
+            ? ""
+            : "settings:\n  volumes:\n" + bucket.settings(Installation.ETC).indent(2));
   }
 
   private static String read(InitDirectory directory, String name) throws IOException {

@@ -83,8 +83,8 @@ public record InitDirectory(Path root, Installation installation) {
         etc.resolve("mount.env"), "MOUNT_CONNECTION=--node=" + nodes + " " + credentials + "\n");
     SecretFile.create(etc.resolve("node.yaml"), installation.settings(server));
     copy("keys.yaml", etc);
-    if (!installation.bucket().key().isEmpty()) {
-      SecretFile.create(etc.resolve("bucket.key"), installation.bucket().key());
+    if (!installation.bucketKey().isEmpty()) {
+      SecretFile.create(etc.resolve("bucket.key"), installation.bucketKey());
     }
     List<String> disks = installation.disks().stream().map(Installation.Disk::path).toList();
     SecretFile.create(draft.resolve("install.sh"), INSTALL.formatted(String.join(" ", disks)));

@@ -3,19 +3,32 @@ package io.blockring.cachectl.init;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What an operator wants installed. Values go into YAML, shell and unit files, so the constructors
  * throw {@link IllegalArgumentException} for characters that mean something there.
  *
+ * @param bucket null for a cluster that serves only the Hub
+ * @param hub the repositories of the volume {@code /hub}, with commas; empty for no such volume
  * @param members DNS names or IPv4 addresses; empty for one machine that listens on loopback
  * @param disks the same on every server; empty for a node's default
  */
 public record Installation(
-    Bucket bucket, List<Disk> disks, List<String> members, boolean isNetworkTrusted) {
+    @Nullable Bucket bucket,
+    String hub,
+    List<Disk> disks,
+    List<String> members,
+    boolean isNetworkTrusted) {
   static final String ETC = "/etc/blockring";
 
   public Installation {
+    require(
+        "--hub", hub, "([\\w./*-]+(,[\\w./*-]+)*)?", "repositories as in org/model,org/*, or *");
+    if (bucket != null && !hub.isEmpty()) {
+      require(
+          "--volume", bucket.volume(), "(?!hub$).*", "another name, because --hub takes this one");
+    }
     for (String member : members) {
       require(
           "--members",
@@ -46,11 +59,10 @@ public record Installation(
     }
 
     /**
-     * Returns the section {@code volumes} for a node that finds {@code bucket.key} in this
-     * directory.
+     * Returns this volume's settings for a node that finds {@code bucket.key} in this directory.
      */
     String settings(String directory) {
-      return "volumes:\n  %s:\n    origin:\n      url: %s\n".formatted(quoted(volume), quoted(url))
+      return "  %s:\n    origin:\n      url: %s\n".formatted(quoted(volume), quoted(url))
           + (endpoint.isEmpty() ? "" : "      endpoint: " + quoted(endpoint) + "\n")
           + (region.isEmpty() ? "" : "      region: " + quoted(region) + "\n")
           + (isPathStyle ? "      pathStyle: true\n" : "")
@@ -113,7 +125,21 @@ public record Installation(
     yaml.append(disks.isEmpty() ? "" : "store:\n  disks:\n");
     disks.forEach(
         disk -> yaml.append("    - {path: %s, budget: %s}\n".formatted(disk.path, disk.budget)));
-    return yaml.append(bucket.settings(ETC)).toString();
+    return yaml.append(volumes(ETC)).toString();
+  }
+
+  /** Returns the section {@code volumes}. */
+  String volumes(String keyDirectory) {
+    return "volumes:\n"
+        + (bucket == null ? "" : bucket.settings(keyDirectory))
+        + (hub.isEmpty()
+            ? ""
+            : "  hub:\n    origin:\n      url: hf://\n      repositories: " + quoted(hub) + "\n");
+  }
+
+  /** Returns the text of {@code bucket.key}; empty when there is none. */
+  String bucketKey() {
+    return bucket == null ? "" : bucket.key();
   }
 
   private static String nodeId(String server) {

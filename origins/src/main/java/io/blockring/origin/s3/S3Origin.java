@@ -167,7 +167,7 @@ public final class S3Origin implements Origin {
                     Kind.CHANGED, what + ": was written again with the ETag " + etag);
               }
             }
-            case WEAK, FILE ->
+            case WEAK, FILE, CONTENT ->
                 requireWeak(what, identity, head.sdkHttpResponse(), check.objectSize());
           }
           return check.range(identities.metadata(head.sdkHttpResponse(), size), offset, length);
@@ -182,7 +182,7 @@ public final class S3Origin implements Origin {
       }
       case ETAG, WRITE -> request.ifMatch(etagOf(identity));
       case WEAK -> {} // If-Match takes no weak ETag; the answer is compared instead.
-      case FILE -> throw new IllegalArgumentException(identity + " is not of a bucket");
+      case FILE, CONTENT -> throw new IllegalArgumentException(identity + " is not of a bucket");
     }
     Body body = get(new Question(what, true), request.build(), deadlineNanos, isAsked);
     return confirmed(Objects.requireNonNull(body), key, identity, deadlineNanos);

@@ -60,6 +60,9 @@ public record BlocksHandler(
 
   private static final int MAX_CONCURRENT = 16;
 
+  /** A purge also takes this many files of the gated repositories below its path. */
+  private static final int MAX_RESTRICTED = 5_000;
+
   /** An estimate lists one page of the bucket. */
   private static final int ESTIMATED_NAMES = 1_000;
 
@@ -356,6 +359,12 @@ public record BlocksHandler(
         MAX_CONCURRENT,
         listed,
         key -> Optional.ofNullable(current(found.volume(), key, scope)).ifPresent(versions::add));
+    if (owners.hasHashes(path) && query.startAfter().isEmpty()) {
+      Listings.Query all = new Listings.Query(found.key(), "", "", MAX_RESTRICTED);
+      listings.knownVersions(found.volume().restricted(), all, scope).stream()
+          .filter(version -> isObject(found, version.name().key()))
+          .forEach(versions::add);
+    }
     Set<ObjectName> names = new HashSet<>();
     versions.forEach(version -> names.add(version.name()));
     listed.forEach(key -> names.add(new ObjectName(found.volume().id(), key)));
@@ -365,6 +374,10 @@ public record BlocksHandler(
         MAX_CONCURRENT,
         cluster.view().members(),
         member -> tally.keep(member, node -> control.purge(node, List.copyOf(versions), scope)));
+    // A member that has not answered may still have the bytes that were rejected.
+    if (tally.unanswered().isEmpty()) {
+      owners.hashes().forget(versions);
+    }
     return tally.page(path, names.size(), until.equals(Folder.END) ? "" : found.pathOf(until));
   }
 

@@ -12,15 +12,15 @@ import io.blockring.wire.v1.Warmup;
 import java.util.Set;
 
 /** Answers {@code cachectl gate}. */
-record GateHandler(Warmups warmups, Namespace namespace) {
+record GateHandler(Warmups warmups, Namespace namespace, WarmupsHandler.Urls urls) {
   /** Gates have a limit of their own, so that a crowd of pods cannot keep operators out. */
   Route route() {
-    Set<String> parameters = Set.of("path", "include", "exclude", "maxAgeMillis");
+    Set<String> parameters = Set.of("path", "include", "exclude", "maxAgeMillis", "verified");
     return new Route("GET", "/api/v1/gate", parameters, RequestKind.GATES, this::answer);
   }
 
   private Warmup answer(Call call) throws OperationException {
-    String path = call.parameter("path");
+    String path = urls.pathOf(call.parameter("path"), call.scope());
     if (!call.asker().mayRead(path) && !path.endsWith("/")) {
       path += "/"; // A key for a folder learns nothing of a file with the folder's name.
     }
@@ -30,6 +30,7 @@ record GateHandler(Warmups warmups, Namespace namespace) {
         WarmSet.newBuilder()
             .setName("gate")
             .setDryRun(true)
+            .setNeedsHashes(call.parameter("verified", 0, 0, 1) == 1)
             .addPaths(path)
             .addAllInclude(call.parameter("include", "").lines().toList())
             .addAllExclude(call.parameter("exclude", "").lines().toList());

@@ -17,10 +17,16 @@ import java.util.List;
 import java.util.Map;
 
 /** The endpoints for warm sets. A set is sent and shown as the message that the nodes store. */
-public record WarmupsHandler(Warmups warmups, Namespace namespace) {
+public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
+  /** Turns the name of a repository into a path. */
+  public interface Urls {
+    /** Returns the folder of the commit that {@code hf://…} means now; any other text as it is. */
+    String pathOf(String given, ReadScope scope) throws OperationException;
+  }
+
   public List<Route> routes() {
     return List.of(
-        new GateHandler(warmups, namespace).route(),
+        new GateHandler(warmups, namespace, urls).route(),
         Route.of("GET", "warmups", _ -> Map.of("warmups", newest())),
         Route.of("POST", "warmups", this::post),
         Route.of("GET", "warmups/{id}", call -> warmups.one(call.variable("id"))),
@@ -46,8 +52,9 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace) {
   private Reply post(Call call) throws OperationException {
     WarmSet.Builder sent = WarmSet.newBuilder();
     call.read(sent);
-    for (String path : sent.getPathsList()) {
-      VolumePath.of(namespace, call.asker(), "paths", path);
+    for (int i = 0; i < Math.min(sent.getPathsCount(), WarmSets.MAX_PATHS); i++) {
+      sent.setPaths(i, urls.pathOf(sent.getPaths(i), call.scope()));
+      VolumePath.of(namespace, call.asker(), "paths", sent.getPaths(i));
     }
     if (sent.getDryRun() || sent.getVerify()) {
       // A dry run looks only once, and must not replace a stored set of this name.

@@ -1,11 +1,13 @@
 package io.blockring.node.admin.metrics;
 
 import io.blockring.client.flow.Permits;
+import io.blockring.node.serve.hub.HubEndpoint;
 import io.blockring.node.serve.s3.S3Code;
 import io.blockring.node.serve.s3.S3Counters;
+import java.util.Locale;
 import java.util.function.LongSupplier;
 
-/** Shows the S3 port with its writes, and the pools of all ports. */
+/** Shows the S3 port with its writes, the Hub endpoint, and the pools of all ports. */
 public final class EdgeMeters {
   private EdgeMeters() {}
 
@@ -26,6 +28,13 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesDone::sum, "ok");
     metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesRefused::sum, "refused");
     metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesFailed::sum, "failed");
+  }
+
+  public static void bindHub(Metrics metrics, HubEndpoint endpoint) {
+    for (HubEndpoint.Outcome outcome : HubEndpoint.Outcome.values()) {
+      String label = outcome.name().toLowerCase(Locale.ROOT);
+      metrics.counter(NodeMeter.HUB_REQUESTS, () -> endpoint.requests(outcome), label);
+    }
   }
 
   public static void bindWrites(Metrics metrics, LongSupplier spooledBytes, LongSupplier uncached) {

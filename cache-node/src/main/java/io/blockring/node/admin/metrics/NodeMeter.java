@@ -293,6 +293,10 @@ public enum NodeMeter {
           + " reader took no bytes), disconnect (the reader left).",
       "reason"),
 
+  HUB_REQUESTS(
+      Type.COUNTER,
+      "Requests at the Hub endpoint: answered, refused (4xx, as for a missing file), failed (5xx).",
+      "outcome"),
   POOL_IN_USE(Type.GAUGE, "What the callers of a port hold of one of its pools.", "pool"),
   POOL_LIMIT(Type.GAUGE, "The size of that pool. One holder gets 7/8 of it at most.", "pool"),
   POOL_WAITING(Type.GAUGE, "Callers that wait for their turn there.", "pool"),

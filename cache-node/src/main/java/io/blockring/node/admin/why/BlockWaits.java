@@ -45,7 +45,7 @@ public record BlockWaits(
   /** Returns null when this node has the bytes at hand. */
   private @Nullable Wait sourceOf(ReadTrace.Step step) {
     if (step.isOpen()) {
-      return new Wait(ReadCause.SLOW_OPENS, owner(step.name, 0), "");
+      return new Wait(ReadCause.SLOW_OPENS, owner(step.name.placement(), 0), "");
     }
     if (step.version == null || volumes.isBypassed(step.version)) {
       return Wait.BUCKET;
@@ -66,12 +66,12 @@ public record BlockWaits(
       return null;
     }
     // A node fills the block of another owner only because that owner did not deliver.
-    String owner = owner(step.name, step.block);
+    String owner = owner(step.version.placement(), step.block);
     return owner.equals(self) ? Wait.BUCKET : new Wait(ReadCause.SLOW_NODE, owner, Wait.DETOUR);
   }
 
-  private String owner(ObjectName name, int block) {
-    List<Routes.Member> candidates = routes.candidates(name.placement().hash(block));
+  private String owner(ObjectName.Placement placement, int block) {
+    List<Routes.Member> candidates = routes.candidates(placement.hash(block));
     return candidates.isEmpty() ? self : candidates.getFirst().id();
   }
 }

@@ -60,6 +60,7 @@ final class RecordRules {
       case "bypass" -> BypassRecord.parseFrom(body);
       case "mount" -> VolumeRecord.parseFrom(body); // Each node judges the settings by its own.
       case "declared" -> DeclaredRecord.parseFrom(body);
+      case "rejected" -> ControlWire.version(io.blockring.wire.v1.Version.parseFrom(body));
       case "mirror" -> MirrorStatus.parseFrom(body);
       default -> {} // A kind of a newer release is passed on, and nothing here reads it.
     }

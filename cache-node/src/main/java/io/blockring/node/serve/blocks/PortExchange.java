@@ -5,12 +5,15 @@ import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.TierName;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.store.BlockLease;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -48,8 +51,20 @@ final class PortExchange {
   }
 
   void start() {
+    answer(request.member() != null);
+  }
+
+  /**
+   * @param isNameChecked whether the version is known to belong to the key that the request names
+   */
+  private void answer(boolean isNameChecked) {
     try {
-      answer();
+      compareRings();
+      BlockRange resolved = request.resolve(blockBytes());
+      range = resolved;
+      if (isNameChecked || !awaitsNameCheck(resolved.version())) {
+        answer(resolved);
+      }
     } catch (RefusedException e) {
       refuse(e.trouble());
     } catch (RuntimeException e) {
@@ -76,10 +91,22 @@ final class PortExchange {
     }
   }
 
-  private void answer() throws RefusedException {
-    compareRings();
-    BlockRange resolved = request.resolve(blockBytes());
-    range = resolved;
+  private boolean awaitsNameCheck(Version version) {
+    CompletionStage<Optional<Answer>> check = port.service().checkName(version, request.scope());
+    if (check != null) {
+      waits();
+      check.thenAccept(refusal -> connection.onLoop(() -> nameChecked(refusal)));
+    }
+    return check != null;
+  }
+
+  private void nameChecked(Optional<Answer> refusal) {
+    if (!isOver && !isHeadSent) {
+      refusal.ifPresentOrElse(no -> refuse(Trouble.of(no)), () -> answer(true));
+    }
+  }
+
+  private void answer(BlockRange resolved) throws RefusedException {
     trace(resolved);
     if (request.scope().isExpired()) {
       throw new RefusedException(Refusal.DEADLINE, "the deadline had passed on arrival");

@@ -12,6 +12,7 @@ import io.blockring.wire.v1.FirstReply;
 import io.blockring.wire.v1.MountsGrpc;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.OfferReply;
+import io.blockring.wire.v1.OriginAnswer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.WriteMarkReply;
 import io.grpc.Attributes;
@@ -45,6 +46,9 @@ final class CallCheck implements ServerInterceptor {
   /** The address that the current call came from. A call of this node itself has none. */
   static final Context.Key<InetAddress> CALLER = Context.key("caller");
 
+  /** Whether the current call has only a reader's credential. */
+  static final Context.Key<Boolean> IS_READER = Context.keyWithDefault("isReader", false);
+
   /** Whose share of the node's pools the current call uses. */
   static final Context.Key<Permits.Holder> HOLDER =
       Context.keyWithDefault("holder", Permits.Holder.SELF);
@@ -70,7 +74,8 @@ final class CallCheck implements ServerInterceptor {
       Set.of(
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
           LIST,
-          NamesGrpc.getFetchFirstMethod().getFullMethodName());
+          NamesGrpc.getFetchFirstMethod().getFullMethodName(),
+          NamesGrpc.getAskOriginMethod().getFullMethodName());
 
   /** The callers of these methods give up on a node that sends no keep-alives. */
   private static final Map<String, Message> KEEP_ALIVES =
@@ -81,6 +86,8 @@ final class CallCheck implements ServerInterceptor {
           OfferReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
           FirstReply.newBuilder().setIsWorking(true).build(),
+          NamesGrpc.getAskOriginMethod().getFullMethodName(),
+          OriginAnswer.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getMarkWriteMethod().getFullMethodName(),
           WriteMarkReply.newBuilder().setIsWorking(true).build());
 
@@ -151,7 +158,10 @@ final class CallCheck implements ServerInterceptor {
       return refuse(call, Status.RESOURCE_EXHAUSTED, connections.refusal());
     }
     Permits.Holder holder = new Permits.Holder(name, caller.getAddress().getHostAddress());
-    Context context = Context.current().withValues(CALLER, caller.getAddress(), HOLDER, holder);
+    Context context =
+        Context.current()
+            .withValues(CALLER, caller.getAddress(), HOLDER, holder)
+            .withValue(IS_READER, needsRole && role != Role.MEMBER);
     return start(
         call,
         role == Role.MEMBER ? ofMember : ofReader,

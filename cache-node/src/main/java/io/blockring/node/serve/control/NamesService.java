@@ -1,5 +1,6 @@
 package io.blockring.node.serve.control;
 
+import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
@@ -13,6 +14,7 @@ import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.origin.Registry;
 import io.blockring.wire.v1.FenceReply;
 import io.blockring.wire.v1.FirstReply;
 import io.blockring.wire.v1.FirstRequest;
@@ -20,6 +22,8 @@ import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.OfferReply;
+import io.blockring.wire.v1.OriginAnswer;
+import io.blockring.wire.v1.OriginQuestion;
 import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
@@ -62,7 +66,24 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
   @Override
   public void getPages(PageRequest request, StreamObserver<PageReply> reply) {
     InetAddress reader = request.getFromMember() ? null : CallCheck.CALLER.get();
-    answerWithKeepAlives(reply, () -> pages(request, reader));
+    boolean isReader = CallCheck.IS_READER.get();
+    answerWithKeepAlives(
+        reply,
+        () -> {
+          if (isReader) {
+            Stream.concat(Stream.of(request), request.getRenewalsList().stream())
+                .forEach(one -> requireOpen(one.getVolumeId(), one.getNeed()));
+          }
+          return pages(request, reader);
+        });
+  }
+
+  /** Only members may read the restricted view of a volume, and the stored pages with the notes. */
+  private void requireOpen(String volumeId, PageRequest.Need need) {
+    if (need == PageRequest.Need.STORED
+        || (!volumeId.isEmpty() && volumes.isRestricted(VolumeId.parse(volumeId)))) {
+      throw new IllegalArgumentException("this question needs the role member, not reader");
+    }
   }
 
   private PageReply pages(PageRequest request, @Nullable InetAddress reader) {
@@ -109,6 +130,9 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
     if (maxKeys < 1 || maxKeys > MAX_KEYS) {
       throw new IllegalArgumentException("max_keys " + maxKeys + " is not 1 to " + MAX_KEYS);
     }
+    if (CallCheck.IS_READER.get()) {
+      requireOpen(request.getVolumeId(), PageRequest.Need.LISTING);
+    }
     Volume volume = volumes.of(request.getVolumeName(), VolumeId.parse(request.getVolumeId()));
     Listings.Query query =
         new Listings.Query(
@@ -147,6 +171,22 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
                 request.hasListed() ? ControlWire.version(request.getListed()) : null,
                 ControlService.scope(
                     request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis())));
+  }
+
+  @Override
+  public void askOrigin(OriginQuestion request, StreamObserver<OriginAnswer> reply) {
+    answerWithKeepAlives(reply, () -> askOrigin(request));
+  }
+
+  /** The origin gives up a little before the caller does, so that the caller learns why. */
+  private OriginAnswer askOrigin(OriginQuestion request) {
+    Registry registry = volumes.of("", VolumeId.parse(request.getVolumeId())).registry();
+    if (registry == null) {
+      throw new IllegalArgumentException("volume " + request.getVolumeId() + " is no registry");
+    }
+    ReadScope scope = ControlService.scope("", "", request.getDeadlineMillis() / 10 * 9);
+    byte[] answer = registry.answer(request.getQuestion().toByteArray(), scope.deadlineNanos());
+    return OriginAnswer.newBuilder().setAnswer(ByteString.copyFrom(answer)).build();
   }
 
   @Override

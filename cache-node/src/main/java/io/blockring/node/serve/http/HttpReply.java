@@ -248,7 +248,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     return MAX_READ_BYTES;
   }
 
-  protected final boolean isHead() {
+  public final boolean isHead() {
     return line.method().equals("HEAD");
   }
 
@@ -363,14 +363,18 @@ public abstract class HttpReply implements ObjectResponse.Transport {
 
   /**
    * Sends the beginning of a document whose length is unknown, from the request's thread. {@link
-   * #end(byte[])} sends the rest. HTTP/1.0 has no chunks, so nothing leaves for such a client.
+   * #end(byte[])} sends the rest. HTTP/1.0 has no chunks, so nothing leaves for such a client, or
+   * for HEAD.
+   *
+   * @return whether the bytes have left
    */
-  protected final void sendChunk(byte[] bytes) throws IOException {
-    if (line.version().equals("HTTP/1.1")) {
+  protected final boolean sendChunk(byte[] bytes) throws IOException {
+    isChunked = line.version().equals("HTTP/1.1") && !isHead();
+    if (isChunked) {
       header("Content-Type", documentType()).header("Transfer-Encoding", "chunked");
-      isChunked = true;
       write(chunk(bytes, ""), null, false);
     }
+    return isChunked;
   }
 
   private static ByteBuf chunk(byte[] bytes, String after) {
@@ -397,7 +401,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   }
 
   /** Announces a body: exactly this many bytes are to be committed, unless HEAD asks. */
-  void body(long bytes) {
+  public void body(long bytes) {
     header("Content-Length", Long.toString(bytes));
     length = bytes;
     committed = 0;

@@ -39,10 +39,6 @@ import org.slf4j.LoggerFactory;
 public final class S3Endpoint implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(S3Endpoint.class);
   private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(5);
-  private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(30);
-
-  /** Longer than the 60 s after which SDKs and load balancers drop an idle connection. */
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
 
   private final S3Settings settings;
   private final S3Counters counters = new S3Counters();
@@ -67,9 +63,6 @@ public final class S3Endpoint implements AutoCloseable {
     TlsEngines engines = tls == null ? null : TlsEngines.ofS3Port(tls);
     S3Settings.Limits limits = settings.limits();
     this.connections = new ConnectionLimit("S3", limits.maxConnections(), counters.shedConnections);
-    HttpConnection.Limits clientLimits =
-        new HttpConnection.Limits(
-            limits.maxHeaderBytes(), IDLE_TIMEOUT, HEAD_TIMEOUT, limits.stallDeadline());
     this.requests = new RequestRunner("s3", limits, counters);
     this.service = new S3Service(settings, namespace, buckets, connections, counters, writes);
     this.http =
@@ -82,7 +75,7 @@ public final class S3Endpoint implements AutoCloseable {
               if (engines != null) {
                 channel.pipeline().addLast(engines.newHandler(channel.alloc()));
               }
-              return new S3Connection(channel, clientLimits, connections);
+              return new S3Connection(channel, limits.ofConnection(), connections);
             });
   }
 

@@ -4,6 +4,7 @@ import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.RequestRunner;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -47,6 +48,16 @@ public record S3Settings(
       int eventLoops,
       int sendBufferBytes)
       implements RequestRunner.Limits {
+
+    private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(30);
+
+    /** Longer than the 60 s after which SDKs and load balancers drop an idle connection. */
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
+
+    /** Returns the limits of each connection. */
+    public HttpConnection.Limits ofConnection() {
+      return new HttpConnection.Limits(maxHeaderBytes, IDLE_TIMEOUT, HEAD_TIMEOUT, stallDeadline);
+    }
 
     /** Returns the limits of a node with these settings. */
     public static Limits of(LimitSettings node) {

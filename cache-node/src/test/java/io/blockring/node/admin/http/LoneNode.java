@@ -34,6 +34,7 @@ import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.DeclaredWarmSets;
+import io.blockring.node.warm.HashChecks;
 import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
@@ -120,7 +121,9 @@ final class LoneNode implements AutoCloseable {
             control,
             namespace,
             metadata.listings,
-            new ChecksumComparison(namespace, volumes));
+            new ChecksumComparison(namespace, volumes),
+            new HashChecks(
+                namespace, volumes, metadata.notes, clusterState, cluster::view, control));
     RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
     routes =
         Stream.of(
@@ -159,7 +162,7 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new BlocksHandler(cluster, namespace, control, owners, listings).routes(),
                 new ListingHandler(listings, namespace).routes(),
-                new WarmupsHandler(warmups, namespace).routes())
+                new WarmupsHandler(warmups, namespace, (path, _) -> path).routes())
             .flatMap(List::stream)
             .toList();
   }

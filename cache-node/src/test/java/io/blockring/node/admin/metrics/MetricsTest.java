@@ -55,6 +55,7 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
+import io.blockring.origin.OriginContext;
 import io.blockring.store.BlockLease;
 import io.blockring.store.StoreCounters;
 import io.blockring.store.StoreStatistics;
@@ -167,7 +168,7 @@ class MetricsTest {
             new LiveVolumes(
                 "a",
                 new DeclaredVolumes(clusterState, settings),
-                new VolumeFactory(settings, budgets, 4 << 20),
+                new VolumeFactory(settings, budgets, 4 << 20, _ -> OriginContext.ALONE.members()),
                 table,
                 mirrors,
                 _ -> {},

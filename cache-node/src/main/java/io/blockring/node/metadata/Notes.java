@@ -1,0 +1,95 @@
+package io.blockring.node.metadata;
+
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.OwnerCalls;
+import io.blockring.client.metadata.Page;
+import io.blockring.client.metadata.Shard;
+import io.blockring.client.metadata.Span;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
+import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.PageRequest;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Small texts that the cluster remembers beside the names: on the disks of two owners, across
+ * restarts, until their pages are evicted. A note may get lost, so it must be possible to find it
+ * out again. Safe for many threads.
+ */
+public final class Notes {
+  /** No volume has this id, so no reader can ask about it. */
+  private static final VolumeId SPACE = new VolumeId(Digest.of("notes"));
+
+  /**
+   * @param epochMillis when the note was written
+   */
+  public record Note(String text, long epochMillis) {}
+
+  private final OwnedPages pages;
+  private final OwnerCalls calls;
+  private final MetadataClient.Owners owners;
+  private final EvidenceClock clock;
+
+  Notes(OwnedPages pages, OwnerCalls calls, MetadataClient.Owners owners, EvidenceClock clock) {
+    this.pages = pages;
+    this.calls = calls;
+    this.owners = owners;
+    this.clock = clock;
+  }
+
+  /** Replaces the note about a subject, and returns when an owner has it. */
+  public void put(Digest subject, String text) {
+    String name = name(subject);
+    long now = clock.now();
+    Fact fact = Fact.listed(new ListPage.Entry(name, false, 0, text, 0), new Span(now, now));
+    pages.offer(List.of(Page.ofFacts(Folder.ofKey(SPACE, name), List.of(fact))));
+  }
+
+  /**
+   * Returns the newest note that an owner, or the member that may have been one, has about a
+   * subject. Returns null when none of them has one or answers.
+   */
+  public @Nullable Note get(Digest subject, ReadScope scope) {
+    String name = name(subject);
+    Folder folder = Folder.ofKey(SPACE, name);
+    PageRequest request =
+        PageRequest.newBuilder()
+            .setVolumeId(SPACE.toString())
+            .setFolder(folder.prefix())
+            .setName(name)
+            .setNeed(PageRequest.Need.STORED)
+            .build();
+    return calls.candidates(pages.placement().shardOf(folder, name)).stream()
+        .limit(Shard.OWNERS + 1)
+        .filter(calls::mayAsk)
+        .flatMap(member -> Stream.ofNullable(ask(member, request, scope)))
+        .max(Comparator.comparingLong(Note::epochMillis))
+        .orElse(null);
+  }
+
+  private @Nullable Note ask(Routes.Member member, PageRequest request, ReadScope scope) {
+    try {
+      PageReply reply = calls.to(member, _ -> owners.ask(member, request, scope));
+      Fact fact = Page.of(reply.getPages(0)).fact(request.getName());
+      return fact == null || fact.entry() == null
+          ? null
+          : new Note(fact.entry().etag(), fact.span().sent() / 1_000);
+    } catch (ControlException e) {
+      return null; // The other owner has it too.
+    }
+  }
+
+  /** The notes are spread over 256 folders, and so over the members. */
+  private static String name(Digest subject) {
+    return subject.toString().substring(0, 2) + "/" + subject;
+  }
+}

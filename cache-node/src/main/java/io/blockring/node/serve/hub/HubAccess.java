@@ -1,0 +1,143 @@
+package io.blockring.node.serve.hub;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.names.Digest;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.metadata.Notes;
+import io.blockring.node.volumes.BucketHealth.LastKnown;
+import io.blockring.node.volumes.Volume;
+import io.blockring.origin.hub.Access;
+import io.blockring.origin.hub.HubOrigin;
+import io.blockring.origin.hub.Repository;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a reader may read a repository. The Hub decides, and its verdict counts for five
+ * minutes. While the Hub cannot be asked, an earlier yes stands for the volume's {@code
+ * staleIfError}. That yes is a note of the cluster, under a hash of the token. Safe for many
+ * threads.
+ */
+final class HubAccess {
+  private static final int MAX_READERS = 10_000;
+
+  /** A loader sends its requests in a burst, and each would cost a call to another member. */
+  private static final Duration REUSED_FOR = Duration.ofSeconds(5);
+
+  private static final Duration NOTED_FOR = Duration.ofMinutes(1);
+
+  /** A server may run for weeks before it loads again. A token may have been revoked meanwhile. */
+  private static final Duration MAX_GRANT_AGE = Duration.ofDays(30);
+
+  /** An address of bytes works for this long after the last yes for its reader. */
+  private static final Duration TICKET_FOR = Duration.ofHours(1);
+
+  /**
+   * @param isStale whether an earlier yes stands in for the Hub's answer
+   */
+  record Verdict(Access access, boolean isStale) {}
+
+  private final Notes notes;
+  private final Cache<Digest, Verdict> recent =
+      Caffeine.newBuilder().maximumSize(MAX_READERS).expireAfterWrite(REUSED_FOR).build();
+  private final Cache<Digest, Boolean> noted =
+      Caffeine.newBuilder().maximumSize(MAX_READERS).expireAfterWrite(NOTED_FOR).build();
+
+  HubAccess(Notes notes) {
+    this.notes = notes;
+  }
+
+  /** Returns a secret that stands for a token in one repository, and that reveals no token. */
+  static String ticket(Repository repository, String token) {
+    return token.isEmpty() ? "" : Digest.of("hub ticket", repository.toString(), token).toString();
+  }
+
+  private static Digest subject(Volume volume, Repository repository, String ticket) {
+    return Digest.of("hub access", volume.id().toString(), repository.toString(), ticket);
+  }
+
+  /**
+   * @param token empty for a reader without one
+   */
+  Verdict check(Volume volume, HubOrigin hub, Repository repository, String token, ReadScope scope)
+      throws ReadException {
+    Digest anybody = subject(volume, repository, "");
+    Digest reader = subject(volume, repository, ticket(repository, token));
+    Verdict known = recent.getIfPresent(reader);
+    if (known != null) {
+      return known;
+    }
+    Callable<Verdict> ask =
+        () -> {
+          Access access = hub.access(repository, token, scope.deadlineNanos());
+          note(anybody, access == Access.PUBLIC, scope);
+          if (access != Access.PUBLIC && !token.isEmpty()) {
+            note(reader, access.isYes(), scope);
+          }
+          return new Verdict(access, false);
+        };
+    try {
+      Verdict verdict =
+          volume
+              .health()
+              .ask(() -> start(ask), () -> earlier(anybody, reader, scope), scope.deadlineNanos());
+      recent.put(reader, verdict);
+      return verdict;
+    } catch (OriginException e) {
+      throw MetadataClient.refusal(volume.info(), repository.folder(), e);
+    }
+  }
+
+  /** Whether a ticket belongs to a token that the Hub has let in recently, or before an outage. */
+  boolean isValid(Volume volume, Repository repository, String ticket, ReadScope scope) {
+    Notes.Note note = notes.get(subject(volume, repository, ticket), scope);
+    boolean isOutage = volume.health().outage() != null && volume.health().isStaleAllowed();
+    return isYes(note, isOutage ? MAX_GRANT_AGE : TICKET_FOR);
+  }
+
+  private static Future<Verdict> start(Callable<Verdict> ask) {
+    FutureTask<Verdict> task = new FutureTask<>(ask);
+    Thread.ofVirtual().name("hub-access").start(task);
+    return task;
+  }
+
+  /** A no only replaces a yes, so that made-up tokens and names leave no notes. */
+  private void note(Digest subject, boolean isYes, ReadScope scope) {
+    if (!Objects.equals(noted.getIfPresent(subject), isYes)) {
+      if (isYes || isYes(notes.get(subject, scope))) {
+        notes.put(subject, Boolean.toString(isYes));
+      }
+      noted.put(subject, isYes);
+    }
+  }
+
+  private @Nullable LastKnown<Verdict> earlier(Digest anybody, Digest reader, ReadScope scope) {
+    Notes.Note note = notes.get(anybody, scope);
+    Access access = Access.PUBLIC;
+    if (!isYes(note) && !reader.equals(anybody)) {
+      note = notes.get(reader, scope);
+      access = Access.GRANTED;
+    }
+    return note != null && (access == Access.PUBLIC ? isYes(note) : isYes(note, MAX_GRANT_AGE))
+        ? new LastKnown<>(new Verdict(access, true), note.epochMillis())
+        : null;
+  }
+
+  private static boolean isYes(Notes.@Nullable Note note) {
+    return note != null && Boolean.parseBoolean(note.text());
+  }
+
+  private static boolean isYes(Notes.@Nullable Note note, Duration maxAge) {
+    return note != null
+        && isYes(note)
+        && System.currentTimeMillis() - note.epochMillis() < maxAge.toMillis();
+  }
+}

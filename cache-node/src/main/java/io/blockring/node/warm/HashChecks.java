@@ -1,0 +1,172 @@
+package io.blockring.node.warm;
+
+import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.MemberClient;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.state.ClusterState;
+import io.blockring.node.cluster.state.RecordKey;
+import io.blockring.node.metadata.Notes;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumePath;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.warmup.WarmupResult;
+import io.blockring.warmup.WarmupResult.Outcome;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares files with the hashes that name them, once for the cluster. A match becomes a {@link
+ * Notes note}. A mismatch becomes a record of the cluster state, so that every node refuses the
+ * file, and its blocks are dropped. Safe for many threads.
+ */
+public final class HashChecks {
+  private static final Logger log = LoggerFactory.getLogger(HashChecks.class);
+  private static final String REJECTED = "rejected";
+  private static final String MATCHED = "matched";
+  private static final int MAX_CONCURRENT_PURGES = 16;
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private final Namespace namespace;
+  private final VolumeTable volumes;
+  private final Notes notes;
+  private final ClusterState state;
+  private final Supplier<ClusterView> view;
+  private final MemberClient control;
+
+  /** Tells the volumes which versions are rejected, now and after each change. */
+  public HashChecks(
+      Namespace namespace,
+      VolumeTable volumes,
+      Notes notes,
+      ClusterState state,
+      Supplier<ClusterView> view,
+      MemberClient control) {
+    this.namespace = namespace;
+    this.volumes = volumes;
+    this.notes = notes;
+    this.state = state;
+    this.view = view;
+    this.control = control;
+    state.onChange(REJECTED, this::follow);
+    follow();
+  }
+
+  private synchronized void follow() {
+    volumes.reject(
+        state.living(REJECTED).stream()
+            .map(record -> ControlWire.version(record.read(io.blockring.wire.v1.Version.parser())))
+            .collect(Collectors.toSet()));
+  }
+
+  /** Whether hashes name the files of a path's volume. */
+  boolean applyTo(String path) {
+    Volume volume = volumes.byName(path.split("/", 3)[1]);
+    return volume != null && volume.registry() != null;
+  }
+
+  /** See {@link io.blockring.warmup.WarmupCluster#checkHash}. */
+  WarmupResult check(ListPage.Entry entry, boolean mayCompute, ReadScope scope)
+      throws ReadException {
+    Version version = version(entry);
+    Notes.Note note = notes.get(version.digest(), scope);
+    if (note != null && note.text().equals(MATCHED)) {
+      return WarmupResult.OK;
+    }
+    if (!mayCompute) {
+      return new WarmupResult(Outcome.REFUSED, "no warm-up has verified " + entry.name());
+    }
+    return record(
+        entry.name(),
+        new ChecksumComparison(namespace, volumes).of(entry.name(), scope.traceId()),
+        scope);
+  }
+
+  /** Draws the consequences of a comparison, if a hash names the object. Returns its result. */
+  WarmupResult record(String path, WarmupResult result, ReadScope scope) throws ReadException {
+    if (!applyTo(path)) {
+      return result;
+    }
+    VolumePath at = VolumePath.of(namespace, path);
+    // The comparison has outlasted its scope.
+    ReadScope after = ReadScope.of(scope.trafficClass(), TIMEOUT);
+    Version version =
+        Objects.requireNonNull(
+            namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, after).version());
+    if (result.outcome() == Outcome.DIFFERENT) {
+      log.error("{} is not served any more: {}. See docs/operate/hub.md", path, result.reason());
+      state.put(key(version), ControlWire.wire(version).toByteString());
+      drop(version);
+    } else if (result.equals(WarmupResult.OK)) {
+      notes.put(version.digest(), MATCHED);
+    }
+    return result;
+  }
+
+  /** A member that is away keeps its blocks, but the record stops it from serving them. */
+  private void drop(Version version) {
+    ReadScope scope = ReadScope.of(TrafficClass.REPAIR, TIMEOUT);
+    try {
+      BoundedThreads.<Member, RuntimeException>forEach(
+          MAX_CONCURRENT_PURGES,
+          view.get().members().stream().filter(Member::isAlive).toList(),
+          member -> {
+            try {
+              control.purge(member.control(), List.of(version), scope);
+            } catch (ControlException e) {
+              log.warn("{} did not drop {}: {}", member.id(), version, e.getMessage());
+            }
+          });
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** See {@link io.blockring.warmup.WarmupCluster#rejection}. */
+  @Nullable String rejection(ListPage.Entry entry) {
+    try {
+      return volumes.rejection(version(entry));
+    } catch (ReadException e) {
+      return null; // The volume went meanwhile: opening the object reports that.
+    }
+  }
+
+  /** Forgets the verdicts on purged versions, because their next bytes may be others. */
+  public void forget(Collection<Version> purged) {
+    for (Version version : purged) {
+      if (version.identity().isContent()) {
+        notes.put(version.digest(), "purged");
+        state.remove(key(version));
+      }
+    }
+  }
+
+  private static RecordKey key(Version version) {
+    return new RecordKey(REJECTED, version.digest().toString());
+  }
+
+  private Version version(ListPage.Entry entry) throws ReadException {
+    VolumePath path = VolumePath.of(namespace, entry.name());
+    return new Version(
+        new ObjectName(path.volume().id(), path.key()),
+        Objects.requireNonNull(entry.identity()),
+        entry.size(),
+        path.volume().blockBytes());
+  }
+}

@@ -1,0 +1,458 @@
+package io.blockring.origin.hub;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.OncePerMinute;
+import io.blockring.client.flow.Retry;
+import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.peer.HttpHead;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.RangeCheck;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.client5.http.config.ConnectionConfig;
+import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
+import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.io.CloseMode;
+import org.apache.hc.core5.util.TimeValue;
+import org.apache.hc.core5.util.Timeout;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends HTTP requests to one Hub and to the addresses that it names. A token goes only to the Hub's
+ * own scheme, host and port. After a 429, no request of that kind leaves with that token until the
+ * Hub's time has passed. Safe for many threads.
+ */
+final class HubClient implements AutoCloseable {
+  static final JsonMapper JSON =
+      JsonMapper.builder()
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
+          .build();
+
+  private static final Logger log = LoggerFactory.getLogger(HubClient.class);
+  private static final int MAX_API_REQUESTS = 16;
+  private static final int MAX_ATTEMPTS = 3;
+  private static final int MAX_REDIRECTS = 5;
+
+  /** The description of a repository names all its files. */
+  private static final int MAX_DOCUMENT_BYTES = 32 << 20;
+
+  private static final Duration DEFAULT_PAUSE = Duration.ofSeconds(5);
+
+  /** A request fails instead of waiting longer, so that its reader gets the last known answer. */
+  private static final Duration MAX_WAIT = Duration.ofSeconds(3);
+
+  private static final Duration MAX_PAUSE = Duration.ofMinutes(10);
+  private static final Pattern RATE_LIMIT = Pattern.compile("\\br=0; ?t=(\\d{1,9})");
+  private static final Pattern NEXT_PAGE = Pattern.compile("<([^>]+)>; *rel=\"?next");
+
+  /** The status and the headers of an answer. Header names are in lower case. */
+  private record Head(URI uri, boolean isAnonymous, int status, Map<String, String> headers) {
+    String header(String name) {
+      return headers.getOrDefault(name, "");
+    }
+
+    boolean isRedirect() {
+      return status / 100 == 3 && headers.containsKey("location");
+    }
+
+    URI location() {
+      return uri.resolve(header("location"));
+    }
+
+    /** A proxy's refusal has neither the Hub's error code nor its JSON. */
+    boolean isHubsOwn() {
+      return status == 200
+          || headers.containsKey("x-error-code")
+          || header("content-type").startsWith("application/json");
+    }
+  }
+
+  /**
+   * An answer of the API with the status 200, 401, 403 or 404.
+   *
+   * @param isAnonymous whether the request had no token
+   * @param next the address of the next page; null after the last
+   */
+  record Reply(
+      String what,
+      boolean isAnonymous,
+      int status,
+      String errorCode,
+      byte[] body,
+      @Nullable URI next) {
+    <T> T as(Class<T> type) throws OriginException {
+      try {
+        return Objects.requireNonNull(JSON.readValue(body, type));
+      } catch (IOException | NullPointerException e) {
+        throw new OriginException(Kind.BROKEN, what + ": the answer is not the Hub's JSON", e);
+      }
+    }
+  }
+
+  /**
+   * Where the bytes of a file are. Both parts are secrets.
+   *
+   * @param token empty when the address needs none
+   */
+  record Address(URI uri, String token) {
+    @Override
+    public String toString() {
+      return withoutQuery(uri);
+    }
+  }
+
+  /** The Hub counts requests for files and for its API separately, for each token. */
+  private record Quota(boolean isApi, String token) {}
+
+  private record Document(Head head, byte[] body) {}
+
+  private final URI hub;
+  private final Supplier<String> serviceToken;
+  private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
+  private final CloseableHttpClient http;
+  private final OriginCalls api;
+  private final OriginCalls files;
+  private final Cache<Quota, Long> pausedUntilNanos =
+      Caffeine.newBuilder().maximumSize(10_000).expireAfterWrite(MAX_PAUSE).build();
+
+  /** A repository that the Hub has described to this cluster. It shows whether the Hub answers. */
+  private volatile @Nullable Repository witness;
+
+  /**
+   * @param serviceToken supplies the volume's own token, or an empty text
+   */
+  HubClient(OriginSettings settings, OriginCounters counters, Supplier<String> serviceToken) {
+    this.serviceToken = serviceToken;
+    OriginLimits limits = settings.limits();
+    this.hub =
+        URI.create(settings.endpoint().isEmpty() ? "https://huggingface.co" : settings.endpoint());
+    // A hedge would count against the rate limit, and the usual retry would sleep through it.
+    OriginLimits unhedged = limits.withMaxConcurrentRequests(MAX_API_REQUESTS).withMaxAttempts(1);
+    this.api = new OriginCalls(settings.withLimits(unhedged), counters, HubClient::translate);
+    this.files = new OriginCalls(settings, counters, HubClient::translate);
+    int connections = limits.maxConcurrentRequests() + MAX_API_REQUESTS;
+    ConnectionConfig timeouts =
+        ConnectionConfig.custom()
+            .setConnectTimeout(Timeout.of(limits.connectTimeout()))
+            .setSocketTimeout(Timeout.of(limits.stallTimeout()))
+            .setValidateAfterInactivity(TimeValue.ofSeconds(1))
+            .build();
+    this.http =
+        HttpClients.custom()
+            .setConnectionManager(
+                PoolingHttpClientConnectionManagerBuilder.create()
+                    .useSystemProperties()
+                    .setMaxConnTotal(connections)
+                    .setMaxConnPerRoute(connections)
+                    .setDefaultConnectionConfig(timeouts)
+                    .build())
+            .useSystemProperties()
+            .setUserAgent("blockring")
+            .disableRedirectHandling()
+            .disableAutomaticRetries()
+            .disableContentCompression()
+            .disableCookieManagement()
+            .build();
+  }
+
+  RetryBudget retries() {
+    return files.retries();
+  }
+
+  /** Returns the Hub's address for a path whose parts are encoded. */
+  URI uri(String path) {
+    return hub.resolve(path);
+  }
+
+  /** Encodes one part of a path, slashes included. */
+  static String encode(String part) {
+    return URLEncoder.encode(part, UTF_8).replace("+", "%20");
+  }
+
+  /** Notes a repository that the Hub has described. */
+  void witness(Repository repository) {
+    witness = repository;
+  }
+
+  /**
+   * Asks the API. A refusal counts only if it is the Hub's own, or if the Hub still describes
+   * another repository: a proxy's 404 for everything is an outage, not a deletion.
+   */
+  Reply get(URI uri, String token, long deadlineNanos) throws OriginException {
+    Document answer = document("GET", uri, token, deadlineNanos);
+    Head head = answer.head();
+    if (!head.isHubsOwn() && !isWitnessed(token, deadlineNanos)) {
+      throw notTheHub(head);
+    }
+    Matcher next = NEXT_PAGE.matcher(head.header("link"));
+    return new Reply(
+        what("GET", uri),
+        head.isAnonymous(),
+        head.status(),
+        head.header("x-error-code"),
+        answer.body(),
+        next.find() ? head.uri().resolve(next.group(1)) : null);
+  }
+
+  private boolean isWitnessed(String token, long deadlineNanos) throws OriginException {
+    Repository known = witness;
+    return known != null
+        && document("GET", uri(known.api()), token, deadlineNanos).head().isHubsOwn();
+  }
+
+  /** Notes the rate limit that another member has met, so that this node's probe reports it too. */
+  void throttled(Duration pause) {
+    pausedUntilNanos.put(new Quota(true, serviceToken.get()), System.nanoTime() + pause.toNanos());
+  }
+
+  /** Fails unless the Hub answers. Without a witness, any refusal passes for an answer. */
+  void probe(long deadlineNanos) throws OriginException {
+    String token = serviceToken.get();
+    Repository known = witness;
+    URI uri = uri(known == null ? "/api/models?limit=1" : known.api());
+    Head head = document("GET", uri, token, deadlineNanos).head();
+    if (known != null && !head.isHubsOwn()) {
+      throw notTheHub(head);
+    }
+  }
+
+  private static OriginException notTheHub(Head head) {
+    return new OriginException(
+        Kind.UNAVAILABLE,
+        "%s: status %d without the Hub's error code. A proxy may have answered in its place"
+            .formatted(what("GET", head.uri()), head.status()));
+  }
+
+  /** Asks where the bytes of a file are, with one request unless its repository was renamed. */
+  Address resolve(URI uri, String token, long deadlineNanos) throws OriginException {
+    Head head = document("HEAD", uri, token, deadlineNanos).head();
+    if (!head.isRedirect() && head.status() != 200) {
+      throw new OriginException(Kind.DENIED, refusal("HEAD", head));
+    }
+    URI place = head.isRedirect() ? head.location() : head.uri();
+    return new Address(place, isHub(place) ? token : "");
+  }
+
+  private Document document(String method, URI uri, String token, long deadlineNanos)
+      throws OriginException {
+    Retry retry = new Retry(Backoff.DEFAULT).until(deadlineNanos).maxAttempts(MAX_ATTEMPTS);
+    while (true) {
+      try {
+        return attempt(method, uri, token, deadlineNanos);
+      } catch (OriginException e) {
+        if (e.kind() == Kind.BROKEN
+            || e.retryAfter().compareTo(MAX_WAIT) > 0
+            || !retry.pause(e.retryAfter())) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private Document attempt(String method, URI uri, String token, long deadlineNanos)
+      throws OriginException {
+    return api.ask(
+        new OriginCalls.Question(what(method, uri), false),
+        deadlineNanos,
+        () -> {
+          Download<Head> answer = send(method, uri, token, "", deadlineNanos);
+          byte[] body = answer.stream().readNBytes(MAX_DOCUMENT_BYTES + 1);
+          if (body.length > MAX_DOCUMENT_BYTES) {
+            answer.abort().run();
+            throw new OriginException(
+                Kind.BROKEN,
+                what(method, uri) + ": the answer has more than " + MAX_DOCUMENT_BYTES + " bytes");
+          }
+          answer.stream().close();
+          return new Document(answer.head(), body);
+        });
+  }
+
+  /**
+   * Reads a range of a file.
+   *
+   * @throws OriginException of kind DENIED when the address has expired
+   */
+  Origin.Body read(Address address, HubFile file, long offset, int length, long deadlineNanos)
+      throws OriginException {
+    String what = what("GET", address.uri());
+    // Some servers answer a range of a small file with all of it.
+    String range = length == file.size() ? "" : "bytes=" + offset + "-" + (offset + length - 1);
+    return Objects.requireNonNull(
+        files.get(
+            new OriginCalls.Question(what, true),
+            deadlineNanos,
+            () -> Optional.of(send("GET", address.uri(), address.token(), range, deadlineNanos)),
+            head -> {
+              if (head.status() / 100 == 4) {
+                throw new OriginException(Kind.DENIED, refusal("GET", head));
+              }
+              String announced = head.header("content-length");
+              Long bytes = HttpHead.isDigits(announced) ? Long.valueOf(announced) : null;
+              if (range.isEmpty() && head.status() == 200 && (bytes == null || bytes == length)) {
+                return new RangeCheck.Expected(file.metadata(), length, bytes != null);
+              }
+              return new RangeCheck(what, head.status(), head.header("content-range"), bytes)
+                  .range(file.metadata(), offset, length);
+            }));
+  }
+
+  /** Follows redirects. HEAD stops at the first that leads to the bytes of a file. */
+  private Download<Head> send(
+      String method, URI first, String token, String range, long deadlineNanos)
+      throws IOException, OriginException, InterruptedException {
+    URI uri = first;
+    for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+      Download<Head> answer = exchange(method, uri, token, range, deadlineNanos);
+      if (answer.head().status() == 401 && !token.isEmpty() && token.equals(serviceToken.get())) {
+        answer.abort().run();
+        if (warnings.isDue("token")) {
+          log.warn("{} refuses the token of credentials.tokenFile; this node asks without it", hub);
+        }
+        return send(method, first, "", range, deadlineNanos);
+      }
+      if (!answer.head().isRedirect()) {
+        return answer;
+      }
+      uri = answer.head().location();
+      if (method.equals("HEAD") && !(isHub(uri) && uri.getPath().contains("/resolve/"))) {
+        return answer;
+      }
+      answer.abort().run();
+    }
+    throw new OriginException(
+        Kind.BROKEN, what(method, first) + ": more than " + MAX_REDIRECTS + " redirects");
+  }
+
+  /** Sends one request. A status that says nothing about its subject becomes an exception. */
+  private Download<Head> exchange(
+      String method, URI uri, String token, String range, long deadlineNanos)
+      throws IOException, OriginException, InterruptedException {
+    HttpUriRequestBase request = new HttpUriRequestBase(method, uri);
+    Quota quota = null;
+    if (isHub(uri)) {
+      String path = uri.getPath();
+      quota = new Quota(path.startsWith("/api/") && !path.startsWith("/api/resolve"), token);
+      awaitTurn(quota, what(method, uri), deadlineNanos);
+      if (!token.isEmpty()) {
+        request.setHeader("Authorization", "Bearer " + token);
+      }
+    }
+    request.setHeader("Accept-Encoding", "identity");
+    if (!range.isEmpty()) {
+      request.setHeader("Range", range);
+    }
+    ClassicHttpResponse response = http.executeOpen(null, request, null);
+    Map<String, String> headers = new HashMap<>();
+    for (Header header : response.getHeaders()) {
+      String name = header.getName().toLowerCase(Locale.ROOT);
+      headers.merge(name, header.getValue(), (one, other) -> one + ", " + other);
+    }
+    Head head = new Head(uri, token.isEmpty(), response.getCode(), headers);
+    Duration pause = pause(head);
+    if (quota != null && pause.isPositive()) {
+      pausedUntilNanos.put(quota, System.nanoTime() + pause.toNanos());
+    }
+    if (head.status() == 429 || head.status() == 408 || head.status() >= 500) {
+      request.cancel();
+      Kind kind = head.status() == 429 ? Kind.THROTTLED : Kind.UNAVAILABLE;
+      throw new OriginException(kind, refusal(method, head), pause, null);
+    }
+    HttpEntity body = response.getEntity();
+    return new Download<>(
+        head, body == null ? InputStream.nullInputStream() : body.getContent(), request::cancel);
+  }
+
+  /** Returns how long the Hub takes no further request. It may say so with its last answer. */
+  private static Duration pause(Head head) {
+    Matcher limit = RATE_LIMIT.matcher(head.header("ratelimit"));
+    boolean isLimited = head.status() == 429;
+    String seconds = limit.find() ? limit.group(1) : isLimited ? head.header("retry-after") : "";
+    if (!seconds.matches("\\d{1,9}")) {
+      return isLimited ? DEFAULT_PAUSE : Duration.ZERO;
+    }
+    return Duration.ofSeconds(Math.min(Long.parseLong(seconds) + 1, MAX_PAUSE.toSeconds()));
+  }
+
+  private void awaitTurn(Quota quota, String what, long deadlineNanos)
+      throws OriginException, InterruptedException {
+    Long until = pausedUntilNanos.getIfPresent(quota);
+    Duration left = Duration.ofNanos(until == null ? 0 : until - System.nanoTime());
+    if (left.compareTo(MAX_WAIT) > 0 || (until != null && until - deadlineNanos >= 0)) {
+      throw new OriginException(
+          Kind.THROTTLED,
+          "%s: the Hub's rate limit ends in %d s".formatted(what, left.toSeconds() + 1),
+          left,
+          null);
+    }
+    Thread.sleep(left);
+  }
+
+  private boolean isHub(URI uri) {
+    return hub.getScheme().equalsIgnoreCase(uri.getScheme())
+        && hub.getHost().equalsIgnoreCase(uri.getHost())
+        && hub.getPort() == uri.getPort();
+  }
+
+  private static OriginException translate(OriginCalls.Question question, Throwable thrown) {
+    return thrown instanceof OriginException refusal
+        ? refusal
+        : new OriginException(
+            Kind.UNAVAILABLE, question.what() + ": " + thrown.getMessage(), thrown);
+  }
+
+  private static String refusal(String method, Head head) {
+    return "%s: status %d %s"
+        .formatted(what(method, head.uri()), head.status(), head.header("x-error-code"))
+        .strip();
+  }
+
+  private static String what(String method, URI uri) {
+    return method + " " + withoutQuery(uri);
+  }
+
+  /** The query may hold a signature. */
+  private static String withoutQuery(URI uri) {
+    return uri.toString().split("\\?", 2)[0];
+  }
+
+  @Override
+  public void close() {
+    api.close();
+    files.close();
+    http.close(CloseMode.IMMEDIATE);
+  }
+}

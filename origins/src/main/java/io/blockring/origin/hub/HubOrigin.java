@@ -1,0 +1,333 @@
+package io.blockring.origin.hub;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginContext;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Registry;
+import io.blockring.origin.hub.HubClient.Address;
+import io.blockring.origin.hub.Question.Answer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A Hub as a volume's origin, with the keys of {@link Repository}. The {@link Keeper} of each
+ * repository answers all questions about names and addresses; this node fetches only bytes. A
+ * repository that this view may not show does not exist in it. See ADR 0062.
+ */
+public final class HubOrigin implements Origin, Registry {
+  private final OriginContext.Members members;
+  private final AllowList allowed;
+  private final boolean sharesGated;
+  private final HubClient client;
+  private final Archive archive;
+  private final Keeper keeper;
+  private final boolean isRestricted;
+
+  /** Counts the questions that are open, and those that failed since the last good probe. */
+  private final Doubts doubts;
+
+  private final Cache<HubFile, Address> addresses =
+      Caffeine.newBuilder()
+          .maximumSize(Keeper.MAX_ENTRIES)
+          .expireAfterWrite(Keeper.ADDRESS_FOR)
+          .build();
+
+  private record Doubts(AtomicInteger open, AtomicBoolean hasFailed) {}
+
+  HubOrigin(OriginSettings settings, OriginCounters counters, OriginContext context) {
+    this.members = context.members();
+    this.allowed = AllowList.parse(settings.options().text("repositories"));
+    this.sharesGated = settings.options().flag("shareGated");
+    Supplier<String> serviceToken =
+        serviceToken(settings.credentials().text("tokenFile"), sharesGated);
+    this.archive = new Archive(context.copies().get());
+    this.client = new HubClient(settings, counters, serviceToken);
+    this.keeper = new Keeper(new HubApi(client), archive, serviceToken, sharesGated);
+    this.doubts = new Doubts(new AtomicInteger(), new AtomicBoolean());
+    this.isRestricted = false;
+  }
+
+  private HubOrigin(HubOrigin open) {
+    this.members = open.members;
+    this.allowed = open.allowed;
+    this.sharesGated = open.sharesGated;
+    this.archive = open.archive;
+    this.client = open.client;
+    this.keeper = open.keeper;
+    this.doubts = open.doubts;
+    this.isRestricted = true;
+  }
+
+  private static Supplier<String> serviceToken(String file, boolean isNeeded) {
+    if (file.isEmpty() && isNeeded) {
+      throw new IllegalArgumentException("shareGated: needs credentials.tokenFile");
+    }
+    try {
+      Path path = Path.of(file);
+      return file.isEmpty()
+          ? () -> ""
+          : WatchedFiles.open(List.of(path), () -> SecretFile.read(path).strip());
+    } catch (IOException e) {
+      throw new IllegalArgumentException("credentials.tokenFile: " + e.getMessage(), e);
+    }
+  }
+
+  /** Whether the allow-list has the repository. */
+  public boolean allows(Repository repository) {
+    return allowed.allows(repository);
+  }
+
+  /** Whether the open view also has the repositories that the volume's token may read. */
+  public boolean sharesGated() {
+    return sharesGated;
+  }
+
+  /**
+   * Returns what the Hub has said within the last minutes. After {@link Access#GRANTED}, the
+   * {@linkplain #restricted restricted view} fetches the repository with this token.
+   *
+   * @param token empty for a reader without one
+   */
+  public Access access(Repository repository, String token, long deadlineNanos)
+      throws OriginException {
+    Access access = ask(new Question.MayRead(repository.folder(), token), deadlineNanos).access();
+    if (access == Access.PUBLIC) {
+      client.witness(repository);
+    }
+    return access == null ? Access.NOT_FOUND : access;
+  }
+
+  @Override
+  public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
+    probeIfInDoubt(key, deadlineNanos);
+    List<HubFile> found =
+        mayExist(key)
+            ? ask(new Question.Find(isRestricted, key), deadlineNanos).files()
+            : List.of();
+    if (found.isEmpty()) {
+      throw new OriginException(Kind.NOT_FOUND, "the Hub has no " + key);
+    }
+    return found.getFirst().metadata();
+  }
+
+  @Override
+  public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
+    Origin.requirePositive("maxBytes", maxBytes);
+    ObjectMetadata file = head(key, deadlineNanos);
+    int length = (int) Math.min(maxBytes, file.size());
+    return length == 0
+        ? new EmptyBody(file)
+        : getRange(
+            key, Objects.requireNonNull(file.identity()), file.size(), 0, length, deadlineNanos);
+  }
+
+  @Override
+  public Body getRange(
+      String key, Identity identity, long size, long offset, int length, long deadlineNanos)
+      throws OriginException {
+    Origin.requireRange(key, size, offset, length);
+    if (!identity.isContent()) {
+      HubFile ref = HubFile.ref(key, identity.value().replace("\"", ""));
+      if (!Repository.isCommit(ref.hash()) || size != ref.size()) {
+        throw new OriginException(Kind.CHANGED, key + " has no version " + identity);
+      }
+      return new RefBody(
+          ref, ByteBuffer.wrap(ref.hash().getBytes(UTF_8), (int) offset, length).slice());
+    }
+    HubFile file = new HubFile(key, size, identity.value(), false);
+    Address known = addresses.getIfPresent(file);
+    Address address = known != null ? known : locate(file, null, deadlineNanos);
+    try {
+      return client.read(address, file, offset, length, deadlineNanos);
+    } catch (OriginException e) {
+      if (e.kind() != Kind.DENIED) {
+        throw e;
+      }
+      return client.read(locate(file, address, deadlineNanos), file, offset, length, deadlineNanos);
+    }
+  }
+
+  private Address locate(HubFile file, @Nullable Address refused, long deadlineNanos)
+      throws OriginException {
+    Question question = new Question.Locate(isRestricted, file.key(), file, refused);
+    Address address = ask(question, deadlineNanos).address();
+    if (address == null) {
+      throw new OriginException(Kind.CHANGED, "the Hub has no " + file.key());
+    }
+    addresses.put(file, address);
+    return address;
+  }
+
+  /** Whoever asks whether the whole Hub has any name wants to know whether it answers. */
+  @Override
+  public ListPage list(
+      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
+      throws OriginException {
+    Origin.requirePositive("maxKeys", maxKeys);
+    if (prefix.isEmpty() && delimiter.equals(ListPage.ANY_NAME)) {
+      client.probe(deadlineNanos);
+    }
+    probeIfInDoubt(prefix, deadlineNanos);
+    Repository repository = Repository.ofKey(prefix);
+    boolean asksHub =
+        delimiter.equals(ListPage.ANY_NAME)
+            ? mayExist(prefix)
+            : repository != null && (listsAll(prefix) || prefix.equals(repository.folder()));
+    if (!asksHub) {
+      return new ListPage(List.of(), "");
+    }
+    String after = Objects.requireNonNullElse(startAfter, "");
+    List<HubFile> names =
+        ask(new Question.Names(isRestricted, prefix, delimiter, after, maxKeys + 1), deadlineNanos)
+            .files();
+    List<ListPage.Entry> page = names.stream().limit(maxKeys).map(HubFile::entry).toList();
+    return new ListPage(page, names.size() > maxKeys ? page.getLast().name() : "");
+  }
+
+  /** Clients look for other names in their caches. Those are missing whatever the Hub says. */
+  private static boolean mayExist(String name) {
+    Repository repository = Repository.ofKey(name);
+    return repository != null
+        && (List.of(repository.folder(), repository.snapshots()).contains(name)
+            || name.startsWith(repository.refs())
+            || repository.commitOf(name) != null);
+  }
+
+  /** The probes of a few nodes would use up the rate limit, so a probe needs a reason. */
+  private void probeIfInDoubt(String key, long deadlineNanos) throws OriginException {
+    if (key.equals(PROBE_KEY) && (doubts.open().get() > 0 || doubts.hasFailed().get())) {
+      doubts.hasFailed().set(true);
+      client.probe(deadlineNanos);
+      doubts.hasFailed().set(false);
+    }
+  }
+
+  private Answer ask(Question question, long deadlineNanos) throws OriginException {
+    Repository repository = allowedIn(question.key());
+    if (repository == null) {
+      return Answer.of(List.of());
+    }
+    doubts.open().incrementAndGet();
+    try {
+      byte[] theirs =
+          members.ask(
+              repository.folder(), HubClient.JSON.writeValueAsBytes(question), deadlineNanos);
+      Answer answer =
+          theirs == null
+              ? keeper.answer(repository, question, deadlineNanos)
+              : HubClient.JSON.readValue(theirs, Answer.class);
+      Question.Failure failure = answer.failure();
+      if (failure == null) {
+        return answer;
+      }
+      if (failure.kind() == Kind.UNAVAILABLE || failure.kind() == Kind.THROTTLED) {
+        doubts.hasFailed().set(true);
+      }
+      if (failure.kind() == Kind.THROTTLED && usesVolumesQuota(question)) {
+        client.throttled(Duration.ofMillis(failure.retryAfterMillis()));
+      }
+      throw failure.exception();
+    } catch (IOException e) {
+      throw new OriginException(
+          Kind.BROKEN, "a member's answer about " + repository + " is unreadable");
+    } finally {
+      doubts.open().decrementAndGet();
+    }
+  }
+
+  /** A reader that has used up the limit of its own token must not cause an outage for all. */
+  private boolean usesVolumesQuota(Question question) {
+    return switch (question) {
+      case Question.MayRead asked -> asked.token().isEmpty();
+      case Question.Find _, Question.Names _ -> !isRestricted;
+      case Question.Locate _ -> false;
+    };
+  }
+
+  private @Nullable Repository allowedIn(String key) {
+    Repository repository = Repository.ofKey(key);
+    return repository != null && allows(repository) ? repository : null;
+  }
+
+  @Override
+  public byte[] answer(byte[] bytes, long deadlineNanos) {
+    try {
+      Question question = HubClient.JSON.readValue(bytes, Question.class);
+      Repository repository = allowedIn(question.key());
+      return HubClient.JSON.writeValueAsBytes(
+          repository == null
+              ? Answer.of(List.of())
+              : keeper.answer(repository, question, deadlineNanos));
+    } catch (IOException e) {
+      // The parser's message may quote a token.
+      throw new IllegalArgumentException("the question for the Hub is unreadable");
+    }
+  }
+
+  @Override
+  public boolean listsAll(String folder) {
+    Repository repository = Repository.ofKey(folder);
+    return repository != null && repository.commitOf(folder) != null;
+  }
+
+  @Override
+  public Origin restricted() {
+    return new HubOrigin(this);
+  }
+
+  @Override
+  public RetryBudget retries() {
+    return client.retries();
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    archive.close();
+  }
+
+  /** The bytes of a ref are its commit, which its identity names. */
+  private record RefBody(HubFile ref, ByteBuffer bytes) implements Body {
+    @Override
+    public ObjectMetadata metadata() {
+      return ref.metadata();
+    }
+
+    @Override
+    public int length() {
+      return bytes.limit();
+    }
+
+    @Override
+    public int read(ByteBuffer target) {
+      int count = Math.min(bytes.remaining(), target.remaining());
+      target.put(bytes.slice(bytes.position(), count));
+      bytes.position(bytes.position() + count);
+      return count == 0 ? -1 : count;
+    }
+
+    @Override
+    public void close() {}
+  }
+}
