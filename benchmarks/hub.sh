@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# The time until a job has a real model: from the Hub itself, through a node of a release, and from its mount.
+#   RELEASE=/opt/blockring HUB_CLIENTS_VENV=/tmp/clients benchmarks/hub.sh [MODEL]      docs/operate/hub.md makes that environment
+# A job starts with an empty cache of its own, asks for the model's weights, configuration and tokenizer, and reads every byte.
+# The time leaves out Python's start. A warm row is the median of five jobs. Needs root, /dev/fuse, and the ports 7070 to 7074.
+launcher=${RELEASE:+$(readlink -f -- "$RELEASE/bin/cachectl")}
+. "$(dirname "$0")/java.sh"
+
+model=${1:-sentence-transformers/all-MiniLM-L6-v2} python=${HUB_CLIENTS_VENV-}/bin/python
+[ -x "$launcher" ] || fail 64 "RELEASE must be the folder of an unpacked release"
+[ -x "$python" ] || fail 64 "HUB_CLIENTS_VENV must be a Python environment with huggingface_hub"
+[ "$(id -u)" = 0 ] && [ -w /dev/fuse ] || fail 72 "mounting takes root and a writable /dev/fuse"
+needs curl
+
+# load RUNS [VARIABLE=VALUE…] prints the median of the seconds.
+load() {
+  for _ in $(seq "$1"); do
+    env HF_HOME="$(mktemp -d -p "$folder")" HF_HUB_DISABLE_PROGRESS_BARS=1 "${@:2}" "$python" -c '
+import pathlib, sys, time
+from huggingface_hub import snapshot_download
+start = time.monotonic()
+folder = snapshot_download(sys.argv[1], allow_patterns=["model.safetensors", "*.json", "*.txt"])
+assert sum(len(file.read_bytes()) for file in pathlib.Path(folder).rglob("*") if file.suffix in (".safetensors", ".json", ".txt"))
+print(f"{time.monotonic() - start:.2f}")' "$model"
+  done | sort -n | sed -n "$((($1 + 1) / 2))p"
+}
+
+"$launcher" serve --node.stateDir="$folder/node" --volumes.hub.origin.url=hf:// --timeouts.shutdownDelay=0s >"$folder/log" 2>&1 &
+node=$!
+trap 'umount -l "$folder/mount" 2>/dev/null; kill $node; wait $node; rm -rf "$folder"' EXIT
+curl -fs --retry 60 --retry-delay 1 --retry-all-errors -o /dev/null http://127.0.0.1:7073/readyz || fail 70 "$(cat "$folder/log")"
+mkdir "$folder/mount"
+"$launcher" mount /hub "$folder/mount" >/dev/null
+
+endpoint=HF_ENDPOINT=http://127.0.0.1:7074
+direct=$(load 5) cold=$(load 1 $endpoint) warm=$(load 5 $endpoint)
+first=$(load 1 HF_HUB_CACHE="$folder/mount" HF_HUB_OFFLINE=1) again=$(load 5 HF_HUB_CACHE="$folder/mount" HF_HUB_OFFLINE=1)
+printf '%-38s %6s s\n' 'from the Hub' "$direct" 'endpoint of a new node, cold' "$cold" 'endpoint, warm' "$warm" \
+  'mount, first job' "$first" 'mount, later jobs (page cache)' "$again"
+awk -v ratio="$(awk "BEGIN { print $warm / $direct }")" \
+  'BEGIN { printf "goal: a warm endpoint beside the Hub = %.2f (<= 1.00) %s\n", ratio, ratio <= 1 ? "met" : "short" }'
