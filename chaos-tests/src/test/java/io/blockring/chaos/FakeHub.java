@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -108,6 +109,9 @@ final class FakeHub implements AutoCloseable {
 
   /** Raising this makes all signed addresses expire. */
   final AtomicInteger signature = new AtomicInteger();
+
+  /** These tokens may read every repository. */
+  final Set<String> tokens = new CopyOnWriteArraySet<>(Set.of(TOKEN));
 
   /** The files with these hashes are sent with one wrong byte. */
   final Set<String> damaged = ConcurrentHashMap.newKeySet();
@@ -237,8 +241,9 @@ final class FakeHub implements AutoCloseable {
     return repository;
   }
 
-  private static boolean hasToken(HttpExchange exchange) {
-    return ("Bearer " + TOKEN).equals(exchange.getRequestHeaders().getFirst("Authorization"));
+  private boolean hasToken(HttpExchange exchange) {
+    String given = exchange.getRequestHeaders().getFirst("Authorization");
+    return tokens.stream().anyMatch(token -> ("Bearer " + token).equals(given));
   }
 
   private void tree(HttpExchange exchange, Map<String, File> files, boolean showsHashes)

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -165,6 +166,28 @@ class HubIT {
     assertThat(hub.tokensAtCdn).hasValue(0);
     assertGatesHold("401 GatedRepo", "403 GatedRepo");
     assertThat(outcome("/acme/private/resolve/main/config.json")).isEqualTo("401 RepoNotFound");
+  }
+
+  @Test
+  @Order(4)
+  void a_revoked_token_does_not_stop_the_other_readers() throws Exception {
+    File file = File.random(2 << 20, 6);
+    hub.commit("acme/revoked", Visibility.GATED, Map.of("config.json", CONFIG, "file", file));
+    String other = "hf_" + "b".repeat(34);
+    hub.tokens.add(other);
+    load(1, "acme/revoked", Map.of("config.json", CONFIG), WITH_TOKEN);
+    load(1, "acme/revoked", Map.of("config.json", CONFIG), "Authorization", "Bearer " + other);
+    hub.tokens.remove(other);
+
+    assertThat(outcome("/acme/revoked/resolve/main/file", WITH_TOKEN)).isEqualTo("200 ");
+  }
+
+  @Test
+  @Order(4)
+  void odd_names_of_repositories_and_files_hide_nothing_else() throws Exception {
+    hub.commit("acme/xet", Visibility.PUBLIC, Map.of("config.json", CONFIG, "Icon\r", CONFIG));
+
+    load(1, "acme/xet", Map.of("config.json", CONFIG));
   }
 
   @Test
@@ -322,6 +345,30 @@ class HubIT {
             .endsWith(TOKENS);
       }
     }
+  }
+
+  @Test
+  @Order(12)
+  @Tag("long")
+  void an_outage_does_not_bring_back_a_repository_that_has_become_gated() throws Exception {
+    hub.weather = FakeHub.Weather.FINE;
+    String commit = hub.commit("acme/closing", Visibility.PUBLIC, Map.of("file", CONFIG));
+    awaitStatus(0, "/acme/closing/resolve/main/file", 200);
+    String path = "/hub/models--acme--closing/snapshots/" + commit + "/file";
+    URI file = stage.cluster.node(1).s3Endpoint().resolve(path);
+    assertThat(stage.send("GET", file).statusCode()).isEqualTo(200);
+
+    hub.commit("acme/closing", Visibility.GATED, Map.of("file", CONFIG));
+    stage.restart(); // The Hub's yes would count for five more minutes.
+    awaitStatus(0, "/acme/closing/resolve/main/file", 401);
+    URI names = stage.cluster.node(1).s3Endpoint().resolve("/hub?list-type=2");
+    await(
+        "the names are gone",
+        () -> !new String(stage.send("GET", names).body(), UTF_8).contains(commit + "/file"));
+    hub.weather = FakeHub.Weather.DOWN;
+    stage.restart();
+
+    assertThat(stage.send("GET", file).statusCode()).isIn(404, 503);
   }
 
   private static void assertGatesHold(String withoutToken, String withOtherToken) throws Exception {

@@ -49,6 +49,11 @@ public interface OriginProvider {
     return urlForm();
   }
 
+  /** Returns whether its origins are a {@link Registry}. */
+  default boolean isRegistry() {
+    return false;
+  }
+
   /** Returns whether a volume of this kind may be writable. */
   default boolean takesWrites() {
     return false;

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  cachectl init",
       "  cachectl init --bucket s3://acme-models --disks /nvme --members gpu-01,gpu-02,gpu-03",
-      "  cachectl init --hub sentence-transformers/*,Qwen/* --disks /nvme"
+      "  cachectl init --hub 'sentence-transformers/*,Qwen/*' --disks /nvme"
     })
 final class InitCommand implements Callable<Integer> {
   private final Invocation invocation;
@@ -280,7 +280,8 @@ final class InitCommand implements Callable<Integer> {
         "  sudo systemctl enable --now blockring-mount@%1$s  # /mnt/%1$s%n",
         bucket.isEmpty() ? "hub" : volume);
     if (!hub.isEmpty()) {
-      out.println("\nLoad models by their names on a server (docs/operate/hub.md):");
+      out.println(
+          "\nLoad models by their names on a server, or from port 7074 of any (docs/operate/hub.md):");
       out.println(
           installation.isEncrypted()
               ? "  export HF_ENDPOINT=https://127.0.0.1:7074 SSL_CERT_FILE=/etc/blockring/ca.pem REQUESTS_CA_BUNDLE=/etc/blockring/ca.pem"

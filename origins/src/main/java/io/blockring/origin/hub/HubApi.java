@@ -7,6 +7,7 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.hub.HubClient.Address;
 import io.blockring.origin.hub.HubClient.Reply;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -20,7 +21,7 @@ record HubApi(HubClient client) {
   /**
    * @param gated false, or the kind of gate
    */
-  private record Info(
+  private record Description(
       @Nullable String sha,
       @JsonProperty("private") @Nullable Boolean isPrivate,
       @Nullable Object gated) {}
@@ -45,7 +46,7 @@ record HubApi(HubClient client) {
     if (reply.status() != 200) {
       return refusal(reply);
     }
-    Info info = reply.as(Info.class);
+    Description info = reply.as(Description.class);
     if (info.isPrivate() == null && !token.isEmpty()) {
       return visibility(repository, "", deadlineNanos); // The answer may be due to the token.
     }
@@ -71,7 +72,7 @@ record HubApi(HubClient client) {
       throws OriginException {
     URI uri = client.uri(repository.api() + "/revision/" + HubClient.encode(ref));
     Reply reply = found(client.get(uri, token, deadlineNanos));
-    String commit = reply == null ? null : reply.as(Info.class).sha();
+    String commit = reply == null ? null : reply.as(Description.class).sha();
     if (reply != null && (commit == null || !Repository.isCommit(commit))) {
       throw new OriginException(Kind.BROKEN, reply.what() + ": the answer names no commit");
     }
@@ -89,7 +90,7 @@ record HubApi(HubClient client) {
         return null;
       }
       for (Entry entry : reply.as(Entry[].class)) {
-        if ("file".equals(entry.type())) {
+        if ("file".equals(entry.type()) && hasUsableName(entry)) {
           files.add(file(repository.snapshot(commit), entry, reply));
         }
       }
@@ -102,11 +103,18 @@ record HubApi(HubClient client) {
     return new Tree(files);
   }
 
+  /** One odd name, such as the {@code Icon\r} of macOS, must not hide the other files. */
+  private static boolean hasUsableName(Entry entry) {
+    String path = Objects.requireNonNullElse(entry.path(), "");
+    return Repository.isPath(path)
+        && path.getBytes(StandardCharsets.UTF_8).length <= Repository.MAX_PATH_BYTES;
+  }
+
   /** The Hub shows stars in place of the hashes to a token that may not read the files. */
   private static HubFile file(String snapshot, Entry entry, Reply reply) throws OriginException {
     String hash = Objects.toString(entry.lfs() == null ? entry.oid() : entry.lfs().oid());
     String path = Objects.requireNonNullElse(entry.path(), "");
-    if (!HASH.matcher(hash).matches() || !Repository.isPath(path) || entry.size() < 0) {
+    if (!HASH.matcher(hash).matches() || entry.size() < 0) {
       throw new OriginException(
           hash.contains("*") ? Kind.DENIED : Kind.BROKEN,
           "%s: '%s' has the hash '%s' and %d bytes"

@@ -161,7 +161,8 @@ public final class HubOrigin implements Origin, Registry {
     try {
       return client.read(address, file, offset, length, deadlineNanos);
     } catch (OriginException e) {
-      if (e.kind() != Kind.DENIED) {
+      boolean hasOtherTokens = isRestricted && !address.token().isEmpty();
+      if (e.kind() != Kind.DENIED && !(e.kind() == Kind.THROTTLED && hasOtherTokens)) {
         throw e;
       }
       return client.read(locate(file, address, deadlineNanos), file, offset, length, deadlineNanos);

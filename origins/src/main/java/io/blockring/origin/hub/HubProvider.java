@@ -13,6 +13,11 @@ public final class HubProvider implements OriginProvider {
   private static final String URL = "hf://";
 
   @Override
+  public boolean isRegistry() {
+    return true;
+  }
+
+  @Override
   public String urlForm() {
     return URL;
   }

@@ -41,6 +41,7 @@ final class Keeper {
   static final int MAX_ENTRIES = 10_000;
 
   private static final Logger log = LoggerFactory.getLogger(Keeper.class);
+  private static final int MAX_TOKENS = 4;
   private static final Duration YES_FOR = Duration.ofMinutes(5);
   private static final Duration NO_FOR = Duration.ofMinutes(1);
 
@@ -59,6 +60,10 @@ final class Keeper {
 
   private interface Load<V> {
     @Nullable V until(long deadlineNanos) throws OriginException, InterruptedException;
+  }
+
+  private interface Errand {
+    Answer run(Visit visit) throws OriginException;
   }
 
   private final HubApi hub;
@@ -84,8 +89,8 @@ final class Keeper {
   private final Cache<HubFile, Address> addresses =
       Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(ADDRESS_FOR).build();
 
-  /** The token of the last reader that the Hub let in. The restricted view fetches with it. */
-  private final Cache<Repository, String> readerTokens =
+  /** The restricted view fetches with the tokens of the last readers that the Hub let in. */
+  private final Cache<Repository, List<String>> readerTokens =
       Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(Duration.ofHours(6)).build();
 
   /**
@@ -104,20 +109,52 @@ final class Keeper {
         case Question.MayRead asked ->
             new Answer(mayRead(repository, asked.token(), deadlineNanos), List.of(), null, null);
         case Question.Find asked ->
-            Answer.of(
-                new Visit(repository, asked.isRestricted(), deadlineNanos)
-                    .find(asked.key()).stream().toList());
+            visit(
+                repository,
+                asked.isRestricted(),
+                deadlineNanos,
+                visit -> Answer.of(visit.find(asked.key()).stream().toList()));
         case Question.Names asked ->
-            Answer.of(new Visit(repository, asked.isRestricted(), deadlineNanos).list(asked));
-        case Question.Locate asked -> {
-          Address address =
-              new Visit(repository, asked.isRestricted(), deadlineNanos).locate(asked);
-          yield new Answer(null, List.of(), address, null);
-        }
+            visit(
+                repository,
+                asked.isRestricted(),
+                deadlineNanos,
+                visit -> Answer.of(visit.list(asked)));
+        case Question.Locate asked ->
+            visit(
+                repository,
+                asked.isRestricted(),
+                deadlineNanos,
+                visit -> new Answer(null, List.of(), visit.locate(asked), null));
       };
     } catch (OriginException e) {
       return Answer.of(e);
     }
+  }
+
+  /** A token that is revoked, or has used up its rate limit, must not stop the other readers. */
+  private Answer visit(
+      Repository repository, boolean isRestricted, long deadlineNanos, Errand errand)
+      throws OriginException {
+    if (!isRestricted) {
+      return errand.run(new Visit(repository, null, deadlineNanos));
+    }
+    OriginException refusal =
+        new OriginException(
+            Kind.UNAVAILABLE, "the Hub has not confirmed a reader's token for " + repository);
+    for (String token : readerTokens.asMap().getOrDefault(repository, List.of())) {
+      try {
+        return errand.run(new Visit(repository, token, deadlineNanos));
+      } catch (OriginException e) {
+        if (e.kind() == Kind.DENIED) {
+          verdicts.invalidate(new Reader(repository, token));
+        } else if (e.kind() != Kind.THROTTLED) {
+          throw e;
+        }
+        refusal = e;
+      }
+    }
+    throw refusal;
   }
 
   private Access mayRead(Repository repository, String token, long deadlineNanos)
@@ -126,7 +163,16 @@ final class Keeper {
     Access own =
         anybody.isYes() || token.isEmpty() ? anybody : verdict(repository, token, deadlineNanos);
     if (own == Access.GRANTED) {
-      readerTokens.put(repository, token);
+      readerTokens
+          .asMap()
+          .merge(
+              repository,
+              List.of(token),
+              (earlier, last) ->
+                  Stream.concat(last.stream(), earlier.stream())
+                      .distinct()
+                      .limit(MAX_TOKENS)
+                      .toList());
     }
     if (own != Access.NOT_FOUND) {
       return own;
@@ -165,22 +211,17 @@ final class Keeper {
     /** Whether the view has the repository, from the Hub or from a mirror's bucket alone. */
     private final boolean exists;
 
-    Visit(Repository repository, boolean isRestricted, long deadlineNanos) throws OriginException {
+    /**
+     * @param readerToken null for the open view
+     */
+    Visit(Repository repository, @Nullable String readerToken, long deadlineNanos)
+        throws OriginException {
       this.repository = repository;
       this.deadlineNanos = deadlineNanos;
-      this.token = isRestricted ? readerToken() : isOpen() ? serviceToken.get() : null;
+      this.token = readerToken != null ? readerToken : isOpen() ? serviceToken.get() : null;
       this.exists =
           token != null
               || isArchived(repository, verdict(repository, "", deadlineNanos), deadlineNanos);
-    }
-
-    private String readerToken() throws OriginException {
-      String lent = readerTokens.getIfPresent(repository);
-      if (lent == null) {
-        throw new OriginException(
-            Kind.UNAVAILABLE, "the Hub has not confirmed a reader's token for " + repository);
-      }
-      return lent;
     }
 
     /** Whether the ports without a reader's token have the repository. */

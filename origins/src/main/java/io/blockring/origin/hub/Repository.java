@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param id {@code ORG/NAME}, or the name alone of an old repository
  */
 public record Repository(boolean isDataSet, String id) {
+  /** A key has room for the repository and the commit beside a path of this many bytes. */
+  public static final int MAX_PATH_BYTES = 700;
+
   private static final String NAME = "\\w(?:[\\w.-]{0,94}\\w)?";
   private static final Pattern ID =
       Pattern.compile("(?!.*(?:--|\\.\\.))" + NAME + "(?:/" + NAME + ")?");

@@ -76,10 +76,12 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node)
       return List.of(Diagnosis.BUCKET_UNUSABLE.of(subject, subject + ": " + e.getMessage()));
     }
     List<Finding> findings = new ArrayList<>();
+    // A registry lists no names by itself.
+    boolean isRegistry = place.location().provider().isRegistry();
     if (last.getVerdict() == OriginFindings.Verdict.FAIL) {
       String step = last.getCheck() + " " + subject;
       findings.add(diagnosis(counters).of(step, "cannot " + step + ": " + last.getMessage()));
-    } else if (last.getCheck().equals("list")) {
+    } else if (last.getCheck().equals("list") && !isRegistry) {
       findings.add(
           Diagnosis.BUCKET_READ_UNTRIED.of(
               subject, subject + " has no object to read among its first names"));

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,12 +47,17 @@ final class HubAccess {
   record Verdict(Access access, boolean isStale) {}
 
   private final Notes notes;
+  private final BiConsumer<Volume, Repository> onClosed;
   private final Cache<Digest, Verdict> recent =
       Caffeine.newBuilder().maximumSize(MAX_READERS).expireAfterWrite(REUSED_FOR).build();
   private final Cache<Digest, Boolean> noted =
       Caffeine.newBuilder().maximumSize(MAX_READERS).expireAfterWrite(NOTED_FOR).build();
 
-  HubAccess(Notes notes) {
+  /**
+   * @param onClosed hears of a repository that was public, and is not any more; it must not block
+   */
+  HubAccess(Notes notes, BiConsumer<Volume, Repository> onClosed) {
+    this.onClosed = onClosed;
     this.notes = notes;
   }
 
@@ -78,7 +84,9 @@ final class HubAccess {
     Callable<Verdict> ask =
         () -> {
           Access access = hub.access(repository, token, scope.deadlineNanos());
-          note(anybody, access == Access.PUBLIC, scope);
+          if (note(anybody, access == Access.PUBLIC, scope)) {
+            onClosed.accept(volume, repository);
+          }
           if (access != Access.PUBLIC && !token.isEmpty()) {
             note(reader, access.isYes(), scope);
           }
@@ -109,14 +117,21 @@ final class HubAccess {
     return task;
   }
 
-  /** A no only replaces a yes, so that made-up tokens and names leave no notes. */
-  private void note(Digest subject, boolean isYes, ReadScope scope) {
-    if (!Objects.equals(noted.getIfPresent(subject), isYes)) {
-      if (isYes || isYes(notes.get(subject, scope))) {
-        notes.put(subject, Boolean.toString(isYes));
-      }
-      noted.put(subject, isYes);
+  /**
+   * A no only replaces a yes, so that made-up tokens and names leave no notes.
+   *
+   * @return whether a no has replaced a yes
+   */
+  private boolean note(Digest subject, boolean isYes, ReadScope scope) {
+    if (Objects.equals(noted.getIfPresent(subject), isYes)) {
+      return false;
     }
+    boolean isWithdrawn = !isYes && isYes(notes.get(subject, scope));
+    if (isYes || isWithdrawn) {
+      notes.put(subject, Boolean.toString(isYes));
+    }
+    noted.put(subject, isYes);
+    return isWithdrawn;
   }
 
   private @Nullable LastKnown<Verdict> earlier(Digest anybody, Digest reader, ReadScope scope) {

@@ -30,8 +30,8 @@ record HubRequest(
     String revision,
     String path,
     String query) {
-  /** An old repository has a name without an organization. */
-  private static final String ID = "(?<id>[^/]+(?:/[^/]+)??)";
+  /** An old repository has a name without an organization, as in {@code gpt2/refs}. */
+  private static final String ID = "(?<id>[^/]+(?:/(?!(?:refs|auth-check)$)[^/]+)?)";
 
   private static final String REST = "/(?<revision>[^/]+)(?:/(?<path>.*))?";
   private static final List<Pattern> FORMS =
@@ -46,7 +46,7 @@ record HubRequest(
           .toList();
 
   private static final int MAX_TARGET_CHARACTERS = 4_096;
-  static final int MAX_PATH_BYTES = 700;
+  static final int MAX_PATH_BYTES = Repository.MAX_PATH_BYTES;
   private static final Pattern BEARER = Pattern.compile("(?i:Bearer) +([!-~]{1,4096})");
 
   static HubRequest parse(HttpHead.RequestLine line, HttpHead headers) throws HubException {

@@ -3,10 +3,12 @@ package io.blockring.node.serve.hub;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.NodeSettings;
+import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
@@ -34,6 +36,7 @@ public final class Repositories {
               + "(?:(?<data>datasets/)|models/)?(?<id>[^/@]+(?:/[^/@]+)?)"
               + "(?:@(?<revision>refs/(?:pr|convert)/[^/]+|[^/]+))?(?:/(?<path>.*))?");
   private static final int MAX_REMEMBERED = 10_000;
+  private static final int NAMES_AT_A_TIME = 1_000;
   private static final Duration REMEMBERED_FOR = Duration.ofHours(1);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -48,7 +51,11 @@ public final class Repositories {
   public Repositories(VolumeTable volumes, MetadataCache metadata) {
     this.volumes = volumes;
     this.metadata = metadata;
-    this.access = new HubAccess(metadata.notes);
+    this.access =
+        new HubAccess(
+            metadata.notes,
+            (volume, repository) ->
+                Thread.ofVirtual().name("hub-names").start(() -> askAgain(volume, repository)));
   }
 
   /** Whether a node with these settings has a volume of a Hub, or may be given one. */
@@ -124,6 +131,34 @@ public final class Repositories {
           }
         };
     Thread.ofVirtual().name("hub-names").start(list);
+  }
+
+  /** Asks about all known files of a repository, so that an outage cannot bring them back. */
+  private void askAgain(Volume volume, Repository repository) {
+    View open = new View(metadata, volume, repository, false, false);
+    try {
+      for (String after = ""; ; ) {
+        ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, TIMEOUT);
+        Listings.Query query = new Listings.Query(repository.folder(), "", after, NAMES_AT_A_TIME);
+        List<ObjectName> names =
+            metadata.listings.knownVersions(volume.info(), query, scope).stream()
+                .map(Version::name)
+                .toList();
+        if (names.isEmpty()) {
+          return;
+        }
+        metadata.question(names);
+        for (ObjectName name : names) {
+          open.find(name.key(), scope);
+        }
+        after = names.getLast().key();
+      }
+    } catch (ReadException e) {
+      log.warn(
+          "{} is no longer public, but an outage may still show its files: {}",
+          repository,
+          e.getMessage());
+    }
   }
 
   /** A client on a mount looks for more names in these folders. In an outage they are missing. */
