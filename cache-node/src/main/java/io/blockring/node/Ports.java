@@ -184,7 +184,7 @@ final class Ports {
                 hostNames(),
                 node.repositories,
                 node.namespace));
-    EdgeMeters.bindHub(node.metrics, endpoint);
+    EdgeMeters.bindHub(node.metrics, endpoint::requests);
     admin.watch(endpoint.connectionLimit(), endpoint.pools());
     try {
       int port = endpoint.listen(host, settings.ports().hub());

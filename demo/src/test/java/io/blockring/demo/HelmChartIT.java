@@ -84,7 +84,7 @@ class HelmChartIT {
 
   @Test
   void one_option_of_init_or_of_the_chart_adds_the_hub() throws Exception {
-    init("--hub 'acme/*,datasets/acme/text'");
+    init("--hub acme/*,datasets/acme/text");
     NodeSettings node = settings("");
     assertThat(node.volumes()).containsOnlyKeys("models", "hub");
     assertThat(node.volumes().values())

@@ -43,6 +43,7 @@ class ChecksumComparisonTest {
                 (_, method, _) ->
                     switch (method.getName()) {
                       case "checksum" -> ofBucket;
+                      case "unwrap" -> null;
                       case "retries" -> new RetryBudget(System::nanoTime);
                       default -> throw new AssertionError(method);
                     });

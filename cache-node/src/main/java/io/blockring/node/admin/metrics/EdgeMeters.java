@@ -6,6 +6,7 @@ import io.blockring.node.serve.s3.S3Code;
 import io.blockring.node.serve.s3.S3Counters;
 import java.util.Locale;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /** Shows the S3 port with its writes, the Hub endpoint, and the pools of all ports. */
 public final class EdgeMeters {
@@ -30,10 +31,10 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesFailed::sum, "failed");
   }
 
-  public static void bindHub(Metrics metrics, HubEndpoint endpoint) {
+  public static void bindHub(Metrics metrics, ToLongFunction<HubEndpoint.Outcome> requests) {
     for (HubEndpoint.Outcome outcome : HubEndpoint.Outcome.values()) {
       String label = outcome.name().toLowerCase(Locale.ROOT);
-      metrics.counter(NodeMeter.HUB_REQUESTS, () -> endpoint.requests(outcome), label);
+      metrics.counter(NodeMeter.HUB_REQUESTS, () -> requests.applyAsLong(outcome), label);
     }
   }
 

@@ -90,6 +90,7 @@ class MetricsTest {
     ReadMeters.bindRunning(metrics, () -> 0);
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindS3(metrics, new S3Counters());
+    EdgeMeters.bindHub(metrics, _ -> 0);
     EdgeMeters.bindWrites(metrics, () -> 0, () -> 0);
     EdgeMeters.bindPool(metrics, adminRequests());
     try (MemberClient client = new MemberClient(PeerCredentials.none());
