@@ -9,7 +9,7 @@
   </parent>
   <artifactId>cache-mount</artifactId>
   <name>Blockring: cache-mount</name>
-  <description>A read-only FUSE file system in pure Java.</description>
+  <description>A FUSE file system in pure Java.</description>
 
   <dependencies>
     <dependency><groupId>io.blockring</groupId><artifactId>cache-client</artifactId></dependency>

@@ -536,6 +536,17 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringWritesFailing"}'
             value: 1
+  - name: BlockringFilesNotSaved
+    interval: 1m
+    input_series:
+      - series: 'blockring_mount_failed_commits{cluster="c",instance="n1",state="set_aside"}'
+        values: '1x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringFilesNotSaved"}'
+            value: 1
   - name: BlockringNoQuorum
     interval: 1m
     input_series:

@@ -352,6 +352,16 @@ groups:
           summary: '{{ $value | humanizePercentage }} of the writes of {{ $labels.cluster }} fail'
           description: 'Writers get server errors, so jobs may fail to save their checkpoints.'
           runbook_url: docs/operate/runbook.md#blockringwritesfailing
+      - alert: BlockringFilesNotSaved
+        expr: >-
+          sum by (cluster) (blockring_mount_failed_commits) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} files that jobs saved in {{ $labels.cluster }} are not in the bucket'
+          description: 'They lie in the journals of mounts, and later saves in their folders fail.'
+          runbook_url: docs/operate/runbook.md#blockringfilesnotsaved
       - alert: BlockringNoQuorum
         expr: >-
           min by (cluster, instance) (blockring_write_quorum) == 0

@@ -5,6 +5,7 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
@@ -41,6 +42,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -276,6 +278,15 @@ public final class CacheClient implements Namespace, AutoCloseable {
       throw new IOException("no member takes reads");
     }
     control.report(ControlAddress.of(members.getFirst()), report);
+  }
+
+  /**
+   * Returns a client for a mount's writes.
+   *
+   * @param token gives the token of a writer's key; empty for nodes without keys
+   */
+  public WriteClient writes(Supplier<String> token) {
+    return new WriteClient(control, cluster, token);
   }
 
   /** The ring as this client sees it. */

@@ -10,6 +10,8 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.filecache.CacheDirectory;
 import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.filecache.FileScrub;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
@@ -17,6 +19,8 @@ import io.blockring.mount.kernel.ThisProcess;
 import io.blockring.mount.serve.BackingFiles;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.serve.KernelSession;
+import io.blockring.mount.staging.Journal;
+import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +47,9 @@ final class Daemon {
   private final MountOptions options;
   private final @Nullable MountState state;
   private final AtomicBoolean isEnding = new AtomicBoolean();
+
+  /** Stays null for a mount that is not writable. */
+  private FileSystem.@Nullable Writing writing;
 
   /**
    * @param state null without a supervisor
@@ -63,6 +71,8 @@ final class Daemon {
     Path topologyFile = state == null ? null : state.topologyFile();
     try (CacheClient cluster = options.cluster.awaitCluster(topologyFile, this::warn)) {
       checkPathExists(cluster);
+      writing = options.staging.open(cluster, target.point().target(), options.timeout, false);
+      checkWritable(cluster);
       FuseDevice device = mountDevice(target);
       MountState.Mounted mounted =
           new MountState.Mounted(target.point().target(), target.point().device(), device.agreed());
@@ -105,6 +115,7 @@ final class Daemon {
     MountState inherited = Objects.requireNonNull(state);
     MountState.Mounted mounted = inherited.load();
     try (CacheClient cluster = options.cluster.connect(inherited.topologyFile())) {
+      writing = options.staging.open(cluster, mounted.target(), options.timeout, true);
       FuseDevice device =
           FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
       ReadAhead readAhead = options.readAhead(cluster);
@@ -155,13 +166,37 @@ final class Daemon {
     }
   }
 
+  /** A mount of all volumes, which has no volume to ask about, finds out at its first commit. */
+  private void checkWritable(CacheClient cluster) throws MountFailure {
+    VolumeInfo volume = cluster.volume(options.volume());
+    if (writing == null || volume == null) {
+      return;
+    }
+    try {
+      writing.bucket().checkStore(volume, options.prefix());
+    } catch (ErrnoException e) {
+      if (e.errno() != Errno.EIO) {
+        throw new MountFailure(
+            MountFailure.CONFIG,
+            options.path + " cannot be mounted with --writable: " + e.getMessage(),
+            e);
+      }
+      warn("the store's conditions are checked at the first commit: " + e.getMessage());
+    }
+  }
+
   private FuseDevice mountDevice(Target target) throws MountFailure {
     try {
       FuseDevice device =
           state == null ? FuseDevice.open() : FuseDevice.inherit(Supervisor.DESCRIPTOR);
       device.mount(
-          MountPoint.SOURCE_PREFIX + options.path, target.toString(), options.allowsOthers);
-      device.handshake(MAX_READ_BYTES, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS);
+          MountPoint.SOURCE_PREFIX + options.path,
+          target.toString(),
+          options.ownership(),
+          options.allowsOthers,
+          writing != null);
+      device.handshake(
+          MAX_READ_BYTES, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS, writing != null);
       return device;
     } catch (SystemCallException e) {
       throw Target.refused(e);
@@ -179,13 +214,16 @@ final class Daemon {
       throws IOException {
     FileSystem files =
         new FileSystem(
-            cluster, cluster.folders(), readAhead, settings(), backing, System::nanoTime);
+            cluster, cluster.folders(), readAhead, settings(), backing, writing, System::nanoTime);
     List<FuseDevice> channels = new ArrayList<>(List.of(device));
     while (channels.size() < CHANNELS) {
       channels.add(device.another());
     }
     if (state != null) {
       state.markServing();
+    }
+    if (writing != null) {
+      writing.journal().start();
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(mounted), "unmount"));
     return KernelSession.start(files, channels);
@@ -238,11 +276,17 @@ final class Daemon {
     SmallHeap.start();
     String path =
         options.volume().isEmpty() ? "/" : "/" + options.volume() + "/" + options.prefix();
-    try (PeriodicTask _ = session.waits().reportTo(cluster::report, path)) {
+    Journal journal = writing == null ? null : writing.journal();
+    Consumer<MountReport.Builder> failedCommits = journal == null ? _ -> {} : journal::describe;
+    try (PeriodicTask _ = session.waits().reportTo(cluster::report, path, failedCommits)) {
       session.awaitEnd();
     }
     if (session.isBroken()) {
       throw new MountFailure(MountFailure.INTERNAL, "the daemon cannot read the kernel's requests");
+    }
+    if (writing != null) {
+      writing.commits().awaitClosing("/");
+      writing.journal().abortUploads();
     }
     log.info("unmounted {}", mounted.target());
   }

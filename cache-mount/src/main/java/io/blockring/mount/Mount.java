@@ -12,7 +12,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.TypeConversionException;
 
-/** The commands {@code cachectl mount}, {@code umount} and {@code csi}. */
+/** The commands {@code cachectl mount}, {@code umount}, {@code journal} and {@code csi}. */
 @Command(name = "cachectl", synopsisSubcommandLabel = "COMMAND")
 public final class Mount implements Runnable {
   /** Begins the one line that says what is wrong. */
@@ -45,6 +45,7 @@ public final class Mount implements Runnable {
         new CommandLine(new Mount())
             .addSubcommand(new MountCommand(arguments))
             .addSubcommand(new UmountCommand())
+            .addSubcommand(new JournalCommand())
             .addSubcommand(new CsiCommand());
     // A supervisor runs its daemons in /, and names the directory where the user has mounted.
     Path base = Path.of(System.getenv().getOrDefault("CACHECTL_WORKING_DIRECTORY", ""));
@@ -72,7 +73,8 @@ public final class Mount implements Runnable {
   /** Runs only when no command was named. */
   @Override
   public void run() {
-    throw new ParameterException(new CommandLine(this), "name a command: mount, umount or csi");
+    throw new ParameterException(
+        new CommandLine(this), "name a command: mount, umount, journal or csi");
   }
 
   private static int refuse(ParameterException failure) {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "mount",
     description = {
-      "Mounts files of a cluster as a directory, read-only. Needs root and /dev/fuse.",
+      "Mounts files of a cluster as a directory, read-only unless --writable. Needs root and /dev/fuse.",
       "Returns when the directory answers; a daemon then serves it, and is restarted if it dies."
     },
     footerHeading = "%nExamples:%n",
@@ -18,6 +18,7 @@ import picocli.CommandLine.Mixin;
       "  cachectl mount /models /mnt/models",
       "  cachectl mount /models/sd /mnt/sd --node gpu-01,gpu-02",
       "  cachectl mount /models /mnt/models --context prod --allow-other --gid 2000 --mode 0440",
+      "  cachectl mount /checkpoints /mnt/checkpoints --writable --allow-other --mode 0666",
       "  cachectl mount / /mnt/blockring --foreground"
     })
 final class MountCommand implements Callable<Integer> {
@@ -65,6 +66,7 @@ final class MountCommand implements Callable<Integer> {
     if (options.isCheckingTakeover) {
       state.load();
       options.cluster.credentials();
+      options.staging.token();
     } else if (state.isResumable()) {
       new Daemon(options, state).takeOver();
     } else {

@@ -36,6 +36,8 @@ final class MountOptions {
   @Mixin final ClusterOptions cluster = new ClusterOptions();
   @Mixin final FileCacheOptions fileCache = new FileCacheOptions();
 
+  @Mixin final StagingOptions staging = new StagingOptions();
+
   @Option(
       names = "--allow-other",
       description = "Let in other users than the one who mounts, as far as --mode permits.")
@@ -56,8 +58,9 @@ final class MountOptions {
   @Option(
       names = "--mode",
       paramLabel = "OCTAL",
-      description = "Permissions of files; directories get x with each r. Default: 0444.")
-  private String mode = "0444";
+      description =
+          "Permissions of files; directories get x with each r. Default: 0444, or 0644 with --writable.")
+  private @Nullable String mode;
 
   @Option(
       names = "--no-restart",
@@ -139,14 +142,18 @@ final class MountOptions {
   }
 
   Ownership ownership() throws IOException {
+    int bits =
+        Integer.parseInt(Objects.requireNonNullElse(mode, staging.isWritable ? "0644" : "0444"), 8);
     return new Ownership(
         userId == null ? ThisProcess.userId() : userId.intValue(),
         groupId == null ? ThisProcess.groupId() : groupId.intValue(),
-        Integer.parseInt(mode, 8));
+        bits,
+        staging.isWritable && (bits & 0666) == 0666 && userId == null);
   }
 
   void check() throws MountFailure {
     fileCache.check(target);
+    staging.check(target);
     if (!path.startsWith("/") || path.contains("//")) {
       throw wrong("what to mount is a path as /models or /models/sd, not '" + path + "'");
     }
@@ -162,7 +169,7 @@ final class MountOptions {
     if (kernelReadAhead.bytes() < 4096 || kernelReadAhead.bytes() > 1L << 30) {
       throw wrong("--kernel-read-ahead is " + kernelReadAhead + ", but must be from 4KiB to 1GiB");
     }
-    if (!mode.matches("0?[0-7]{3}")) {
+    if (mode != null && !mode.matches("0?[0-7]{3}")) {
       throw wrong("--mode is " + mode + ", but must be octal, from 0000 to 0777");
     }
     checkId("--uid", userId);

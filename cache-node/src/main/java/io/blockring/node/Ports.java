@@ -20,6 +20,7 @@ import io.blockring.node.serve.control.ControlService;
 import io.blockring.node.serve.control.DoctorService;
 import io.blockring.node.serve.control.MountService;
 import io.blockring.node.serve.control.NamesService;
+import io.blockring.node.serve.control.WriteService;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.LibraryLogs;
 import io.blockring.node.serve.http.ReadHealth;
@@ -101,6 +102,7 @@ final class Ports {
           node.takeover(),
           node.background),
       new MountService(admin.mounts::add),
+      new WriteService(node.writes, node.volumes, node.security.keys()),
       new DoctorService(admin.checks()::examine)
     };
 

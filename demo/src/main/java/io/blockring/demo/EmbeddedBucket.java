@@ -144,6 +144,11 @@ public final class EmbeddedBucket implements CountedBucket {
     }
   }
 
+  /** Returns the number of uploads that are neither complete nor aborted. */
+  public int openUploads() {
+    return objects.listMultipartUploads(name).size();
+  }
+
   public void delete(String key) {
     objects.removeBlob(name, key);
   }

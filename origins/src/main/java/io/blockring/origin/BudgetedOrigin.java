@@ -88,6 +88,11 @@ public final class BudgetedOrigin implements Origin {
   }
 
   @Override
+  public @Nullable OriginWriter writer() {
+    return origin.writer();
+  }
+
+  @Override
   public RetryBudget retries() {
     return origin.retries();
   }

@@ -89,6 +89,11 @@ public interface Origin extends AutoCloseable {
     return null;
   }
 
+  /** Returns this origin's writes; null when it takes none. */
+  default @Nullable OriginWriter writer() {
+    return null;
+  }
+
   /**
    * Returns this origin, or the one that it wraps, as a provider's own type; null if it has another
    * kind. Only code that speaks the origin's own protocol needs this.

@@ -4,6 +4,7 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
+import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ListRequest;
@@ -16,12 +17,22 @@ import io.blockring.wire.v1.RevocationRequest;
 import io.blockring.wire.v1.Revoked;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteRequest;
+import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.BindableService;
 import io.grpc.Channel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -168,6 +179,36 @@ public class ControlClient implements AutoCloseable {
     call(node, firstSilence, MountsGrpc::newBlockingStub, stub -> stub.report(report));
   }
 
+  /** Asks a node for one change, and streams the change's bytes. */
+  WriteReply write(
+      ControlAddress node, String token, Change change, WriteClient.Bytes bytes, Duration deadline)
+      throws IOException, InterruptedException {
+    Metadata headers = new Metadata();
+    headers.put(WriteClient.TOKEN, token);
+    BlockingClientCall<WriteRequest, WriteReply> call =
+        WritesGrpc.newBlockingV2Stub(channels.to(node))
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+            .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)
+            .write();
+    try {
+      boolean isOpen = call.write(WriteRequest.newBuilder().setChange(change).build());
+      for (long sent = 0; isOpen && sent < WriteClient.bodyLength(change); ) {
+        WriteRequest next = WriteClient.piece(bytes, sent, change.getLength());
+        sent += next.getPiece().size();
+        isOpen = call.write(next);
+      }
+      call.halfClose();
+      WriteReply reply = call.read();
+      call.read(); // The end of the call follows its answer.
+      return Objects.requireNonNullElse(reply, WriteReply.getDefaultInstance());
+    } catch (StatusException e) {
+      throw new ControlException(
+          kind(e.getStatus()), "control port of " + node + ": " + e.getMessage(), e);
+    } finally {
+      call.cancel("the write is over", null);
+    }
+  }
+
   /** Refuses the answer of a node of another version, and logs that once a minute. */
   protected final void checkVersion(ControlAddress node, String named) throws ControlException {
     String conflict = WireVersion.conflict("the node at " + node, named).orElse(null);
@@ -196,14 +237,14 @@ public class ControlClient implements AutoCloseable {
       return call.apply(stub.withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS));
     } catch (StatusRuntimeException e) {
       throw new ControlException(
-          kind(e),
+          kind(e.getStatus()),
           "control port of " + node + " within " + deadline.toMillis() + " ms: " + e.getMessage(),
           e);
     }
   }
 
-  private static ControlException.Kind kind(StatusRuntimeException e) {
-    return switch (e.getStatus().getCode()) {
+  private static ControlException.Kind kind(Status status) {
+    return switch (status.getCode()) {
       case RESOURCE_EXHAUSTED -> ControlException.Kind.BUSY;
       case INVALID_ARGUMENT, FAILED_PRECONDITION, UNIMPLEMENTED, PERMISSION_DENIED, NOT_FOUND ->
           ControlException.Kind.REFUSED;

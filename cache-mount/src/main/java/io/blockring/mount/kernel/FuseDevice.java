@@ -17,8 +17,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   private static final int REQUEST_BYTES = 64 * 1024;
 
   private final int fd;
-  private final ByteBuffer request =
-      ByteBuffer.allocateDirect(REQUEST_BYTES).order(ByteOrder.nativeOrder());
+  private ByteBuffer request;
   private final ResendLimit resends;
   private long agreed;
 
@@ -32,6 +31,12 @@ public final class FuseDevice implements KernelChannel, Passthrough {
     this.fd = fd;
     this.agreed = agreed;
     this.resends = resends;
+    this.request = requestBuffer(agreed);
+  }
+
+  private static ByteBuffer requestBuffer(long agreed) {
+    int forWrites = (agreed & Protocol.BIG_WRITES) == 0 ? 0 : Protocol.MAX_WRITE_BYTES;
+    return ByteBuffer.allocateDirect(REQUEST_BYTES + forWrites).order(ByteOrder.nativeOrder());
   }
 
   /** Links the system calls, which takes time that other work of a start can overlap. */
@@ -91,17 +96,20 @@ public final class FuseDevice implements KernelChannel, Passthrough {
    *
    * @param source what the table of mounts shows
    */
-  public void mount(String source, String target, boolean allowsOthers) throws IOException {
+  public void mount(
+      String source, String target, Ownership owner, boolean allowsOthers, boolean isWritable)
+      throws IOException {
     Libc.mount(
         source,
         target,
         MountPoint.TYPE,
-        Libc.MS_RDONLY | Libc.MS_NOSUID | Libc.MS_NODEV,
-        "fd=%s,rootmode=40000,user_id=%s,group_id=%s,default_permissions%s"
+        (isWritable ? 0 : Libc.MS_RDONLY) | Libc.MS_NOSUID | Libc.MS_NODEV,
+        "fd=%s,rootmode=40000,user_id=%s,group_id=%s%s%s"
             .formatted(
                 fd,
                 ThisProcess.userId(),
                 ThisProcess.groupId(),
+                owner.isCaller() ? "" : ",default_permissions",
                 allowsOthers ? ",allow_other" : ""));
   }
 
@@ -111,7 +119,8 @@ public final class FuseDevice implements KernelChannel, Passthrough {
    * @param largestRead bytes of one read request
    * @param background how many reads ahead may be under way
    */
-  public void handshake(int largestRead, int readAhead, int background) throws IOException {
+  public void handshake(int largestRead, int readAhead, int background, boolean isWritable)
+      throws IOException {
     FuseRequest first = receive();
     if (!(first instanceof FuseRequest.Init init)) {
       throw new IOException("the kernel's first request is " + first + ", not INIT");
@@ -121,8 +130,10 @@ public final class FuseDevice implements KernelChannel, Passthrough {
           "the kernel speaks FUSE %s.%s, needs %s.%s (Linux 5.4)"
               .formatted(init.major(), init.minor(), Protocol.MAJOR, Protocol.OLDEST_MINOR));
     }
-    agreed = init.flags() & (Protocol.WANTED | Protocol.HAS_RESEND);
-    answer(init.header().unique(), Replies.init(init, largestRead, readAhead, background));
+    long flags = init.flags() & (Protocol.WANTED | (isWritable ? Protocol.WANTED_FOR_WRITES : 0));
+    agreed = flags | (init.flags() & Protocol.HAS_RESEND);
+    request = requestBuffer(agreed);
+    answer(init.header().unique(), Replies.init(init, flags, largestRead, readAhead, background));
   }
 
   @Override
@@ -132,8 +143,11 @@ public final class FuseDevice implements KernelChannel, Passthrough {
         Libc.read(fd, request);
         FuseRequest next = RequestReader.read(request);
         FuseRequest.Header header = next.header();
-        if (header.unique() == header.id()
+        if (!header.isResent()
             || next instanceof FuseRequest.Interrupt
+            // No program hears of the refusal of these two, so a staged file would lose bytes.
+            || next instanceof FuseRequest.Write
+            || (next instanceof FuseRequest.Release && header.inode() < 0)
             || resends.mayRetry(header.id())) {
           return next;
         }

@@ -1,5 +1,6 @@
 package io.blockring.mount.kernel;
 
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,10 +16,20 @@ public sealed interface FuseRequest {
    * @param inode the id of the inode that it is about; 1 is the root
    * @param processId the id of the thread that asks; 0 when the kernel asks for itself
    */
-  record Header(int opcode, long unique, long inode, int processId) {
+  record Header(int opcode, long unique, long inode, int processId, int userId, int groupId) {
+    /** Creates the header of a request of root. */
+    public Header(int opcode, long unique, long inode, int processId) {
+      this(opcode, unique, inode, processId, 0, 0);
+    }
+
     /** Names one request for the life of the mount, also when a new daemon gets it again. */
     public long id() {
       return unique & ~Protocol.UNIQUE_RESEND;
+    }
+
+    /** Whether an earlier daemon has got this request too, and may have carried it out. */
+    public boolean isResent() {
+      return unique != id();
     }
   }
 
@@ -48,7 +59,11 @@ public sealed interface FuseRequest {
    */
   record GetXattr(Header header, @Nullable String name, int size) implements FuseRequest {}
 
-  record Open(Header header, int flags) implements FuseRequest {}
+  record Open(Header header, int flags) implements FuseRequest {
+    public boolean isForWriting() {
+      return (flags & Libc.O_ACCMODE) != Libc.O_RDONLY;
+    }
+  }
 
   record Read(Header header, long handle, long offset, int size) implements FuseRequest {}
 
@@ -80,6 +95,60 @@ public sealed interface FuseRequest {
   /** The last request of a mount. */
   record Destroy(Header header) implements FuseRequest {}
 
-  /** A request that always gets the same error, such as one that would change something. */
+  /** A request that only a writable mount carries out. Its names are null unless they are UTF-8. */
+  sealed interface Change extends FuseRequest {}
+
+  /** Creates a file and opens it. */
+  record Create(Header header, @Nullable String name, boolean isExclusive) implements Change {}
+
+  /**
+   * Writes bytes.
+   *
+   * @param bytes lie in the channel's buffer, and last until the channel takes its next request
+   */
+  record Write(Header header, long handle, long offset, ByteBuffer bytes) implements Change {
+    /** Returns this request with bytes that outlast the channel's next request. */
+    public Write copy() {
+      ByteBuffer own = ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate());
+      return new Write(header, handle, offset, own.flip());
+    }
+  }
+
+  /**
+   * Changes attributes. Only the size matters here.
+   *
+   * @param size -1 to leave it
+   */
+  record SetAttributes(Header header, long size) implements Change {}
+
+  /**
+   * Makes room for a file's bytes.
+   *
+   * @param size the least size that the file has afterwards
+   */
+  record Allocate(Header header, long size) implements Change {}
+
+  /** A program closes one descriptor of a handle. {@link Release} follows the last one. */
+  record Flush(Header header, long handle) implements Change {}
+
+  record Sync(Header header) implements Change {}
+
+  record MakeDirectory(Header header, @Nullable String name) implements Change {}
+
+  record Unlink(Header header, @Nullable String name) implements Change {}
+
+  record RemoveDirectory(Header header, @Nullable String name) implements Change {}
+
+  record Rename(
+      Header header,
+      @Nullable String name,
+      long newDirectory,
+      @Nullable String newName,
+      boolean mayReplace)
+      implements Change {}
+
+  record SetXattr(Header header, @Nullable String name, String value) implements Change {}
+
+  /** A request that always gets the same error, such as one that would make a link. */
   record Unsupported(Header header, int errno) implements FuseRequest {}
 }

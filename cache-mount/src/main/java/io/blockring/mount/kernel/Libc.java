@@ -20,6 +20,8 @@ import java.util.List;
 final class Libc {
   static final int O_RDONLY = 0;
   static final int O_RDWR = 2;
+  static final int O_ACCMODE = 3;
+  static final int O_EXCL = 0x80;
   static final int O_CLOEXEC = 0x80000;
   static final int MS_RDONLY = 1;
   static final int MS_NOSUID = 2;

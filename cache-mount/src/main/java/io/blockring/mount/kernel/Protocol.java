@@ -12,10 +12,12 @@ final class Protocol {
   static final int OLDEST_MINOR = 31;
 
   static final long ASYNC_READ = 1;
+  static final long BIG_WRITES = 1L << 5;
   static final long DO_READDIRPLUS = 1L << 13;
   static final long READDIRPLUS_AUTO = 1L << 14;
   static final long PARALLEL_DIROPS = 1L << 18;
   static final long MAX_PAGES = 1L << 22;
+  static final long HANDLE_KILLPRIV_V2 = 1L << 28;
   static final long INIT_EXT = 1L << 30;
   static final long PASSTHROUGH = 1L << 37;
 
@@ -32,6 +34,19 @@ final class Protocol {
           | MAX_PAGES
           | INIT_EXT
           | PASSTHROUGH;
+
+  /**
+   * The further features of a writable mount. Without HANDLE_KILLPRIV_V2, the kernel would ask for
+   * an extended attribute before each write. We leave out WRITEBACK_CACHE, so that a write gets its
+   * own error.
+   */
+  static final long WANTED_FOR_WRITES = BIG_WRITES | HANDLE_KILLPRIV_V2;
+
+  /** The bytes of the largest write: 256 pages. */
+  static final int MAX_WRITE_BYTES = 1 << 20;
+
+  /** Send no FLUSH when a program closes this handle. */
+  static final int FOPEN_NOFLUSH = 1 << 5;
 
   /** Keep what the page cache has of this inode. */
   static final int FOPEN_KEEP_CACHE = 1 << 1;

@@ -17,11 +17,12 @@ public record Replies(Ownership owner) {
   /**
    * Encodes the reply to INIT.
    *
+   * @param flags the features that both sides support
    * @param largestRead bytes of one read request
    * @param background how many reads ahead the kernel may have under way
    */
-  static ByteBuffer init(FuseRequest.Init asked, int largestRead, int readAhead, int background) {
-    long flags = Protocol.WANTED & asked.flags();
+  static ByteBuffer init(
+      FuseRequest.Init asked, long flags, int largestRead, int readAhead, int background) {
     return buffer(64)
         .putInt(Protocol.MAJOR)
         .putInt(Math.min(Protocol.MINOR, asked.minor()))
@@ -29,13 +30,21 @@ public record Replies(Ownership owner) {
         .putInt((int) flags)
         .putShort((short) background)
         .putShort((short) (background * 3 / 4))
-        .putInt(CACHE_PAGE) // max_write: nobody writes
+        .putInt((flags & Protocol.BIG_WRITES) == 0 ? CACHE_PAGE : Protocol.MAX_WRITE_BYTES)
         .putInt(1) // time granularity in ns
         .putShort((short) (largestRead / CACHE_PAGE))
         .putShort((short) 0)
         .putInt((int) (flags >>> 32))
         .putInt(1) // max_stack_depth: with 2, no overlayfs could lie on this mount
         .clear();
+  }
+
+  /** Returns the encoder for the program that has asked. */
+  public Replies to(FuseRequest asked) {
+    FuseRequest.Header caller = asked.header();
+    return owner.isCaller()
+        ? new Replies(new Ownership(caller.userId(), caller.groupId(), owner.fileMode()))
+        : this;
   }
 
   /** Encodes the reply to LOOKUP. */
@@ -63,7 +72,21 @@ public record Replies(Ownership owner) {
    */
   public static ByteBuffer opened(long handle, int backingId) {
     int flags = backingId > 0 ? Protocol.FOPEN_PASSTHROUGH : Protocol.FOPEN_KEEP_CACHE;
-    return buffer(16).putLong(handle).putInt(flags).putInt(backingId).clear();
+    return buffer(16)
+        .putLong(handle)
+        .putInt(flags | Protocol.FOPEN_NOFLUSH)
+        .putInt(backingId)
+        .clear();
+  }
+
+  /** Encodes the reply to OPEN of a file whose bytes can change. */
+  public static ByteBuffer openedStaged(long handle) {
+    return buffer(16).putLong(handle).clear();
+  }
+
+  /** Encodes the reply to WRITE. */
+  public static ByteBuffer written(int bytes) {
+    return buffer(8).putInt(0, bytes);
   }
 
   /** Encodes the reply to a GETXATTR that asks only how long the value is. */

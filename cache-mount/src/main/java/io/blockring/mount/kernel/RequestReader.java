@@ -8,7 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes messages of {@code linux/fuse.h}, protocol 7. Nothing decoded refers to the buffer. */
+/**
+ * Decodes messages of {@code linux/fuse.h}, protocol 7. Only a WRITE's bytes refer to the buffer.
+ */
 final class RequestReader {
   /** The size of {@code fuse_in_header}. */
   static final int HEADER_BYTES = 40;
@@ -32,12 +34,26 @@ final class RequestReader {
   static final int BATCH_FORGET = 42;
   static final int READDIRPLUS = 44;
 
-  /**
-   * SETATTR, SYMLINK, MKNOD, MKDIR, UNLINK, RMDIR, RENAME, LINK, WRITE, SETXATTR, REMOVEXATTR,
-   * CREATE, FALLOCATE, RENAME2, COPY_FILE_RANGE, TMPFILE.
-   */
-  private static final List<Integer> CHANGES =
-      List.of(4, 6, 8, 9, 10, 11, 12, 13, 16, 21, 24, 35, 43, 45, 47, 51);
+  // The kernel sends the next requests only for a writable mount, except FLUSH and FSYNC.
+  static final int SETATTR = 4;
+  static final int SYMLINK = 6;
+  static final int MKNOD = 8;
+  static final int MKDIR = 9;
+  static final int UNLINK = 10;
+  static final int RMDIR = 11;
+  static final int RENAME = 12;
+  static final int LINK = 13;
+  static final int WRITE = 16;
+  static final int FSYNC = 20;
+  static final int SETXATTR = 21;
+  static final int FLUSH = 25;
+  static final int CREATE = 35;
+  static final int FALLOCATE = 43;
+  static final int RENAME2 = 45;
+
+  private static final int FATTR_SIZE = 1 << 3;
+  private static final int FALLOC_KEEP_SIZE = 1;
+  private static final int RENAME_NOREPLACE = 1;
 
   private RequestReader() {}
 
@@ -55,7 +71,12 @@ final class RequestReader {
     int at = in.position();
     FuseRequest.Header header =
         new FuseRequest.Header(
-            in.getInt(at + 4), in.getLong(at + 8), in.getLong(at + 16), in.getInt(at + 32));
+            in.getInt(at + 4),
+            in.getLong(at + 8),
+            in.getLong(at + 16),
+            in.getInt(at + 32),
+            in.getInt(at + 24),
+            in.getInt(at + 28));
     in.position(at + HEADER_BYTES);
     ByteBuffer body = in.slice().order(ByteOrder.nativeOrder());
     try {
@@ -76,8 +97,7 @@ final class RequestReader {
               header, List.of(new FuseRequest.Forgotten(header.inode(), body.getLong(0))));
       case BATCH_FORGET -> new FuseRequest.Forget(header, forgotten(body));
       case GETATTR -> new FuseRequest.GetAttributes(header);
-      case GETXATTR ->
-          new FuseRequest.GetXattr(header, name(body.slice(8, body.limit() - 8)), body.getInt(0));
+      case GETXATTR -> new FuseRequest.GetXattr(header, name(from(body, 8)), body.getInt(0));
       case OPEN -> new FuseRequest.Open(header, body.getInt(0));
       case READ -> new FuseRequest.Read(header, body.getLong(0), body.getLong(8), body.getInt(16));
       case RELEASE -> new FuseRequest.Release(header, body.getLong(0));
@@ -89,16 +109,63 @@ final class RequestReader {
       case STATFS -> new FuseRequest.StatFs(header);
       case INTERRUPT -> new FuseRequest.Interrupt(header, body.getLong(0));
       case DESTROY -> new FuseRequest.Destroy(header);
-      default -> new FuseRequest.Unsupported(header, refusal(opcode));
+      default -> change(header, body);
     };
+  }
+
+  private static FuseRequest change(FuseRequest.Header header, ByteBuffer body) {
+    return switch (header.opcode()) {
+      case CREATE ->
+          new FuseRequest.Create(header, name(from(body, 16)), (body.getInt(0) & Libc.O_EXCL) != 0);
+      case WRITE ->
+          new FuseRequest.Write(
+              header, body.getLong(0), body.getLong(8), body.slice(40, body.getInt(16)));
+      case SETATTR ->
+          new FuseRequest.SetAttributes(
+              header, (body.getInt(0) & FATTR_SIZE) == 0 ? -1 : body.getLong(16));
+      case FALLOCATE ->
+          switch (body.getInt(24)) {
+            case 0 -> new FuseRequest.Allocate(header, body.getLong(8) + body.getLong(16));
+            case FALLOC_KEEP_SIZE -> new FuseRequest.Allocate(header, 0);
+            default -> new FuseRequest.Unsupported(header, Errno.EOPNOTSUPP);
+          };
+      case FLUSH -> new FuseRequest.Flush(header, body.getLong(0));
+      case FSYNC -> new FuseRequest.Sync(header);
+      case MKDIR -> new FuseRequest.MakeDirectory(header, name(from(body, 8)));
+      case UNLINK -> new FuseRequest.Unlink(header, name(body));
+      case RMDIR -> new FuseRequest.RemoveDirectory(header, name(body));
+      case RENAME -> rename(header, body.getLong(0), 0, from(body, 8));
+      case RENAME2 -> rename(header, body.getLong(0), body.getInt(8), from(body, 16));
+      case SETXATTR -> {
+        ByteBuffer rest = from(body, 8);
+        ByteBuffer value = rest.slice(length(rest) + 1, body.getInt(0));
+        yield new FuseRequest.SetXattr(
+            header, name(rest), StandardCharsets.UTF_8.decode(value).toString());
+      }
+      default -> new FuseRequest.Unsupported(header, refusal(header.opcode()));
+    };
+  }
+
+  private static FuseRequest rename(
+      FuseRequest.Header header, long newDirectory, int flags, ByteBuffer names) {
+    if ((flags & ~RENAME_NOREPLACE) != 0) {
+      return new FuseRequest.Unsupported(header, Errno.EINVAL);
+    }
+    String newName = name(from(names, length(names) + 1));
+    return new FuseRequest.Rename(header, name(names), newDirectory, newName, flags == 0);
+  }
+
+  private static ByteBuffer from(ByteBuffer body, int offset) {
+    return body.slice(offset, body.limit() - offset);
   }
 
   private static int refusal(int opcode) {
     return switch (opcode) {
       case IOCTL -> Errno.ENOTTY;
       case READLINK -> Errno.EINVAL; // A mount has no symbolic links.
+      case SYMLINK, MKNOD, LINK -> Errno.EPERM;
       // After one ENOSYS, the kernel handles such requests itself.
-      default -> CHANGES.contains(opcode) ? Errno.EROFS : Errno.ENOSYS;
+      default -> Errno.ENOSYS;
     };
   }
 
@@ -119,13 +186,18 @@ final class RequestReader {
     return inodes;
   }
 
-  private static @Nullable String name(ByteBuffer body) {
+  /** Returns the bytes before the first NUL. */
+  private static int length(ByteBuffer body) {
     int end = 0;
     while (body.get(end) != 0) {
       end++;
     }
+    return end;
+  }
+
+  private static @Nullable String name(ByteBuffer body) {
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(body.slice(0, end)).toString();
+      return StandardCharsets.UTF_8.newDecoder().decode(body.slice(0, length(body))).toString();
     } catch (CharacterCodingException e) {
       return null;
     }

@@ -10,6 +10,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.mount.filecache.CacheDirectory;
 import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.Passthrough;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,14 +1,18 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Attributes;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
+import io.blockring.mount.staging.StagedFile;
+import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
@@ -18,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.zip.CRC32C;
@@ -40,6 +45,7 @@ final class Directories {
   private final InodeTable inodes;
   private final KeptNames kept;
   private final ListingsAhead ahead;
+  private final @Nullable StagedFiles staged;
   private final Replies replies;
   private final LongSupplier nanoTime;
   private final FolderTimes times;
@@ -52,6 +58,7 @@ final class Directories {
       Lookups lookups,
       InodeTable inodes,
       ListingsAhead ahead,
+      @Nullable StagedFiles staged,
       FileSystem.Options settings,
       LongSupplier nanoTime) {
     this.cluster = cluster;
@@ -60,6 +67,7 @@ final class Directories {
     this.inodes = inodes;
     this.kept = new KeptNames(inodes, nanoTime);
     this.ahead = ahead;
+    this.staged = staged;
     this.replies = new Replies(settings.owner());
     this.nanoTime = nanoTime;
     this.times =
@@ -96,7 +104,7 @@ final class Directories {
     }
     Inode inode = kept.present(parent, child, found.valid());
     Attributes.Entry entry = entry(inode, folder, found.valid());
-    if (!pending.answer(replies.entry(entry))) {
+    if (!pending.answer(replies.to(pending.request()).entry(entry))) {
       inodes.forget(entry.id(), 1);
     }
   }
@@ -113,7 +121,7 @@ final class Directories {
             ? attributes(directory, scope)
             : new FolderTimes.Shown(inode.attributes(), FILE_ATTRIBUTES_VALID);
     if (shown != null) {
-      pending.answer(replies.attributes(shown.attributes(), shown.valid()));
+      pending.answer(replies.to(pending.request()).attributes(shown.attributes(), shown.valid()));
     }
   }
 
@@ -127,7 +135,7 @@ final class Directories {
       PendingRequest pending,
       ReadScope scope)
       throws ErrnoException, IOException {
-    Replies.Names names = replies.new Names(asked);
+    Replies.Names names = replies.to(asked).new Names(asked);
     for (long dots = asked.offset() + 1; dots <= DirectoryStream.AFTER_DOTS; dots++) {
       names.add(".".repeat((int) dots), dots, shown(directory.attributes()));
     }
@@ -181,12 +189,32 @@ final class Directories {
         }
       }
     }
+    // A file that is saved during the listing must be in one of the two.
+    Map<String, StagedFile> unsaved =
+        staged == null ? Map.of() : staged.below(volume.name(), prefix);
     Folders.Listing listing =
         ErrnoException.retrying(scope, () -> folders.listFolder(volume, prefix, startAfter, scope));
     if (!listing.page().isLast() && listing.valid().isPositive()) {
       ahead.start(volume, prefix, listing.page().nextStartAfter());
     }
-    return listing;
+    return unsaved.isEmpty() ? listing : withStaged(listing, prefix, startAfter, unsaved);
+  }
+
+  /** Adds the staged files that belong into a part of a listing. */
+  private static Folders.Listing withStaged(
+      Folders.Listing listing, String prefix, String startAfter, Map<String, StagedFile> staged) {
+    ListPage page = listing.page();
+    Map<String, ListPage.Entry> entries = new TreeMap<>(KeyOrder.UTF_8);
+    page.entries().forEach(entry -> entries.put(entry.name(), entry));
+    for (String key : staged.keySet()) {
+      if (key.indexOf('/', prefix.length()) < 0
+          && KeyOrder.UTF_8.compare(key, startAfter) > 0
+          && (page.isLast() || KeyOrder.UTF_8.compare(key, page.nextStartAfter()) <= 0)) {
+        entries.putIfAbsent(key, new ListPage.Entry(key, false, 0, "", 0));
+      }
+    }
+    return new Folders.Listing(
+        new ListPage(List.copyOf(entries.values()), page.nextStartAfter()), Duration.ZERO);
   }
 
   private Folders.Listing volumes() {
@@ -206,6 +234,11 @@ final class Directories {
     Stamp listed = child.stamp();
     if (listed == null) {
       return true;
+    }
+    if (staged != null
+        && (listed.etag().isEmpty()
+            || staged.named(parent.volume(), parent.prefix() + child.name()) != null)) {
+      return false;
     }
     Folders.Found now =
         folders.findNonBlocking(lookups.volume(parent.volume()), parent.prefix() + child.name());

@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import io.blockring.client.flow.Retry;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -9,10 +9,17 @@ import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.Ownership;
 import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
+import io.blockring.mount.staging.Bucket;
+import io.blockring.mount.staging.Commits;
+import io.blockring.mount.staging.Journal;
+import io.blockring.mount.staging.StagedFile;
+import io.blockring.mount.staging.StagedFiles;
+import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import java.io.IOException;
@@ -27,8 +34,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster's files as the kernel's requests see them; read-only. Every method may block until the
- * request's deadline, except for those that {@link #isQuick} names. Safe for many threads.
+ * A cluster's files as the kernel's requests see them. Every method may block until the request's
+ * deadline, except for those that {@link #isQuick} names. Safe for many threads.
  */
 public final class FileSystem {
   private final Options settings;
@@ -41,11 +48,16 @@ public final class FileSystem {
   private final FileReads reads;
   private final @Nullable BackingFiles backing;
 
+  // Both are null for a mount that is not writable.
+  private final @Nullable FileWrites writes;
+  private final @Nullable NameChanges names;
+
   /** Each handle reads one version until it is closed. */
   private final Map<Long, OpenObject> files = new ConcurrentHashMap<>();
 
   /**
    * @param backing null for a mount without a file cache
+   * @param writing null for a mount that is not writable
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public FileSystem(
@@ -54,6 +66,7 @@ public final class FileSystem {
       ReadAhead readAhead,
       Options settings,
       @Nullable BackingFiles backing,
+      @Nullable Writing writing,
       LongSupplier nanoTime) {
     this.cluster = cluster;
     this.backing = backing;
@@ -62,8 +75,11 @@ public final class FileSystem {
         new InodeTable(settings.volume(), settings.prefix(), settings.stateFile("inodes"));
     ListingsAhead ahead = new ListingsAhead(folders, settings.deadline());
     this.lookups = new Lookups(cluster, folders, inodes, settings.freshness());
+    this.writes = writing == null ? null : new FileWrites(writing, settings.owner());
+    this.names = writing == null ? null : new NameChanges(cluster, folders, lookups, writing);
+    StagedFiles staged = writing == null ? null : writing.files();
     this.directories =
-        new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
+        new Directories(cluster, folders, lookups, inodes, ahead, staged, settings, nanoTime);
     this.smallFiles = new SmallFiles(cluster, folders, ahead, inodes);
     this.readAhead = readAhead;
     this.reads = new FileReads(cluster, new Windows(cluster, settings.memoryBytes()));
@@ -73,7 +89,9 @@ public final class FileSystem {
   static boolean isQuick(FuseRequest request) {
     return switch (request) {
       case FuseRequest.GetXattr asked -> !BackingFiles.ATTRIBUTE.equals(asked.name());
-      case FuseRequest.Lookup _,
+      case FuseRequest.Release asked -> !StagedFile.isStaged(asked.header().inode());
+      case FuseRequest.Change _,
+          FuseRequest.Lookup _,
           FuseRequest.GetAttributes _,
           FuseRequest.Open _,
           FuseRequest.Read _,
@@ -81,7 +99,6 @@ public final class FileSystem {
           false;
       case FuseRequest.Init _,
           FuseRequest.Forget _,
-          FuseRequest.Release _,
           FuseRequest.OpenDirectory _,
           FuseRequest.ReleaseDirectory _,
           FuseRequest.StatFs _,
@@ -98,7 +115,12 @@ public final class FileSystem {
    * @throws ErrnoException with the error that the kernel must get instead
    */
   void handle(PendingRequest pending) throws ErrnoException, IOException {
+    if (writes != null && isAboutStagedFile(pending.request())) {
+      writes.handle(pending, true);
+      return;
+    }
     switch (pending.request()) {
+      case FuseRequest.Change asked -> change(asked, pending);
       case FuseRequest.Lookup asked -> {
         Inode.Directory parent = directory(asked);
         ReadScope scope = scope();
@@ -131,11 +153,68 @@ public final class FileSystem {
     }
   }
 
+  private static boolean isAboutStagedFile(FuseRequest request) {
+    return StagedFile.isStaged(request.header().inode())
+        && !(request instanceof FuseRequest.Forget
+            || request instanceof FuseRequest.StatFs
+            || request instanceof FuseRequest.Unsupported);
+  }
+
+  /** Answers a change of a directory, or of a file that is not staged. */
+  private void change(FuseRequest.Change request, PendingRequest pending)
+      throws ErrnoException, IOException {
+    if (writes == null || names == null) {
+      // After ENOSYS, the kernel answers these two by itself.
+      boolean isHarmless =
+          request instanceof FuseRequest.Flush || request instanceof FuseRequest.Sync;
+      throw new ErrnoException(isHarmless ? Errno.ENOSYS : Errno.EROFS, "the mount is read-only");
+    }
+    switch (request) {
+      case FuseRequest.Create asked -> {
+        Inode.Directory parent = directory(asked);
+        String key = NameChanges.key(parent, asked.name());
+        writes.create(lookups.volume(parent.volume()), key, asked, pending);
+      }
+      case FuseRequest.SetAttributes asked -> {
+        if (asked.size() >= 0 && inode(asked) instanceof Inode.File file) {
+          throw writes.stage(lookups.volume(file.volume()), file.key());
+        }
+        directories.answerAttributes(inode(asked), pending, scope());
+      }
+      case FuseRequest.MakeDirectory asked -> {
+        names.makeDirectory(directory(asked), asked);
+        var made = new Children.Child(Objects.requireNonNull(asked.name()), null);
+        directories.answer(
+            directory(asked),
+            asked.name(),
+            new Lookups.Found(made, Duration.ZERO),
+            pending,
+            scope());
+      }
+      case FuseRequest.Unlink asked -> names.unlink(directory(asked), asked, scope());
+      case FuseRequest.RemoveDirectory asked ->
+          names.removeDirectory(directory(asked), asked, scope());
+      case FuseRequest.Rename asked ->
+          names.rename(directory(asked), directory(inode(asked.newDirectory())), asked, scope());
+      case FuseRequest.SetXattr asked when Journal.ATTRIBUTE.equals(asked.name()) ->
+          writes.command(directory(asked), asked.value());
+      case FuseRequest.SetXattr _, FuseRequest.Write _, FuseRequest.Allocate _ ->
+          throw new ErrnoException(Errno.EOPNOTSUPP, "an object cannot be changed in this way");
+      case FuseRequest.Flush _, FuseRequest.Sync _ -> {} // An object has no unsaved bytes.
+    }
+    pending.answer();
+  }
+
   /** Answers a request that is not always quick, if the answer is in memory. Does not block. */
   void handleCached(PendingRequest pending) throws ErrnoException, IOException {
     FuseRequest request = pending.request();
-    if (request instanceof FuseRequest.Lookup asked) {
+    if (writes != null && isAboutStagedFile(request)) {
+      writes.handle(pending, false);
+    } else if (request instanceof FuseRequest.Lookup asked) {
       Inode.Directory parent = directory(asked);
+      if (writes != null && writes.lookUp(parent, asked.name(), pending)) {
+        return;
+      }
       Lookups.Found found = lookups.cached(parent, asked.name());
       if (found != null) {
         directories.answer(parent, asked.name(), found, pending, null);
@@ -143,6 +222,7 @@ public final class FileSystem {
     } else if (request instanceof FuseRequest.GetAttributes asked) {
       directories.answerAttributes(inode(asked), pending, null);
     } else if (request instanceof FuseRequest.Open asked
+        && !asked.isForWriting()
         && inode(asked) instanceof Inode.File file
         && SmallFiles.isSmall(file)) {
       OpenObject current = smallFiles.openCached(lookups.volume(file.volume()), file, scope());
@@ -166,6 +246,11 @@ public final class FileSystem {
       throws ErrnoException, IOException {
     if (!(inode(asked) instanceof Inode.File file)) {
       throw new ErrnoException(Errno.EISDIR, "a directory is no file");
+    }
+    if (asked.isForWriting()) {
+      throw writes == null
+          ? new ErrnoException(Errno.EROFS, "the mount is read-only")
+          : writes.stage(lookups.volume(file.volume()), file.key());
     }
     try {
       open(file, current(lookups.volume(file.volume()), file, scope()), pending);
@@ -206,10 +291,17 @@ public final class FileSystem {
   }
 
   private ByteBuffer xattr(FuseRequest.GetXattr asked) throws ErrnoException {
-    if (backing == null) {
+    if (backing == null && writes == null) {
       throw new ErrnoException(Errno.ENOSYS, "the kernel need not ask again");
     }
-    if (!BackingFiles.ATTRIBUTE.equals(asked.name())
+    if (writes != null
+        && Journal.ATTRIBUTE.equals(asked.name())
+        && inode(asked) instanceof Inode.Directory directory) {
+      ByteBuffer entries = writes.journal(directory);
+      return xattr(asked, entries, entries.limit());
+    }
+    if (backing == null
+        || !BackingFiles.ATTRIBUTE.equals(asked.name())
         || !(inode(asked) instanceof Inode.File file)) {
       // After ENODATA, `ls -l` would ask for the labels of every other file too.
       throw new ErrnoException(Errno.EOPNOTSUPP, "no attribute " + asked.name());
@@ -220,9 +312,14 @@ public final class FileSystem {
         ErrnoException.retrying(
             scope, () -> cluster.open(volume, file.key(), Namespace.Intent.STAT, scope));
     ByteBuffer value = StandardCharsets.US_ASCII.encode("" + backing.fileCache().percent(current));
+    // The value may grow before the program asks for it.
+    return xattr(asked, value, "100".length());
+  }
+
+  private static ByteBuffer xattr(FuseRequest.GetXattr asked, ByteBuffer value, int announcedBytes)
+      throws ErrnoException {
     if (asked.size() == 0) {
-      // The value may grow before the program asks for it.
-      return Replies.valueLength("100".length());
+      return Replies.valueLength(announcedBytes);
     }
     if (asked.size() < value.limit()) {
       throw new ErrnoException(Errno.ERANGE, "the value has " + value.limit() + " bytes");
@@ -298,15 +395,23 @@ public final class FileSystem {
   }
 
   private Inode inode(FuseRequest asked) throws ErrnoException {
-    @Nullable Inode inode = inodes.get(asked.header().inode());
+    return inode(asked.header().inode());
+  }
+
+  private Inode inode(long id) throws ErrnoException {
+    @Nullable Inode inode = inodes.get(id);
     if (inode == null) {
-      throw new ErrnoException(Errno.ESTALE, "no inode has id " + asked.header().inode());
+      throw new ErrnoException(Errno.ESTALE, "no inode has id " + id);
     }
     return inode;
   }
 
   private Inode.Directory directory(FuseRequest asked) throws ErrnoException {
-    if (inode(asked) instanceof Inode.Directory directory) {
+    return directory(inode(asked));
+  }
+
+  private static Inode.Directory directory(Inode inode) throws ErrnoException {
+    if (inode instanceof Inode.Directory directory) {
       return directory;
     }
     throw new ErrnoException(Errno.ENOTDIR, "a file is no directory");
@@ -315,6 +420,9 @@ public final class FileSystem {
   private ReadScope scope() {
     return ReadScope.forReader(settings.deadline().toMillis());
   }
+
+  /** The parts that make a mount writable. */
+  public record Writing(Bucket bucket, StagedFiles files, Commits commits, Journal journal) {}
 
   /**
    * How a mounted file system behaves.

@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.flow.HostShare;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
 import java.io.IOException;
@@ -99,6 +100,7 @@ public final class KernelSession {
         return;
       }
       long unique = pending.request().header().unique();
+      pending.keepBytes();
       waiting.put(unique, pending);
       Thread.ofVirtual()
           .name("request-" + unique)
@@ -205,7 +207,7 @@ public final class KernelSession {
   /** A request that waits for its reply. Only the first reply counts. */
   static final class PendingRequest {
     private final KernelChannel channel;
-    private final FuseRequest request;
+    private volatile FuseRequest request;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
     PendingRequest(KernelChannel channel, FuseRequest request) {
@@ -215,6 +217,13 @@ public final class KernelSession {
 
     FuseRequest request() {
       return request;
+    }
+
+    /** Lets this request outlast the channel's next one. */
+    void keepBytes() {
+      if (request instanceof FuseRequest.Write write) {
+        request = write.copy();
+      }
     }
 
     boolean isAnswered() {

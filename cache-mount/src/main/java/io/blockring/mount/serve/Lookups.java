@@ -9,6 +9,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;

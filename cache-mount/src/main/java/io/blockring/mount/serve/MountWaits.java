@@ -8,6 +8,7 @@ import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,9 +82,12 @@ public final class MountWaits {
    * Reports once a second, until the returned task is closed.
    *
    * @param path the mounted folder, with a slash at both ends
+   * @param journal adds the failed commits to a report
    */
-  public PeriodicTask reportTo(Receiver cluster, String path) {
-    PeriodicTask task = PeriodicTask.onVirtualThread("reports", PAUSE, () -> report(cluster, path));
+  public PeriodicTask reportTo(
+      Receiver cluster, String path, Consumer<MountReport.Builder> journal) {
+    PeriodicTask task =
+        PeriodicTask.onVirtualThread("reports", PAUSE, () -> report(cluster, path, journal));
     task.start();
     return task;
   }
@@ -117,7 +121,7 @@ public final class MountWaits {
   private void addWaiting(FuseRequest request, int count) {
     if (request instanceof FuseRequest.Read) {
       waitingForBytes += count;
-    } else {
+    } else if (!(request instanceof FuseRequest.Change || request instanceof FuseRequest.Release)) {
       waitingForNames += count;
     }
   }
@@ -136,11 +140,14 @@ public final class MountWaits {
   }
 
   /** Sends what there is to say. What is not delivered stays, and the next report holds it too. */
-  void report(Receiver cluster, String path) {
-    MountReport report = unreported(path);
+  void report(Receiver cluster, String path, Consumer<MountReport.Builder> journal) {
+    MountReport.Builder all = unreported(path).toBuilder();
+    journal.accept(all);
+    MountReport report = all.build();
+    long failedCommits = report.getPendingCommits() + report.getSetAsideCommits();
     long errors = report.getIoErrors() + report.getAccessErrors();
     try {
-      if (report.getNamesMicros() + report.getBytesMicros() + errors > 0) {
+      if (report.getNamesMicros() + report.getBytesMicros() + errors + failedCommits > 0) {
         cluster.report(report, spread);
       }
       forget(report);

@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.read.ReadException;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

@@ -9,6 +9,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;

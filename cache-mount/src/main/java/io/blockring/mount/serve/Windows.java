@@ -10,6 +10,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

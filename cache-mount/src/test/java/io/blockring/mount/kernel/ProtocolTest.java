@@ -61,10 +61,13 @@ class ProtocolTest {
 
   @Test
   void whatever_changes_something_is_a_change_and_the_unknown_is_left_to_the_kernel() {
-    for (int opcode : List.of(4, 6, 8, 9, 10, 11, 12, 13, 16, 21, 24, 35, 43, 45, 47, 51)) {
-      assertThat(refusal(opcode)).isEqualTo(Errno.EROFS);
+    for (int opcode : List.of(4, 9, 10, 11, 12, 16, 20, 21, 25, 35, 43, 45)) {
+      assertThat(RequestReader.read(message(opcode, 64))).isInstanceOf(FuseRequest.Change.class);
     }
-    for (int opcode : List.of(20, 23, 25, 31, 34, 40, 46, 50, 52, 99)) {
+    for (int opcode : List.of(6, 8, 13)) {
+      assertThat(refusal(opcode)).isEqualTo(Errno.EPERM);
+    }
+    for (int opcode : List.of(23, 24, 31, 34, 40, 46, 47, 50, 51, 52, 99)) {
       assertThat(refusal(opcode)).isEqualTo(Errno.ENOSYS);
     }
     assertThat(refusal(RequestReader.IOCTL)).isEqualTo(Errno.ENOTTY);
@@ -84,7 +87,7 @@ class ProtocolTest {
             45,
             131_072,
             Protocol.MAX_PAGES | Protocol.ASYNC_READ | Protocol.INIT_EXT | 1 << 1);
-    ByteBuffer answer = Replies.init(asked, 1 << 20, 4 << 20, 64);
+    ByteBuffer answer = Replies.init(asked, Protocol.WANTED & asked.flags(), 1 << 20, 4 << 20, 64);
     assertThat(answer.remaining()).isEqualTo(64);
     assertThat(answer.getInt(0)).isEqualTo(7);
     assertThat(answer.getInt(4)).isEqualTo(Protocol.MINOR);

@@ -14,6 +14,7 @@ import io.blockring.mount.filecache.CacheDirectory;
 import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.filecache.FileScrub;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.Passthrough;
 import java.io.IOException;
 import java.nio.ByteBuffer;

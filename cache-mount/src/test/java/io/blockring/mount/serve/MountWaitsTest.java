@@ -20,7 +20,7 @@ class MountWaitsTest {
   private final List<MountReport> reports = new ArrayList<>();
 
   private void report() {
-    waits.report((report, _) -> reports.add(report), "/models/");
+    waits.report((report, _) -> reports.add(report), "/models/", _ -> {});
   }
 
   private void waitFor(FuseRequest request, long gapMicros, long waitMicros) {
@@ -76,7 +76,8 @@ class MountWaitsTest {
         (_, _) -> {
           throw new IOException("away");
         },
-        "/models/");
+        "/models/",
+        _ -> {});
     waits.failed(Errno.EACCES, "second");
     waitFor(LOOKUP, 1_000, 3_000);
     report();

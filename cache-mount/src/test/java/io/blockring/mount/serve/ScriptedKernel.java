@@ -70,7 +70,7 @@ final class ScriptedKernel implements KernelChannel {
             "models", "", deadline, freshness, 64L << 20, new Ownership(0, 0, 0444), state);
     FileSystem files =
         new FileSystem(
-            cluster, cluster, new ReadAhead(cluster, 32), settings, null, cluster.nanos::get);
+            cluster, cluster, new ReadAhead(cluster, 32), settings, null, null, cluster.nanos::get);
     this.session = KernelSession.start(files, List.of(this), isDying);
   }
 

@@ -2,6 +2,7 @@ package io.blockring.node.write;
 
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
@@ -9,8 +10,10 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
@@ -30,8 +33,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,11 +47,9 @@ import org.slf4j.LoggerFactory;
 public final class CacheOnWrite implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CacheOnWrite.class);
 
-  /** How long the writer's answer waits. Clients give up after 30 s or more. */
-  private static final Duration LONGEST_WAIT = Duration.ofSeconds(20);
-
   private static final Duration STEP_DEADLINE = Duration.ofSeconds(30);
   private static final int CONCURRENT_OBJECTS = 8;
+  private static final int CONCURRENT_BLOCKS = 8;
   private static final int MAX_WAITING = 1_000;
 
   /**
@@ -56,6 +59,7 @@ public final class CacheOnWrite implements AutoCloseable {
    * @param versionId from the same answer; empty when it has none
    * @param writeId the id that this write gave to the object; empty when it is unknown
    * @param bodies the spooled parts of the object, in order
+   * @param source the version that the object is a copy of; null when it is none
    */
   public record Written(
       VolumeInfo volume,
@@ -63,7 +67,8 @@ public final class CacheOnWrite implements AutoCloseable {
       String etag,
       String versionId,
       String writeId,
-      List<UploadSpool.Body> bodies) {
+      List<UploadSpool.Body> bodies,
+      @Nullable OpenObject source) {
 
     boolean hasBytesOf(OpenObject current, Identity identity) {
       return !etag.isEmpty()
@@ -72,7 +77,13 @@ public final class CacheOnWrite implements AutoCloseable {
           && current.etag().equals("\"" + etag + "\"")
           && (current.versionId().isEmpty() || current.versionId().equals(versionId))
           && bodies.stream().allMatch(UploadSpool.Body::isWhole)
-          && bodies.stream().mapToLong(UploadSpool.Body::length).sum() == current.size();
+          && size() == current.size();
+    }
+
+    private long size() {
+      return source != null
+          ? source.size()
+          : bodies.stream().mapToLong(UploadSpool.Body::length).sum();
     }
   }
 
@@ -84,6 +95,10 @@ public final class CacheOnWrite implements AutoCloseable {
   private final MemberClient control;
   private final LongAdder failures = new LongAdder();
   private final WorkerPool queue =
+      WorkerPool.onVirtualThreads("cache-on-write", CONCURRENT_OBJECTS, MAX_WAITING);
+
+  /** An object of one block does not wait behind checkpoints. */
+  private final WorkerPool smallQueue =
       WorkerPool.onVirtualThreads("cache-on-write", CONCURRENT_OBJECTS, MAX_WAITING);
 
   public CacheOnWrite(
@@ -100,10 +115,13 @@ public final class CacheOnWrite implements AutoCloseable {
     this.control = control;
   }
 
-  /** Takes the bodies over. Returns when the object is resident, or after 20 s; never fails. */
-  public void keep(Written written) {
+  /** Takes the bodies over. Returns when the object is resident, or after the wait; never fails. */
+  public void keep(Written written, Duration wait) {
     try {
-      queue.submit(() -> run(written)).get(LONGEST_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+      boolean isSmall = written.size() > 0 && written.size() <= written.volume.blockBytes();
+      (isSmall ? smallQueue : queue)
+          .submit(() -> run(written))
+          .get(wait.toMillis(), TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       failures.increment();
       written.bodies.forEach(UploadSpool.Body::discard);
@@ -127,14 +145,7 @@ public final class CacheOnWrite implements AutoCloseable {
       if (version == null) {
         throw new IOException("the object has no identity yet");
       }
-      Deque<UploadSpool.Body> spooled =
-          new ArrayDeque<>(
-              written.hasBytesOf(current, version.identity()) ? written.bodies : List.of());
-      for (int index = 0; index < version.blockCount(); index++) {
-        BlockRange block = BlockRange.whole(version, index);
-        boolean isNew = !spooled.isEmpty() && storeNext(block, spooled);
-        bringToOwners(block, written.volume.replicas(), isNew);
-      }
+      placeBlocks(written, version, written.hasBytesOf(current, version.identity()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Exception e) { // Whatever goes wrong here is only a miss.
@@ -146,26 +157,62 @@ public final class CacheOnWrite implements AutoCloseable {
     }
   }
 
-  /** Returns whether this node's store took the block. A fault empties {@code spooled}. */
-  private boolean storeNext(BlockRange block, Deque<UploadSpool.Body> spooled)
-      throws InterruptedException {
+  /** Stores one block after the other here, while earlier ones travel to their owners. */
+  private void placeBlocks(Written written, Version version, boolean hasBytes)
+      throws IOException, InterruptedException {
+    Deque<UploadSpool.Body> spooled = new ArrayDeque<>(written.bodies);
+    AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
+    boolean isReadable = hasBytes;
+    try (BoundedThreads threads = new BoundedThreads(CONCURRENT_BLOCKS)) {
+      for (int index = 0; index < version.blockCount() && failure.get() == null; index++) {
+        BlockRange block = BlockRange.whole(version, index);
+        boolean isStored = false;
+        try {
+          isStored = isReadable && storeNext(block, spooled, written.source);
+        } catch (IOException | ReadException e) {
+          LOG.warn("{} and the blocks after it come from the bucket: {}", block, e.getMessage());
+          isReadable = false;
+        }
+        boolean isNew = isStored;
+        threads.submit(
+            () -> {
+              try {
+                bringToOwners(block, written.volume.replicas(), isNew);
+              } catch (IOException e) {
+                failure.set(e);
+              }
+            });
+      }
+      threads.join();
+    }
+    IOException cause = failure.get();
+    if (cause != null) {
+      throw cause;
+    }
+  }
+
+  /** Returns whether this node's store took the block. */
+  private boolean storeNext(
+      BlockRange block, Deque<UploadSpool.Body> spooled, @Nullable OpenObject source)
+      throws IOException, ReadException, InterruptedException {
     ReadScope scope = step();
     try (ByteBudget.Loan loan = buffers.borrowSpare(Permits.Holder.SELF, scope.remainingMillis())) {
       if (loan == null) {
         throw new IOException("no buffer was free");
       }
       ByteBuffer bytes = loan.buffer().clear().limit(block.length());
-      spooled.getFirst().read(bytes);
+      if (source != null) {
+        long offset = (long) block.blockIndex() * block.version().blockBytes();
+        namespace.read(source, offset, block.length(), new ByteSink.IntoBuffer(bytes), scope);
+      } else {
+        spooled.getFirst().read(bytes);
+      }
       while (bytes.hasRemaining()) {
         spooled.removeFirst().discard();
         spooled.getFirst().read(bytes);
       }
       return copier.storeOwned(BlockCopier.Block.of(block), bytes.flip(), scope).outcome()
           == BlockCopier.Outcome.STORED;
-    } catch (IOException e) {
-      LOG.warn("{} and the blocks after it come from the bucket: {}", block, e.getMessage());
-      spooled.clear();
-      return false;
     }
   }
 
@@ -223,5 +270,6 @@ public final class CacheOnWrite implements AutoCloseable {
   @Override
   public void close() {
     queue.shutdownNow();
+    smallQueue.shutdownNow();
   }
 }

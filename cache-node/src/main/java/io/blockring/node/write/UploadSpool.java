@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,9 @@ public final class UploadSpool implements AutoCloseable {
   /** A part, with the ETag that the bucket gave it, without quotes. */
   public record Part(Upload upload, String number, String etag) {}
 
+  /** The bytes of another object that the bucket has copied into a part. */
+  record Copied(String key, String etag, long offset, long length) {}
+
   private final Path folder;
   private final long maxBytes;
   private final AtomicLong bytes = new AtomicLong();
@@ -66,6 +70,8 @@ public final class UploadSpool implements AutoCloseable {
           .<Part, Body>evictionListener((_, body, _) -> Objects.requireNonNull(body).discard())
           .build();
 
+  private final Cache<Part, Copied> copies =
+      Caffeine.newBuilder().maximumSize(MAX_UPLOADS).expireAfterWrite(ABANDONED_AFTER).build();
   private final Cache<Upload, String> writeIds =
       Caffeine.newBuilder().maximumSize(MAX_UPLOADS).build();
 
@@ -110,6 +116,15 @@ public final class UploadSpool implements AutoCloseable {
   /** Returns what {@link #created} has noted; empty when the upload began elsewhere. */
   public String writeId(Upload upload) {
     return Objects.requireNonNullElse(writeIds.getIfPresent(upload), "");
+  }
+
+  void copied(Part part, Copied source) {
+    copies.put(part, source);
+  }
+
+  /** Returns what {@link #copied} has noted; null when the part is no copy of this node's. */
+  @Nullable Copied copyOf(Part part) {
+    return copies.getIfPresent(part);
   }
 
   /** Takes a body over until its upload ends. */

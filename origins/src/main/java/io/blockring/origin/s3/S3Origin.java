@@ -13,6 +13,7 @@ import io.blockring.origin.ObjectChecksum.Algorithm;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.OriginWriter;
 import io.blockring.origin.remote.ConfirmedBody;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.NameSource;
@@ -335,6 +336,11 @@ public final class S3Origin implements Origin {
       relay = new S3Relay(settings, clock);
     }
     return relay;
+  }
+
+  @Override
+  public OriginWriter writer() {
+    return new S3Writer(relay(), settings.location());
   }
 
   @Override

@@ -33,6 +33,8 @@ public final class NameMeters {
     metrics.counter(NodeMeter.MOUNT_WAIT_SECONDS, () -> mounts.bytesMicros.sum() / 1e6, "bytes");
     metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.ioErrors::sum, "EIO");
     metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.accessErrors::sum, "EACCES");
+    metrics.gauge(NodeMeter.MOUNT_FAILED_COMMITS, mounts::pendingCommits, "pending");
+    metrics.gauge(NodeMeter.MOUNT_FAILED_COMMITS, mounts::setAsideCommits, "set_aside");
     metrics.counter(NodeMeter.READ_FAILURES, mounts::errors, "mount");
   }
 }

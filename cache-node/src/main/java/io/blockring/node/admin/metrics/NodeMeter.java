@@ -105,6 +105,10 @@ public enum NodeMeter {
       "Time in which programs waited for those mounts: for names (look-ups, opens, directory reads) or for bytes.",
       "what"),
   MOUNT_ERRORS(Type.COUNTER, "Errors that those mounts gave to programs: EIO or EACCES.", "errno"),
+  MOUNT_FAILED_COMMITS(
+      Type.GAUGE,
+      "Files in the journals of those mounts. A pending one is tried again. One that is set_aside waits for `cachectl journal`.",
+      "state"),
 
   MIRROR_LAG_OBJECTS(
       Type.GAUGE,

@@ -38,6 +38,9 @@ public final class MountReports {
   /** A job often ends at its first error, and its owner needs a moment to ask why. */
   private static final long RECENT_MILLIS = Duration.ofMinutes(1).toMillis();
 
+  /** A mount repeats its journal each second, but it may have turned to another node. */
+  private static final long JOURNAL_MILLIS = Duration.ofSeconds(15).toMillis();
+
   /** These characters could forge lines or steer a terminal. */
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
 
@@ -62,7 +65,12 @@ public final class MountReports {
   private static final class Log {
     final Deque<Span> spans = new ArrayDeque<>();
     @Nullable Failure lastFailure;
+    @Nullable FailedCommits journal;
   }
+
+  /** The failed commits of a writable mount. */
+  private record FailedCommits(
+      Mount mount, long atMillis, long pending, long setAside, String oldest) {}
 
   public final LongAdder reports = new LongAdder();
   public final LongAdder namesMicros = new LongAdder();
@@ -113,13 +121,18 @@ public final class MountReports {
                 mount,
                 now - atMost(report.getLastErrorAgeMicros(), MAX_MICROS) / 1_000,
                 printable(report.getLastError(), MAX_MESSAGE_CHARS));
+    long pending = atMost(report.getPendingCommits(), MAX_ERRORS);
+    long setAside = atMost(report.getSetAsideCommits(), MAX_ERRORS);
+    String oldest = printable(report.getOldestFailedCommit(), MAX_MESSAGE_CHARS);
     keep(
         mount,
         new Span(now - span / 1_000, now, (float) names / span, (float) bytes / span),
-        failure);
+        failure,
+        pending + setAside == 0 ? null : new FailedCommits(mount, now, pending, setAside, oldest));
   }
 
-  private synchronized void keep(Mount mount, Span span, @Nullable Failure failure) {
+  private synchronized void keep(
+      Mount mount, Span span, @Nullable Failure failure, @Nullable FailedCommits journal) {
     Log log = logs.computeIfAbsent(mount, _ -> new Log());
     if (log.spans.size() == MAX_SPANS) {
       log.spans.removeFirst();
@@ -127,6 +140,9 @@ public final class MountReports {
     log.spans.addLast(span);
     if (failure != null) {
       log.lastFailure = failure;
+    }
+    if (journal != null) {
+      log.journal = journal; // Another mount of the same host and path may have an empty one.
     }
     if (logs.size() > MAX_MOUNTS) {
       // A caller that invents paths pushes out only its own.
@@ -164,8 +180,45 @@ public final class MountReports {
     return spans;
   }
 
-  /** Returns a problem for each mount that gave an error within a minute, but five at most. */
-  public synchronized List<Problem> problems() {
+  /** Returns the failed commits that mounts try again. */
+  public long pendingCommits() {
+    return journals().stream().mapToLong(FailedCommits::pending).sum();
+  }
+
+  /** Returns the failed commits that wait for a command. */
+  public long setAsideCommits() {
+    return journals().stream().mapToLong(FailedCommits::setAside).sum();
+  }
+
+  private synchronized List<FailedCommits> journals() {
+    long now = epochMillis.getAsLong();
+    return logs.values().stream()
+        .flatMap(log -> Stream.ofNullable(log.journal))
+        .filter(journal -> now - journal.atMillis < JOURNAL_MILLIS)
+        .toList();
+  }
+
+  /** Returns the problems of mounts with errors and with failed commits, five of each at most. */
+  public List<Problem> problems() {
+    Stream<Problem> unsaved =
+        journals().stream()
+            .limit(MAX_PROBLEMS)
+            .map(
+                journal ->
+                    Problems.of(
+                        Problem.Health.READERS_AFFECTED,
+                        "mount_commits_failed",
+                        journal.mount.client,
+                        "its mount of %s has files that are not in the bucket: %d are tried again, and %d wait for cachectl journal. The oldest is %s"
+                            .formatted(
+                                journal.mount.path,
+                                journal.pending,
+                                journal.setAside,
+                                journal.oldest)));
+    return Stream.concat(unsaved, recentErrors().stream()).toList();
+  }
+
+  private synchronized List<Problem> recentErrors() {
     long now = epochMillis.getAsLong();
     return logs.values().stream()
         .flatMap(log -> Stream.ofNullable(log.lastFailure))

@@ -2,6 +2,7 @@ package io.blockring.node.serve.control;
 
 import com.google.protobuf.Message;
 import io.blockring.client.cluster.TokenNegotiator;
+import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.flow.Permits;
@@ -15,6 +16,7 @@ import io.blockring.wire.v1.OfferReply;
 import io.blockring.wire.v1.OriginAnswer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.WriteMarkReply;
+import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -52,6 +54,12 @@ final class CallCheck implements ServerInterceptor {
   /** Whose share of the node's pools the current call uses. */
   static final Context.Key<Permits.Holder> HOLDER =
       Context.keyWithDefault("holder", Permits.Holder.SELF);
+
+  /** The token of a writer's key that the current call has shown; empty when it has shown none. */
+  static final Context.Key<String> WRITE_TOKEN = Context.keyWithDefault("writeToken", "");
+
+  /** A reader's credential opens this stream. {@link WriteService} then checks and bounds it. */
+  private static final String WRITE = WritesGrpc.getWriteMethod().getFullMethodName();
 
   private static final String LIST = NamesGrpc.getListMethod().getFullMethodName();
 
@@ -138,7 +146,8 @@ final class CallCheck implements ServerInterceptor {
           call, ofMember, Permits.Holder.SELF, () -> {}, opened -> next.startCall(opened, headers));
     }
     // Without credentials, only the method tells who calls.
-    Role role = FOR_READERS.contains(method) ? Role.READER : Role.MEMBER;
+    boolean isForReaders = FOR_READERS.contains(method) || method.equals(WRITE);
+    Role role = isForReaders ? Role.READER : Role.MEMBER;
     String name = ApiKey.ANYONE.name();
     if (needsRole) {
       SSLSession tls = ends.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
@@ -146,7 +155,7 @@ final class CallCheck implements ServerInterceptor {
       if (role == null) {
         return refuse(call, Status.UNAUTHENTICATED, "this port needs a token of its cluster");
       }
-      if (role != Role.MEMBER && !FOR_READERS.contains(method)) {
+      if (role != Role.MEMBER && !isForReaders) {
         return refuse(
             call, Status.PERMISSION_DENIED, method + " needs the role member, not reader");
       }
@@ -162,6 +171,10 @@ final class CallCheck implements ServerInterceptor {
         Context.current()
             .withValues(CALLER, caller.getAddress(), HOLDER, holder)
             .withValue(IS_READER, needsRole && role != Role.MEMBER);
+    if (method.equals(WRITE)) {
+      String token = Objects.requireNonNullElse(headers.get(WriteClient.TOKEN), "");
+      return Contexts.interceptCall(context.withValue(WRITE_TOKEN, token), call, headers, next);
+    }
     return start(
         call,
         role == Role.MEMBER ? ofMember : ofReader,

@@ -1,7 +1,6 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.names.Digest;
-import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OpenObject;
@@ -16,6 +15,7 @@ import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.IdentityMode;
+import io.blockring.origin.OriginWriter;
 import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
 import io.blockring.wire.v1.WriteMark.Outcome;
@@ -48,8 +48,11 @@ final class Write {
   private static final int MAX_ESCAPED = 20_000;
 
   private static final Duration HEAD_DEADLINE = Duration.ofSeconds(10);
+
+  /** How long the answer waits until the object is resident. Clients give up after 30 s or more. */
+  private static final Duration CACHE_WAIT = Duration.ofSeconds(20);
+
   private static final Pattern SOURCE = Pattern.compile("([^?]+)(?:\\?versionId=([^&]+))?");
-  private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
 
   private final Writes writes;
   private final Volume volume;
@@ -67,6 +70,9 @@ final class Write {
 
   /** Whether a DeleteObjects names a version. */
   private boolean namesVersions;
+
+  /** Whether a DeleteObjects has a condition. */
+  private boolean namesEtags;
 
   /** The spooled body belongs to this write until the spool or the cache takes it over. */
   private UploadSpool.@Nullable Body spooled;
@@ -124,6 +130,7 @@ final class Write {
     if (operation == WriteOperation.DELETE_OBJECTS) {
       document = deletionInBucket(document);
     }
+    requireConditionsHonoured();
     boolean isCached = volume.settings().cacheOnWrite();
     spooled = isCached && request.isUpload() ? writes.spool().begin(body.length()) : null;
     try {
@@ -135,6 +142,49 @@ final class Write {
       return answer;
     } finally {
       takeSpooled().forEach(UploadSpool.Body::discard);
+    }
+  }
+
+  /** A client that relies on a condition must not get a success from a store that ignores it. */
+  private void requireConditionsHonoured() throws S3Exception {
+    OriginWriter.Operation asked =
+        switch (operation) {
+          case PUT_OBJECT ->
+              headers.containsKey(COPY_SOURCE)
+                  ? OriginWriter.Operation.COPY
+                  : OriginWriter.Operation.PUT;
+          case COMPLETE_UPLOAD -> OriginWriter.Operation.COMPLETE;
+          case DELETE_OBJECT, DELETE_OBJECTS -> OriginWriter.Operation.DELETE;
+          case PUT_TAGS,
+              DELETE_TAGS,
+              CREATE_UPLOAD,
+              UPLOAD_PART,
+              ABORT_UPLOAD,
+              LIST_PARTS,
+              LIST_UPLOADS ->
+              null;
+        };
+    if (asked != null && (headers.containsKey("if-match") || namesEtags)) {
+      requireHonoured(new OriginWriter.Conditional(asked, true), "If-Match");
+    }
+    if (asked != null && headers.containsKey("if-none-match")) {
+      requireHonoured(new OriginWriter.Conditional(asked, false), "If-None-Match");
+    }
+  }
+
+  private void requireHonoured(OriginWriter.Conditional conditional, String header)
+      throws S3Exception {
+    try {
+      if (!writes.honours(volume, conditional, changed.getFirst())) {
+        throw new S3Exception(
+            S3Code.NOT_IMPLEMENTED,
+            "Nothing was written: the store of volume %s does not honour %s on this request"
+                .formatted(volume.name(), header));
+      }
+    } catch (OriginException e) {
+      throw e.kind() == OriginException.Kind.DENIED && !e.isOfCredentials()
+          ? new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + e.getMessage())
+          : notDone(e);
     }
   }
 
@@ -182,31 +232,18 @@ final class Write {
     boolean isPlainPut =
         operation == WriteOperation.PUT_OBJECT && !headers.containsKey(COPY_SOURCE);
     String etag = "\"" + answer.etag() + "\"";
-    // With its identity, the entry replaces what was known of other bytes with the same ETag.
     ListPage.Entry written =
         outcome == Outcome.WRITTEN && isPlainPut && !answer.etag().isEmpty()
-            ? new ListPage.Entry(
-                "",
-                false,
-                size,
-                etag,
-                System.currentTimeMillis(),
-                "",
-                Identity.ofWrite(writeId, etag))
+            ? Writes.entry(size, etag, writeId)
             : null;
     try {
-      mark.end(outcome, written);
+      writes.end(mark, volume, changed, outcome, written);
     } catch (IOException e) {
       if (answer.isSuccess()) {
         throw unavailable(
             "The write has happened, but readers may not see it yet: " + e.getMessage());
       }
       mark.cancel();
-    }
-    // The answer to a copy or a completion has no size, and a deletion may have uncovered a
-    // version.
-    if (written == null && (outcome == Outcome.WRITTEN || outcome == Outcome.UNKNOWN)) {
-      writes.learn(volume, changed);
     }
   }
 
@@ -247,15 +284,10 @@ final class Write {
   }
 
   private WriteMarks.Mark mark() throws S3Exception {
-    // A write that cannot succeed must not take the last known version from readers.
-    OriginException outage = volume.health().totalOutage();
-    if (outage != null) {
-      throw notDone(outage);
-    }
     try {
       boolean mayDelete =
           operation == WriteOperation.DELETE_OBJECT || operation == WriteOperation.DELETE_OBJECTS;
-      return writes.marks().begin(writes.names(volume, changed), mayDelete);
+      return writes.begin(volume, changed, mayDelete);
     } catch (IOException e) {
       throw notDone(e);
     } catch (IllegalArgumentException e) {
@@ -290,7 +322,8 @@ final class Write {
         .cache()
         .keep(
             new CacheOnWrite.Written(
-                volume.info(), request.key(), answer.etag(), answer.versionId(), id, bodies));
+                volume.info(), request.key(), answer.etag(), answer.versionId(), id, bodies, null),
+            CACHE_WAIT);
   }
 
   private List<UploadSpool.Body> takeSpooled() {
@@ -359,6 +392,7 @@ final class Write {
       }
       changed.add(allowed(volume.name(), key));
       namesVersions |= !object.all("VersionId").isEmpty();
+      namesEtags |= !object.all("ETag").isEmpty();
       xml.open("Object").element("Key", volume.inBucket(key));
       for (String field : List.of("VersionId", "ETag", "LastModifiedTime", "Size")) {
         for (XmlElement given : object.all(field)) {
@@ -431,7 +465,7 @@ final class Write {
 
   /** Stores on file systems make paths of keys and of ids. */
   private static String withoutDotSegment(String name, String value) throws S3Exception {
-    if (DOT_SEGMENT.matcher(value).find()) {
+    if (Writes.hasDotSegment(value)) {
       throw S3Exception.argument(
           name, value, name + " has a segment . or .., which some stores resolve to another key");
     }

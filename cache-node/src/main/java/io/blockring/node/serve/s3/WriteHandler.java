@@ -4,7 +4,6 @@ import io.blockring.client.flow.Permits;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.Writes;
-import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
@@ -20,7 +19,6 @@ final class WriteHandler {
   private final @Nullable Writes writes;
   private final S3Counters counters;
 
-  private final Permits requests = new Permits("s3-writes", S3Relay.MAX_REQUESTS);
   private final Permits documentBytes = new Permits("s3-xml-bytes", ALL_DOCUMENTS_BYTES);
 
   /**
@@ -32,7 +30,7 @@ final class WriteHandler {
   }
 
   List<Permits> pools() {
-    return List.of(requests, documentBytes);
+    return writes == null ? List.of(documentBytes) : List.of(writes.permits(), documentBytes);
   }
 
   /** Whether this is a write, or a writer's question about the uploads of a writable volume. */
@@ -100,7 +98,7 @@ final class WriteHandler {
     }
     try {
       reply.acquire(documentBytes, (int) held);
-      reply.acquire(requests, 1);
+      reply.acquire(writes.permits(), 1);
     } catch (TimeoutException e) {
       throw S3Exception.slowDown(String.valueOf(e.getMessage()));
     }

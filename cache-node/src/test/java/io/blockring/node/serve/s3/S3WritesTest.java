@@ -202,8 +202,8 @@ class S3WritesTest {
                   n -> threads.submit(() -> part(ranks.get(n % 3), "ranks", id, n, content(9))))
               .toList();
       try {
-        await(first, "blockring_pool_waiting\\{pool=\"s3-writes\"} 8");
-        while (!status().contains("s3-writes is full: writer at 127.0.0.1 holds 112 of 128")) {
+        await(first, "blockring_pool_waiting\\{pool=\"writes\"} 8");
+        while (!status().contains("writes is full: writer at 127.0.0.1 holds 112 of 128")) {
           Thread.sleep(100);
         }
       } finally {

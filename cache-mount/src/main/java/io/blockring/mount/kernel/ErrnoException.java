@@ -1,27 +1,26 @@
-package io.blockring.mount.serve;
+package io.blockring.mount.kernel;
 
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.mount.kernel.Errno;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A request that is answered with an error number. */
-final class ErrnoException extends Exception {
+public final class ErrnoException extends Exception {
   private static final long serialVersionUID = 1L;
   private static final Backoff PAUSES = Backoff.exact(Duration.ofMillis(50), Duration.ofSeconds(1));
 
   private final int errno;
 
-  ErrnoException(int errno, String message) {
+  public ErrnoException(int errno, String message) {
     super(message);
     this.errno = errno;
   }
 
-  ErrnoException(ReadException cause) {
+  public ErrnoException(ReadException cause) {
     super(cause.getMessage(), cause);
     this.errno =
         switch (cause.kind()) {
@@ -32,29 +31,29 @@ final class ErrnoException extends Exception {
         };
   }
 
-  int errno() {
+  public int errno() {
     return errno;
   }
 
   /** Whether the error belongs in the log: the cluster failed, and the program made no mistake. */
-  boolean isTrouble() {
-    return errno == Errno.EIO || errno == Errno.EACCES;
+  public boolean isTrouble() {
+    return errno == Errno.EIO || errno == Errno.EACCES || errno == Errno.ENOSPC;
   }
 
   /** Something that may fail for a while. */
   @FunctionalInterface
-  interface Question<T extends @Nullable Object> {
+  public interface Question<T extends @Nullable Object> {
     T ask() throws ReadException;
   }
 
   /** Whether no node, or no bucket, has answered. */
-  boolean isUnavailable() {
+  public boolean isUnavailable() {
     return getCause() instanceof ReadException cause
         && cause.kind() == ReadException.Kind.UNAVAILABLE;
   }
 
   /** Returns the pauses between the attempts of one request. */
-  static Retry pauses(ReadScope scope) {
+  public static Retry pauses(ReadScope scope) {
     return new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
   }
 
@@ -62,7 +61,7 @@ final class ErrnoException extends Exception {
    * Asks the cluster, and retries until the deadline while nodes or the bucket are busy or away: a
    * program that reads a file cannot "try again later".
    */
-  static <T extends @Nullable Object> T retrying(ReadScope scope, Question<T> question)
+  public static <T extends @Nullable Object> T retrying(ReadScope scope, Question<T> question)
       throws ErrnoException {
     return retrying(scope, () -> true, question);
   }
@@ -70,7 +69,7 @@ final class ErrnoException extends Exception {
   /**
    * @param waitsForAnswer says whether to ask again when nobody has answered
    */
-  static <T extends @Nullable Object> T retrying(
+  public static <T extends @Nullable Object> T retrying(
       ReadScope scope, BooleanSupplier waitsForAnswer, Question<T> question) throws ErrnoException {
     Retry retry = pauses(scope);
     while (true) {

@@ -1,0 +1,148 @@
+package io.blockring.mount;
+
+import io.blockring.mount.staging.Journal;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "journal",
+    description = {
+      "Lists the files of a writable mount that did not reach the bucket, or retries or discards them.",
+      "Exits with status 0 when the directory has no such file afterwards, and with 75 when it has."
+    },
+    footerHeading = "%nExamples:%n",
+    footer = {
+      "  cachectl journal /mnt/checkpoints",
+      "  cachectl journal /mnt/checkpoints/run-7 --retry",
+      "  cachectl journal /mnt/checkpoints --discard --id 3f09c2a71b5e"
+    })
+final class JournalCommand implements Callable<Integer> {
+  private static final int NOT_EMPTY = 75;
+  private static final int MAX_BYTES = 64 << 10;
+  private static final String ATTRIBUTE = Journal.ATTRIBUTE.substring("user.".length());
+
+  private enum Output {
+    table,
+    json
+  }
+
+  @Parameters(
+      paramLabel = "DIRECTORY",
+      description = "A directory of the mount. All below it counts.")
+  private Path directory = Path.of("");
+
+  @Option(
+      names = "--retry",
+      description = "Save the files now. A file that has lost a conflict replaces the winner.")
+  private boolean isRetry;
+
+  @Option(names = "--discard", description = "Delete the unsaved bytes.")
+  private boolean isDiscard;
+
+  @Option(names = "--id", paramLabel = "ID", description = "Retry or discard only this file.")
+  private String id = "";
+
+  @Option(names = "--output", paramLabel = "FORMAT", description = "table or json. Default: table.")
+  private Output output = Output.table;
+
+  @Override
+  public Integer call() throws MountFailure {
+    if ((isRetry && isDiscard) || (!id.isEmpty() && !isRetry && !isDiscard)) {
+      throw new MountFailure(
+          MountFailure.USAGE, "name either --retry or --discard; --id needs one of them");
+    }
+    var attributes = Files.getFileAttributeView(directory, UserDefinedFileAttributeView.class);
+    List<Journal.Entry> entries = entries(attributes);
+    if (isRetry || isDiscard) {
+      if (!id.isEmpty() && entries.stream().noneMatch(entry -> entry.id().equals(id))) {
+        throw new MountFailure(
+            MountFailure.NOT_FOUND, "no file below " + directory + " has the id " + id);
+      }
+      try {
+        attributes.write(
+            ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + id));
+      } catch (FileSystemException e) {
+        String reason = String.valueOf(e.getReason());
+        System.err.println(
+            Mount.PREFIX
+                + "not all files were "
+                + (isRetry ? "saved" : "discarded")
+                + reason.substring(Math.max(0, reason.lastIndexOf(':'))));
+      } catch (IOException e) {
+        throw new MountFailure(MountFailure.INTERNAL, e.toString(), e);
+      }
+      entries = entries(attributes);
+    }
+    System.out.println(output == Output.json ? json(entries) : table(entries));
+    return entries.isEmpty() ? 0 : NOT_EMPTY;
+  }
+
+  private List<Journal.Entry> entries(UserDefinedFileAttributeView attributes) throws MountFailure {
+    ByteBuffer lines = ByteBuffer.allocate(MAX_BYTES);
+    try {
+      attributes.read(ATTRIBUTE, lines);
+    } catch (IOException e) {
+      throw new MountFailure(
+          MountFailure.NOT_FOUND, directory + " is no directory of a writable mount", e);
+    }
+    return StandardCharsets.US_ASCII
+        .decode(lines.flip())
+        .toString()
+        .lines()
+        .map(Journal.Entry::parse)
+        .toList();
+  }
+
+  private String table(List<Journal.Entry> entries) {
+    if (entries.isEmpty()) {
+      return "no file below " + directory + " has a failed commit";
+    }
+    String row = "%-12s  %-9s  %14s  %s";
+    StringJoiner table = new StringJoiner("\n").add(row.formatted("ID", "STATE", "BYTES", "PATH"));
+    for (Journal.Entry entry : entries) {
+      table.add(row.formatted(entry.id(), entry.state(), entry.size(), entry.path()));
+      table.add("  " + entry.error());
+      if (!entry.data().isEmpty()) {
+        table.add("  the bytes are in " + entry.data());
+      }
+    }
+    return table.toString().replaceAll("[\\p{Cc}&&[^\n]]", "?");
+  }
+
+  private static String json(List<Journal.Entry> entries) {
+    return entries.stream()
+        .map(
+            entry ->
+                "{\"id\":%s,\"state\":%s,\"size\":%d,\"path\":%s,\"data\":%s,\"error\":%s}"
+                    .formatted(
+                        quoted(entry.id()),
+                        quoted(entry.state()),
+                        entry.size(),
+                        quoted(entry.path()),
+                        quoted(entry.data()),
+                        quoted(entry.error())))
+        .collect(Collectors.joining(",", "{\"entries\":[", "]}"));
+  }
+
+  private static String quoted(String text) {
+    return text.chars()
+        .mapToObj(
+            c ->
+                c < ' ' || c > '~' || c == '"' || c == '\\'
+                    ? "\\u%04x".formatted(c)
+                    : Character.toString(c))
+        .collect(Collectors.joining("", "\"", "\""));
+  }
+}

@@ -1,0 +1,101 @@
+package io.blockring.mount;
+
+import io.blockring.client.CacheClient;
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.mount.serve.FileSystem;
+import io.blockring.mount.staging.Bucket;
+import io.blockring.mount.staging.Commits;
+import io.blockring.mount.staging.Journal;
+import io.blockring.mount.staging.StagedFiles;
+import io.blockring.mount.staging.StagingDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options of {@code cachectl mount} for writes. */
+final class StagingOptions {
+  private static final Path DEFAULT_PARENT = Path.of("/var/lib/blockring-staging");
+
+  @Option(
+      names = "--writable",
+      description = "Let programs save files. A file is in the bucket when its close returns.")
+  boolean isWritable;
+
+  @Option(
+      names = "--staging-dir",
+      paramLabel = "DIRECTORY",
+      description = {
+        "Keep files here while they are written, and after a failed commit. Each mount needs its own.",
+        "Default: a directory in /var/lib/blockring-staging that is named after the mount."
+      })
+  private @Nullable Path directory;
+
+  @Option(
+      names = "--write-token-file",
+      paramLabel = "FILE",
+      description =
+          "The token of a key with the role writer. Its paths say where the mount may write.")
+  private @Nullable Path tokenFile;
+
+  void check(Path target) throws MountFailure {
+    if (!isWritable && (directory != null || tokenFile != null)) {
+      throw new MountFailure(
+          MountFailure.USAGE, "--staging-dir and --write-token-file need --writable");
+    }
+    if (directory != null
+        && (!directory.isAbsolute() || directory.normalize().startsWith(target.normalize()))) {
+      throw new MountFailure(
+          MountFailure.USAGE,
+          "--staging-dir is " + directory + ", but must be an absolute path outside " + target);
+    }
+  }
+
+  /** Returns the token as its file has it now; empty without a file. */
+  Supplier<String> token() throws MountFailure {
+    Path file = tokenFile;
+    try {
+      return file == null ? () -> "" : WatchedFiles.open(List.of(file), () -> readToken(file));
+    } catch (IOException e) {
+      throw new MountFailure(MountFailure.CONFIG, "--write-token-file: " + e.getMessage(), e);
+    }
+  }
+
+  private static String readToken(Path file) throws IOException {
+    String token = SecretFile.read(file).strip();
+    if (!token.matches("[!-~]+")) {
+      throw new IOException(file + " must have one token, and nothing else");
+    }
+    return token;
+  }
+
+  /**
+   * Locks the staging directory until the process ends, and loads what it has.
+   *
+   * @return null for a mount that is not writable
+   */
+  FileSystem.@Nullable Writing open(
+      CacheClient cluster, Path target, Duration timeout, boolean isTakeover) throws MountFailure {
+    if (!isWritable) {
+      return null;
+    }
+    Bucket bucket = new Bucket(cluster.writes(token())::send, timeout);
+    String name = target.toString().substring(1).replace("-", "\\x2d").replace('/', '-');
+    Path path = Objects.requireNonNullElse(directory, DEFAULT_PARENT.resolve(name));
+    try {
+      StagedFiles files =
+          new StagedFiles(new StagingDirectory(path), cluster, bucket, timeout, isTakeover);
+      Commits commits = new Commits(files, bucket);
+      return new FileSystem.Writing(
+          bucket, files, commits, new Journal(files, commits, bucket, cluster));
+    } catch (IOException e) {
+      throw new MountFailure(
+          MountFailure.CONFIG, "--staging-dir " + path + " cannot be used: " + e.getMessage(), e);
+    }
+  }
+}

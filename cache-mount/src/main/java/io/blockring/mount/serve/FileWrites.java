@@ -1,0 +1,275 @@
+package io.blockring.mount.serve;
+
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.OpenObject;
+import io.blockring.mount.kernel.Attributes;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.kernel.Ownership;
+import io.blockring.mount.kernel.Replies;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
+import io.blockring.mount.staging.Commits;
+import io.blockring.mount.staging.Journal;
+import io.blockring.mount.staging.StagedFile;
+import io.blockring.mount.staging.StagedFiles;
+import io.blockring.mount.tree.Inode;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the kernel's requests about staged files, and about their journal. Safe for many threads.
+ *
+ * <p>A staged file has an inode of its own, so the readers of the old version keep their pages. A
+ * program that opens an object for writing gets ESTALE from here. The kernel then looks the name up
+ * again by itself, and finds the staged file.
+ */
+final class FileWrites {
+  /** The kernel takes no longer value of an extended attribute. */
+  private static final int MAX_ATTRIBUTE_BYTES = 64 << 10;
+
+  private static final int SHELL_DESCRIPTORS = 10;
+
+  private final FileSystem.Writing writing;
+  private final StagedFiles files;
+  private final Commits commits;
+  private final Replies replies;
+  private final Map<Long, Writers> writers = new ConcurrentHashMap<>();
+
+  FileWrites(FileSystem.Writing writing, Ownership owner) {
+    this.writing = writing;
+    this.files = writing.files();
+    this.commits = writing.commits();
+    this.replies = new Replies(owner);
+  }
+
+  /** Answers a look-up that finds a staged file. Returns false when it finds none. */
+  boolean lookUp(Inode.Directory parent, @Nullable String name, PendingRequest pending)
+      throws IOException {
+    StagedFile file = name == null ? null : files.named(parent.volume(), parent.prefix() + name);
+    if (file != null) {
+      pending.answer(entry(file, pending));
+    }
+    return file != null;
+  }
+
+  private ByteBuffer entry(StagedFile file, PendingRequest pending) {
+    return replies
+        .to(pending.request())
+        .entry(new Attributes.Entry(file.id(), file.attributes(), Duration.ZERO, Duration.ZERO));
+  }
+
+  void create(VolumeInfo volume, String key, FuseRequest.Create asked, PendingRequest pending)
+      throws ErrnoException, IOException {
+    StagedFile file = files.named(volume.name(), key);
+    if (file != null && asked.isExclusive() && !asked.header().isResent()) {
+      throw new ErrnoException(Errno.EEXIST, file + " exists");
+    }
+    if (file == null) {
+      writing.bucket().check(volume, key);
+      file = files.stage(volume, key, null);
+    }
+    open(file, true, pending, entry(file, pending), Replies.openedStaged(asked.header().id()));
+  }
+
+  /**
+   * Stages the object of a key, and returns the error that makes the kernel find the staged file.
+   */
+  ErrnoException stage(VolumeInfo volume, String key) throws ErrnoException {
+    writing.bucket().check(volume, key);
+    OpenObject current = files.current(volume, key);
+    if (current != null) {
+      files.stage(volume, key, current);
+    }
+    return new ErrnoException(Errno.ESTALE, key + " is staged");
+  }
+
+  private void open(StagedFile file, boolean mayWrite, PendingRequest pending, ByteBuffer... reply)
+      throws ErrnoException, IOException {
+    FuseRequest.Header header = pending.request().header();
+    files.open(file, header.id(), mayWrite);
+    if (mayWrite) {
+      writers.computeIfAbsent(header.id(), _ -> new Writers()).add(header.processId());
+    }
+    if (!pending.answer(reply)) {
+      release(file, header.id());
+    }
+  }
+
+  private void release(StagedFile file, long handle) throws ErrnoException {
+    writers.remove(handle);
+    commits.release(file, handle);
+  }
+
+  /**
+   * Answers a request whose inode is a staged file.
+   *
+   * @param mayBlock false to leave the request unanswered rather than wait for a lock or the
+   *     cluster
+   */
+  void handle(PendingRequest pending, boolean mayBlock) throws ErrnoException, IOException {
+    FuseRequest request = pending.request();
+    StagedFile file = files.get(request.header().inode());
+    if (file == null) {
+      throw new ErrnoException(Errno.ESTALE, "the file is no longer staged");
+    }
+    switch (request) {
+      case FuseRequest.GetAttributes _ -> answerAttributes(file, pending);
+      case FuseRequest.Read asked -> {
+        ByteBuffer bytes = files.read(file, asked.offset(), asked.size(), mayBlock);
+        if (bytes != null) {
+          pending.answer(bytes);
+        }
+      }
+      case FuseRequest.Write asked -> {
+        if (files.write(file, asked.offset(), asked.bytes(), mayBlock)) {
+          Optional.ofNullable(writers.get(asked.handle()))
+              .ifPresent(known -> known.add(asked.header().processId()));
+          pending.answer(Replies.written(asked.bytes().remaining()));
+        }
+      }
+      case FuseRequest.Release asked when !mayBlock ->
+          commits.announceRelease(file, asked.handle());
+      default -> {
+        if (mayBlock) {
+          handleBlocking(file, pending);
+        }
+      }
+    }
+  }
+
+  private void handleBlocking(StagedFile file, PendingRequest pending)
+      throws ErrnoException, IOException {
+    switch (pending.request()) {
+      case FuseRequest.Open asked ->
+          open(file, asked.isForWriting(), pending, Replies.openedStaged(asked.header().id()));
+      case FuseRequest.SetAttributes asked -> {
+        if (asked.size() >= 0) {
+          files.resize(file, asked.size(), true);
+          // The kernel does not say whether this is the O_TRUNC of an open, which a close follows.
+          if (!file.hasWriters()) {
+            commits.commit(file);
+          }
+        }
+        answerAttributes(file, pending);
+      }
+      case FuseRequest.Allocate asked -> files.resize(file, asked.size(), false);
+      case FuseRequest.Flush asked -> {
+        Writers known = writers.get(asked.handle());
+        if (isRedirection(file, asked.header().processId())) {
+          break;
+        }
+        if (file.isWritableBy(asked.handle())
+            && (known == null || known.has(asked.header().processId()))) {
+          commits.commit(file);
+        }
+      }
+      case FuseRequest.Sync _ -> commits.commit(file);
+      case FuseRequest.Release asked -> release(file, asked.handle());
+      default -> throw new ErrnoException(Errno.EOPNOTSUPP, "a staged file has no such request");
+    }
+    pending.answer();
+  }
+
+  /**
+   * Whether a process closes an empty file that it has just made its output. A shell does that for
+   * {@code command > file}, and the empty file must not replace the old object meanwhile.
+   */
+  private static boolean isRedirection(StagedFile file, int thread) {
+    Attributes attributes = file.attributes();
+    return attributes.size() == 0
+        && IntStream.range(0, SHELL_DESCRIPTORS)
+            .mapToObj(descriptor -> "fdinfo/" + descriptor)
+            .filter(info -> field(thread, info, "ino:") == attributes.inode())
+            // The last octal digit of the flags is 0 for a descriptor that only reads.
+            .anyMatch(info -> field(thread, info, "flags:") % 10 != 0);
+  }
+
+  /** Returns a number from a thread's file in {@code /proc}; 0 when it cannot be read. */
+  private static long field(int thread, String file, String name) {
+    try {
+      byte[] text = Files.readAllBytes(Path.of("/proc", "" + thread, file));
+      return new String(text, StandardCharsets.ISO_8859_1)
+          .lines()
+          .filter(line -> line.startsWith(name))
+          .mapToLong(line -> Long.parseUnsignedLong(line.substring(name.length()).strip()))
+          .findFirst()
+          .orElse(0);
+    } catch (IOException | NumberFormatException e) {
+      return 0;
+    }
+  }
+
+  private void answerAttributes(StagedFile file, PendingRequest pending) throws IOException {
+    pending.answer(replies.to(pending.request()).attributes(file.attributes(), Duration.ZERO));
+  }
+
+  /** Returns the journal's entries below a directory, one in a line, as many as fit. */
+  ByteBuffer journal(Inode.Directory directory) {
+    ByteBuffer lines = ByteBuffer.allocate(MAX_ATTRIBUTE_BYTES);
+    for (Journal.Entry entry : writing.journal().entries(path(directory))) {
+      byte[] line = (entry.line() + "\n").getBytes(StandardCharsets.US_ASCII);
+      if (line.length > lines.remaining()) {
+        break;
+      }
+      lines.put(line);
+    }
+    return lines.flip();
+  }
+
+  /** Carries out {@code retry} or {@code discard}, which the id of one entry may follow. */
+  void command(Inode.Directory directory, String command) throws ErrnoException {
+    String[] words = (command.strip() + " ").split(" ", 2);
+    switch (words[0]) {
+      case "retry" -> writing.journal().retry(path(directory), words[1].strip());
+      case "discard" -> writing.journal().discard(path(directory), words[1].strip());
+      default -> throw new ErrnoException(Errno.EINVAL, "a command is retry or discard");
+    }
+  }
+
+  private static String path(Inode.Directory directory) {
+    return directory.isListOfVolumes() ? "/" : "/" + directory.volume() + "/" + directory.prefix();
+  }
+
+  /**
+   * The processes that have opened a handle or written through it. A child that only inherits the
+   * descriptor closes it too, and that must not publish a checkpoint in the middle of its save.
+   */
+  private static final class Writers {
+    private static final int MAX_THREADS = 1024;
+    private static final int UNKNOWN = 0;
+
+    private final Map<Integer, Integer> processByThread = new ConcurrentHashMap<>();
+
+    /**
+     * @param thread 0 for the kernel, which writes the pages of memory maps
+     */
+    void add(int thread) {
+      if ((thread != 0 || processByThread.isEmpty()) && processByThread.size() < MAX_THREADS) {
+        processByThread.computeIfAbsent(thread, Writers::process);
+      }
+    }
+
+    /** In doubt, a thread belongs to a writer. */
+    boolean has(int thread) {
+      int process = process(thread);
+      return process == UNKNOWN
+          || processByThread.size() >= MAX_THREADS
+          || processByThread.containsValue(process)
+          || processByThread.containsValue(UNKNOWN);
+    }
+
+    private static int process(int thread) {
+      return (int) field(thread, "status", "Tgid:");
+    }
+  }
+}

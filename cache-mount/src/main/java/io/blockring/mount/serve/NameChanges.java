@@ -1,0 +1,271 @@
+package io.blockring.mount.serve;
+
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Folders;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.staging.Bucket;
+import io.blockring.mount.staging.Commits;
+import io.blockring.mount.staging.Commits.Move;
+import io.blockring.mount.staging.StagedFile;
+import io.blockring.mount.staging.StagedFiles;
+import io.blockring.mount.tree.Inode;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes and removes names: {@code mkdir}, {@code rmdir}, {@code unlink} and {@code rename}. A
+ * folder is an empty object whose key ends with a slash, its <i>marker</i>, or any key below it.
+ * The kernel locks the directories of a request, so two requests never meet in one folder.
+ *
+ * <p>A request that is resent may find its own work done.
+ */
+final class NameChanges {
+  /** A folder with more objects gets EXDEV, after which {@code mv} copies it by itself. */
+  private static final int MAX_MOVED_OBJECTS = 1_000;
+
+  private static final int MAX_KEY_BYTES = 1_024;
+
+  private final Namespace cluster;
+  private final Folders folders;
+  private final Lookups lookups;
+  private final StagedFiles files;
+  private final Commits commits;
+  private final Bucket bucket;
+
+  NameChanges(Namespace cluster, Folders folders, Lookups lookups, FileSystem.Writing writing) {
+    this.cluster = cluster;
+    this.folders = folders;
+    this.lookups = lookups;
+    this.files = writing.files();
+    this.commits = writing.commits();
+    this.bucket = writing.bucket();
+  }
+
+  /** Returns the key of a name that is to be changed. */
+  static String key(Inode.Directory parent, @Nullable String name) throws ErrnoException {
+    if (parent.isListOfVolumes()) {
+      throw new ErrnoException(Errno.EROFS, "a mount cannot change the list of volumes");
+    }
+    if (name == null) {
+      throw new ErrnoException(Errno.EILSEQ, "a name must be UTF-8");
+    }
+    return requireLength(parent.prefix() + name);
+  }
+
+  /** One byte stays free for the slash of a marker. */
+  private static String requireLength(String key) throws ErrnoException {
+    if (key.getBytes(StandardCharsets.UTF_8).length >= MAX_KEY_BYTES) {
+      throw new ErrnoException(
+          Errno.ENAMETOOLONG, "a key has less than " + MAX_KEY_BYTES + " bytes");
+    }
+    return key;
+  }
+
+  void makeDirectory(Inode.Directory parent, FuseRequest.MakeDirectory asked)
+      throws ErrnoException {
+    String prefix = key(parent, asked.name()) + "/";
+    VolumeInfo volume = lookups.volume(parent.volume());
+    if (!bucket.putMarker(volume, prefix) && !asked.header().isResent()) {
+      throw new ErrnoException(Errno.EEXIST, prefix + " exists");
+    }
+  }
+
+  void unlink(Inode.Directory parent, FuseRequest.Unlink asked, ReadScope scope)
+      throws ErrnoException {
+    String key = key(parent, asked.name());
+    VolumeInfo volume = lookups.volume(parent.volume());
+    StagedFile staged = files.named(volume.name(), key);
+    OpenObject object = staged == null ? files.current(volume, key) : null;
+    if (staged == null && object == null) {
+      requireResent(asked, key);
+      return;
+    }
+    keepFolder(volume, parent.prefix(), key, scope);
+    if (staged != null) {
+      commits.delete(staged);
+    } else if (object != null && !bucket.delete(volume, key, object.etag())) {
+      // The kernel tries once more, and then this mount knows the new object.
+      throw new ErrnoException(Errno.ESTALE, key + " was replaced");
+    }
+  }
+
+  void removeDirectory(Inode.Directory parent, FuseRequest.RemoveDirectory asked, ReadScope scope)
+      throws ErrnoException {
+    String prefix = key(parent, asked.name()) + "/";
+    VolumeInfo volume = lookups.volume(parent.volume());
+    List<ListPage.Entry> entries = firstEntries(volume, prefix, scope);
+    requireEmpty(volume, prefix, entries);
+    if (entries.isEmpty()) {
+      requireResent(asked, prefix);
+      return;
+    }
+    keepFolder(volume, parent.prefix(), prefix, scope);
+    bucket.delete(volume, prefix, entries.getFirst().etag());
+  }
+
+  private void requireEmpty(VolumeInfo volume, String prefix, List<ListPage.Entry> entries)
+      throws ErrnoException {
+    if (entries.stream().anyMatch(entry -> !entry.name().equals(prefix))
+        || !files.below(volume.name(), prefix).isEmpty()) {
+      throw new ErrnoException(Errno.ENOTEMPTY, prefix + " is not empty");
+    }
+  }
+
+  private static void requireResent(FuseRequest asked, String key) throws ErrnoException {
+    if (!asked.header().isResent()) {
+      throw new ErrnoException(Errno.ENOENT, key + " does not exist");
+    }
+  }
+
+  /**
+   * Gives a folder a marker before its last name leaves, because it would vanish with that name.
+   */
+  private void keepFolder(VolumeInfo volume, String prefix, String leaving, ReadScope scope)
+      throws ErrnoException {
+    if (!prefix.isEmpty()
+        && firstEntries(volume, prefix, scope).stream()
+            .allMatch(entry -> entry.name().equals(leaving))) {
+      bucket.putMarker(volume, prefix);
+    }
+  }
+
+  /** Returns the first two names of a folder or more, with its marker. */
+  private List<ListPage.Entry> firstEntries(VolumeInfo volume, String prefix, ReadScope scope)
+      throws ErrnoException {
+    List<ListPage.Entry> entries = new ArrayList<>();
+    String startAfter = "";
+    do {
+      String after = startAfter;
+      ListPage page =
+          ErrnoException.retrying(scope, () -> folders.listFolder(volume, prefix, after, scope))
+              .page();
+      entries.addAll(page.entries());
+      startAfter = page.nextStartAfter();
+    } while (entries.size() < 2 && !startAfter.isEmpty());
+    return entries;
+  }
+
+  void rename(
+      Inode.Directory parent, Inode.Directory newParent, FuseRequest.Rename asked, ReadScope scope)
+      throws ErrnoException {
+    String from = key(parent, asked.name());
+    String to = key(newParent, asked.newName());
+    if (!parent.volume().equals(newParent.volume())) {
+      throw new ErrnoException(Errno.EXDEV, "a rename stays within its volume");
+    }
+    VolumeInfo volume = lookups.volume(parent.volume());
+    bucket.check(volume, to);
+    bucket.check(volume, from);
+    StagedFile file = files.named(volume.name(), from);
+    OpenObject object = file == null ? files.current(volume, from) : null;
+    if (!parent.prefix().equals(newParent.prefix())) {
+      keepFolder(
+          volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
+    }
+    if (object != null) {
+      file = files.unnamed(volume, from, object.etag(), object.size());
+    }
+    String newFolder = "/" + volume.name() + "/" + newParent.prefix();
+    try {
+      if (file != null) {
+        renameFile(volume, file, to, newFolder, asked);
+      } else {
+        renameFolder(volume, from + "/", to + "/", newFolder, asked, scope);
+      }
+    } finally {
+      files.endRename(asked.header().id());
+    }
+  }
+
+  /** Whether an earlier daemon has found that this rename may go ahead, and may have begun it. */
+  private boolean isResumed(FuseRequest.Rename asked) throws ErrnoException {
+    return asked.header().isResent() && files.hasBegunRename(asked.header().id());
+  }
+
+  private void renameFile(
+      VolumeInfo volume, StagedFile file, String to, String newFolder, FuseRequest.Rename asked)
+      throws ErrnoException {
+    StagedFile replaced = files.named(volume.name(), to);
+    OpenObject object = replaced == null ? files.current(volume, to) : null;
+    if (!asked.mayReplace() && (replaced != null || object != null) && !isResumed(asked)) {
+      throw new ErrnoException(Errno.EEXIST, to + " exists");
+    }
+    files.beginRename(asked.header().id());
+    commits.move(
+        List.of(new Move(file, to, object == null ? "" : object.etag())),
+        newFolder::equals,
+        replaced);
+  }
+
+  private void renameFolder(
+      VolumeInfo volume,
+      String from,
+      String to,
+      String newFolder,
+      FuseRequest.Rename asked,
+      ReadScope scope)
+      throws ErrnoException {
+    String oldFolder = "/" + volume.name() + "/" + from;
+    commits.awaitClosing(oldFolder);
+    // A file that is saved during the listing must be in one of the two.
+    Map<String, StagedFile> moved = new HashMap<>(files.below(volume.name(), from));
+    List<ListPage.Entry> objects = allObjects(volume, from, scope);
+    moved.putAll(files.below(volume.name(), from));
+    List<ListPage.Entry> present = allObjects(volume, to, scope);
+    if (!isResumed(asked) && !(objects.isEmpty() && moved.isEmpty())) {
+      requireEmpty(volume, to, present);
+    }
+    if (objects.isEmpty() && moved.isEmpty()) {
+      requireResent(asked, from);
+      return;
+    }
+    if (objects.size() > MAX_MOVED_OBJECTS) {
+      throw new ErrnoException(
+          Errno.EXDEV, from + " has more than " + MAX_MOVED_OBJECTS + " objects");
+    }
+    Predicate<String> gate = folder -> folder.equals(newFolder) || folder.startsWith(oldFolder);
+    commits.requireNoFailure(gate, _ -> false);
+    for (ListPage.Entry object : objects) {
+      if (!moved.containsKey(object.name())) {
+        moved.put(
+            object.name(), files.unnamed(volume, object.name(), object.etag(), object.size()));
+      }
+    }
+    Map<String, String> etags = new HashMap<>();
+    present.forEach(object -> etags.put(object.name(), object.etag()));
+    List<Move> moves = new ArrayList<>();
+    for (Map.Entry<String, StagedFile> one : moved.entrySet()) {
+      String key = requireLength(to + one.getKey().substring(from.length()));
+      moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, "")));
+    }
+    files.beginRename(asked.header().id());
+    commits.move(moves, gate, null);
+  }
+
+  /** Returns the objects at any depth below a prefix, or more than a rename moves. */
+  private List<ListPage.Entry> allObjects(VolumeInfo volume, String prefix, ReadScope scope)
+      throws ErrnoException {
+    List<ListPage.Entry> objects = new ArrayList<>();
+    String startAfter = "";
+    do {
+      String after = startAfter;
+      ListPage page =
+          ErrnoException.retrying(
+              scope, () -> cluster.list(volume, prefix, "", after, MAX_MOVED_OBJECTS, scope));
+      objects.addAll(page.entries());
+      startAfter = page.nextStartAfter();
+    } while (objects.size() <= MAX_MOVED_OBJECTS && !startAfter.isEmpty());
+    return objects;
+  }
+}

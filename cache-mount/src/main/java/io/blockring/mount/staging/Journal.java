@@ -1,0 +1,257 @@
+package io.blockring.mount.staging;
+
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.staging.StagedFile.State;
+import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.MountReport;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks after what commits leave behind. It tries pending commits again, in the order of each
+ * folder. It carries out the commands for those that are set aside. It aborts the uploads that were
+ * given up, and drops the files that nobody needs. Safe for many threads.
+ */
+public final class Journal {
+  private static final Logger log = LoggerFactory.getLogger(Journal.class);
+
+  /** The extended attribute of a directory that lists its entries, and takes commands. */
+  public static final String ATTRIBUTE = "user.blockring.journal";
+
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final int CONCURRENT = 8;
+
+  /**
+   * A failed commit.
+   *
+   * @param state {@code pending}, {@code set-aside}, {@code conflict} or {@code lost}
+   * @param data the file that has its bytes; empty when they are lost
+   */
+  public record Entry(String id, String state, long size, String path, String data, String error) {
+    /** Returns this entry as one line, without a line break. */
+    public String line() {
+      return Stream.of(id, state, Long.toString(size), path, data, error)
+          .map(field -> URLEncoder.encode(field, StandardCharsets.UTF_8))
+          .collect(Collectors.joining(" "));
+    }
+
+    /** Reads what {@link #line} wrote. */
+    public static Entry parse(String line) {
+      String[] fields =
+          Stream.of(line.split(" ", -1))
+              .map(field -> URLDecoder.decode(field, StandardCharsets.UTF_8))
+              .toArray(String[]::new);
+      return new Entry(
+          fields[0], fields[1], Long.parseLong(fields[2]), fields[3], fields[4], fields[5]);
+    }
+  }
+
+  private final StagedFiles files;
+  private final Commits commits;
+  private final Bucket bucket;
+  private final Namespace cluster;
+
+  public Journal(StagedFiles files, Commits commits, Bucket bucket, Namespace cluster) {
+    this.files = files;
+    this.commits = commits;
+    this.bucket = bucket;
+    this.cluster = cluster;
+  }
+
+  /** Starts the work in the background. It ends with the process. */
+  public void start() {
+    PeriodicTask.onVirtualThread("journal", PAUSE, this::retryPending).start();
+    PeriodicTask.onVirtualThread("open-uploads", PAUSE, this::abortUploads).start();
+    PeriodicTask.onVirtualThread("unused-files", PAUSE, this::dropUnused).start();
+  }
+
+  /** Returns the entries at any depth below a folder, the oldest first. */
+  public List<Entry> entries(String folder) {
+    return below(folder, "").stream()
+        .map(
+            file ->
+                new Entry(
+                    file.name,
+                    file.state.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                    file.size,
+                    file.toString(),
+                    file.hasBytes ? file.path().toString() : "",
+                    file.failure))
+        .toList();
+  }
+
+  private List<StagedFile> below(String folder, String id) {
+    return commits.failed().stream()
+        .filter(file -> file.folder().startsWith(folder) && (id.isEmpty() || file.name.equals(id)))
+        .toList();
+  }
+
+  /** Adds the present entries to a report. */
+  public void describe(MountReport.Builder report) {
+    List<StagedFile> failed = commits.failed();
+    long pending = failed.stream().filter(file -> file.state == State.PENDING).count();
+    report.setPendingCommits(pending).setSetAsideCommits(failed.size() - pending);
+    if (!failed.isEmpty()) {
+      String oldest = failed.getFirst() + ": " + failed.getFirst().failure;
+      report.setOldestFailedCommit(oldest.substring(0, Math.min(oldest.length(), 500)));
+    }
+  }
+
+  void retryPending() throws InterruptedException {
+    Map<String, List<StagedFile>> byFolder =
+        commits.failed().stream().collect(Collectors.groupingBy(StagedFile::folder));
+    BoundedThreads.forEach(
+        CONCURRENT, byFolder.values(), folder -> folder.forEach(this::retryIfPending));
+  }
+
+  private void retryIfPending(StagedFile file) {
+    if (!file.lock.tryAcquire()) {
+      return;
+    }
+    try {
+      // A file that a program is writing anew waits for that program's next commit.
+      if (file.state == State.PENDING && (file.isSynced || !file.hasWriters())) {
+        commitAndSettle(file, true);
+        log.info("{} is {} now", file, file.state);
+      }
+    } catch (ErrnoException e) {
+      log.debug("{}", e.getMessage());
+    } finally {
+      file.lock.release();
+    }
+  }
+
+  private void commitAndSettle(StagedFile file, boolean isRetry) throws ErrnoException {
+    try {
+      commits.commitLocked(file, isRetry);
+    } finally {
+      if (file.state != State.PENDING) {
+        files.settle(file);
+      }
+    }
+  }
+
+  /**
+   * Commits the entries below a folder now. One that has lost a conflict replaces the winner.
+   *
+   * @param id names one entry; empty for all
+   * @throws ErrnoException the first failure; ENOENT when no entry has the id
+   */
+  public void retry(String folder, String id) throws ErrnoException {
+    for (StagedFile file : chosen(folder, id)) {
+      file.lock.acquireUninterruptibly();
+      try {
+        VolumeInfo volume = cluster.volume(file.volume);
+        if (file.state == State.CONFLICT && volume != null) {
+          OpenObject winner = files.current(volume, file.key);
+          file.baseEtag = winner == null ? "" : winner.etag();
+        }
+        commitAndSettle(file, false);
+      } finally {
+        file.lock.release();
+      }
+    }
+  }
+
+  /** Like {@link #retry}, but gives the bytes up. Entries that waited behind them are set aside. */
+  public void discard(String folder, String id) throws ErrnoException {
+    for (StagedFile file : chosen(folder, id).reversed()) {
+      file.lock.acquireUninterruptibly();
+      try {
+        if (file.state.isFailed()) {
+          log.warn("{} is discarded by a command", file);
+          file.writeErrno =
+              Errno.ESTALE; // A program that has it open must not think that it is saved.
+          commits.discard(file);
+        }
+      } finally {
+        file.lock.release();
+      }
+    }
+  }
+
+  private List<StagedFile> chosen(String folder, String id) throws ErrnoException {
+    List<StagedFile> chosen = below(folder, id);
+    if (chosen.isEmpty() && !id.isEmpty()) {
+      throw new ErrnoException(Errno.ENOENT, "no entry below " + folder + " has the id " + id);
+    }
+    return chosen;
+  }
+
+  /** Aborts the uploads that no commit will complete. Each gets one attempt. */
+  public void abortUploads() throws InterruptedException {
+    List<StagedFile> due = files.all().stream().filter(Journal::hasOnlyAbandonedUploads).toList();
+    BoundedThreads.forEach(CONCURRENT, due, this::abortUploads);
+  }
+
+  private static boolean hasOnlyAbandonedUploads(StagedFile file) {
+    return !file.openUploads.isEmpty() && file.upload == null && file.runningParts.get() == 0;
+  }
+
+  private void abortUploads(StagedFile file) {
+    if (!file.lock.tryAcquire()) {
+      return;
+    }
+    try {
+      for (StagedFile.OpenUpload upload :
+          hasOnlyAbandonedUploads(file)
+              ? List.copyOf(file.openUploads)
+              : List.<StagedFile.OpenUpload>of()) {
+        abort(file, upload);
+      }
+    } finally {
+      file.lock.release();
+    }
+  }
+
+  private void abort(StagedFile file, StagedFile.OpenUpload upload) {
+    try {
+      Change.Builder abort = Bucket.change(Change.Kind.ABORT_UPLOAD, file.volumeId, upload.key());
+      bucket.send(abort.setUploadId(upload.id()), null, 0, () -> false);
+    } catch (ErrnoException e) {
+      if (e.errno() == Errno.EIO) {
+        return;
+      }
+      log.warn("an upload of {} may stay open in the bucket: {}", upload.key(), e.getMessage());
+    }
+    file.openUploads.remove(upload);
+    file.saveIfPossible();
+  }
+
+  private void dropUnused() {
+    for (StagedFile file : files.all()) {
+      if (isUnused(file) && file.lock.tryAcquire()) {
+        try {
+          if (isUnused(file)) {
+            files.drop(file);
+          }
+        } finally {
+          file.lock.release();
+        }
+      }
+    }
+  }
+
+  private static boolean isUnused(StagedFile file) {
+    return file.state == State.SAVED
+        && file.handles.isEmpty()
+        && file.openUploads.isEmpty()
+        && file.runningParts.get() == 0
+        && System.nanoTime() - file.usedNanos > StagedFiles.LINGER.toNanos();
+  }
+}

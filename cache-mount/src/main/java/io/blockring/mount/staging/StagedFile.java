@@ -1,0 +1,349 @@
+package io.blockring.mount.staging;
+
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.OpenObject;
+import io.blockring.mount.kernel.Attributes;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A file that programs may change. It began as its <i>base</i>, which is the key's object or its
+ * absence, and that is the condition of its commit. It gets bytes on the local disk at its first
+ * change.
+ *
+ * <p>Whoever changes or commits the file holds its {@link #lock}, so a commit sees bytes that stand
+ * still. Readers and uploads of early parts do without. The monitor guards only the saved state.
+ */
+public final class StagedFile {
+  /** The top bit tells the id of a staged file from those of the inode table. */
+  private static final long ID_BIT = Long.MIN_VALUE;
+
+  private static final int NAME_DIGITS = 12;
+  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final AtomicLong LAST_FAILED_AT = new AtomicLong();
+
+  /** How the file's bytes relate to the bucket. The last four states are those of the journal. */
+  enum State {
+    /** The base has these bytes, or the file is deleted. */
+    SAVED,
+    CHANGED,
+    /** A commit has failed, and is tried again. */
+    PENDING,
+    /** A commit has failed, and waits for a command. */
+    SET_ASIDE,
+    /** Like SET_ASIDE, because another writer has won. */
+    CONFLICT,
+    /** A write has failed, so the file cannot be saved. The entry only stops its folder. */
+    LOST;
+
+    boolean isFailed() {
+      return this != SAVED && this != CHANGED;
+    }
+  }
+
+  /**
+   * An upload that may be open in the bucket. Its id is empty when the bucket's answer was lost.
+   */
+  record OpenUpload(String key, String id) {}
+
+  final String name;
+  final String volume;
+  final String volumeId;
+  final Semaphore lock = new Semaphore(1, true);
+
+  /** Each open handle, and whether it may write. */
+  final Map<Long, Boolean> handles = new ConcurrentHashMap<>();
+
+  final Set<OpenUpload> openUploads = ConcurrentHashMap.newKeySet();
+
+  /** The parts that are on their way, also those of an upload that was given up. */
+  final AtomicInteger runningParts = new AtomicInteger();
+
+  volatile String key;
+
+  /** The ETag of the base; empty when the key had no object. */
+  volatile String baseEtag;
+
+  volatile long size;
+  volatile long modifiedMillis = System.currentTimeMillis();
+  volatile State state = State.SAVED;
+  volatile boolean hasBytes;
+
+  /** Whether a look-up of the key finds this file. */
+  volatile boolean isNamed;
+
+  volatile boolean isDeleted;
+
+  /** The error of a write that has left a gap in the file; 0 when there was none. */
+  volatile int writeErrno;
+
+  /** When these bytes joined the journal, in nanoseconds since 1970. It orders the entries. */
+  volatile long failedAt;
+
+  volatile String failure = "";
+
+  /** Whether the bytes of a failed commit are on the disk, and unchanged since. */
+  volatile boolean isSynced;
+
+  // The other fields end with this daemon.
+  volatile long usedNanos = System.nanoTime();
+  volatile boolean isDropped;
+  volatile @Nullable OpenObject base;
+  volatile @Nullable Upload upload;
+
+  /** The bytes before this offset have no gap. */
+  long writtenEnd;
+
+  /** Whether an earlier daemon has staged this file. */
+  final boolean isInherited;
+
+  private final StagingDirectory directory;
+  private volatile @Nullable FileChannel data;
+
+  /** Creates a file that is equal to its base. */
+  StagedFile(StagingDirectory directory, VolumeInfo volume, String key, String etag, long size) {
+    this.directory = directory;
+    this.name = HexFormat.of().toHexDigits(RANDOM.nextLong(), NAME_DIGITS);
+    this.volume = volume.name();
+    this.volumeId = volume.id().toString();
+    this.key = key;
+    this.baseEtag = etag;
+    this.size = size;
+    this.isInherited = false;
+  }
+
+  /** Creates the file that an earlier daemon has saved. */
+  StagedFile(StagingDirectory directory, String name, Properties saved) {
+    this.directory = directory;
+    this.name = name;
+    this.volume = saved.getProperty("volume");
+    this.volumeId = saved.getProperty("volumeId");
+    this.key = saved.getProperty("key");
+    this.baseEtag = saved.getProperty("baseEtag");
+    this.state = State.valueOf(saved.getProperty("state"));
+    this.hasBytes = Boolean.parseBoolean(saved.getProperty("hasBytes"));
+    this.size = hasBytes ? path().toFile().length() : Long.parseLong(saved.getProperty("size"));
+    this.isNamed = Boolean.parseBoolean(saved.getProperty("isNamed"));
+    this.isDeleted = Boolean.parseBoolean(saved.getProperty("isDeleted"));
+    this.isSynced = Boolean.parseBoolean(saved.getProperty("isSynced"));
+    this.writeErrno = Integer.parseInt(saved.getProperty("writeErrno"));
+    this.failedAt = Long.parseLong(saved.getProperty("failedAt"));
+    this.failure = saved.getProperty("failure");
+    this.isInherited = true;
+    LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
+    if (hasBytes && state != State.SAVED && !Files.exists(path())) {
+      hasBytes = false;
+      writeErrno = Errno.EIO;
+    }
+    for (String field : saved.stringPropertyNames()) {
+      String[] words = field.split(" ", 3);
+      if (words[0].equals("handle")) {
+        handles.put(Long.parseLong(words[1]), Boolean.parseBoolean(saved.getProperty(field)));
+      } else if (words[0].equals("upload")) {
+        openUploads.add(new OpenUpload(words[2], saved.getProperty(field)));
+      }
+    }
+  }
+
+  /** Saves the state for the next daemon. That of a failed commit also survives a power loss. */
+  synchronized void save() throws ErrnoException {
+    if (isDropped) {
+      return;
+    }
+    Properties saved = new Properties();
+    Map.<String, Object>ofEntries(
+            Map.entry("volume", volume),
+            Map.entry("volumeId", volumeId),
+            Map.entry("key", key),
+            Map.entry("baseEtag", baseEtag),
+            Map.entry("state", state),
+            Map.entry("hasBytes", hasBytes),
+            Map.entry("size", size),
+            Map.entry("isNamed", isNamed),
+            Map.entry("isDeleted", isDeleted),
+            Map.entry("isSynced", isSynced),
+            Map.entry("writeErrno", writeErrno),
+            Map.entry("failedAt", failedAt),
+            Map.entry("failure", failure))
+        .forEach((field, value) -> saved.setProperty(field, value.toString()));
+    handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
+    openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
+    directory.save(name, saved, failedAt != 0);
+  }
+
+  /** Saves a state that the next daemon can do without: it would only repeat a step. */
+  boolean saveIfPossible() {
+    try {
+      save();
+      return true;
+    } catch (ErrnoException e) {
+      LoggerFactory.getLogger(StagedFile.class).warn("{}: {}", this, e.getMessage());
+      return false;
+    }
+  }
+
+  /** Puts this file behind all entries that the journal has now. */
+  void moveToEndOfJournal() {
+    long now = System.currentTimeMillis() * 1_000_000;
+    failedAt = LAST_FAILED_AT.updateAndGet(last -> Math.max(now, last + 1));
+  }
+
+  /** Deletes all that the disk has of this file. */
+  synchronized void drop() {
+    isDropped = true;
+    directory.deleteState(name);
+    closeData();
+    directory.deleteData(name);
+  }
+
+  /** Whether the kernel's id is that of a staged file, which may be gone by now. */
+  public static boolean isStaged(long id) {
+    return (id & ID_BIT) != 0;
+  }
+
+  /** Returns the id by which the kernel knows this file. */
+  public long id() {
+    return ID_BIT | HexFormat.fromHexDigitsToLong(name);
+  }
+
+  public Attributes attributes() {
+    return new Attributes(id() & ~ID_BIT, false, size, modifiedMillis);
+  }
+
+  /** Returns a new id for a write. Its first digits name this file. */
+  String newWriteId() {
+    return name + HexFormat.of().toHexDigits((short) RANDOM.nextInt());
+  }
+
+  boolean hasWritten(String writeId) {
+    return writeId.startsWith(name);
+  }
+
+  /** Whether a handle of this file was opened for writing. */
+  public boolean isWritableBy(long handle) {
+    return handles.getOrDefault(handle, false);
+  }
+
+  public boolean hasWriters() {
+    return handles.containsValue(true);
+  }
+
+  /** Returns the path of the key's folder, with its slash. */
+  String folder() {
+    return folder(volume, key);
+  }
+
+  static String folder(String volume, String key) {
+    return "/" + volume + "/" + key.substring(0, key.lastIndexOf('/') + 1);
+  }
+
+  Path path() {
+    return directory.data(name);
+  }
+
+  /** Reads staged bytes until the buffer is full or the file ends. */
+  void read(long offset, ByteBuffer target) throws ErrnoException {
+    int start = target.position();
+    FileChannel channel = data();
+    directory.onDisk(
+        () -> {
+          while (target.hasRemaining()
+              && channel.read(target, offset + target.position() - start) > 0) {
+            // The buffer's position advances.
+          }
+          return target;
+        });
+  }
+
+  void write(long offset, ByteBuffer bytes) throws ErrnoException {
+    directory.requireRoom(bytes.remaining());
+    ByteBuffer rest = bytes.slice();
+    FileChannel channel = data();
+    directory.onDisk(
+        () -> {
+          while (rest.hasRemaining()) {
+            channel.write(rest, offset + rest.position());
+          }
+          return rest;
+        });
+  }
+
+  /** Sets the length of the staged bytes. New bytes are zeros, and take no room. */
+  void setLength(long length) throws ErrnoException {
+    directory.onDisk(
+        () -> {
+          try (RandomAccessFile file = new RandomAccessFile(path().toFile(), "rw")) {
+            file.setLength(length);
+          }
+          return length;
+        });
+  }
+
+  void sync() throws ErrnoException {
+    directory.onDisk(() -> StagingDirectory.force(path()));
+  }
+
+  private FileChannel data() throws ErrnoException {
+    FileChannel open = data;
+    if (open != null) {
+      return open;
+    }
+    synchronized (this) {
+      open = data;
+      if (open == null) {
+        open = directory.onDisk(() -> FileChannel.open(path(), READ, WRITE));
+        data = open;
+      }
+      return open;
+    }
+  }
+
+  /** Frees the descriptor. The next use opens the file again. */
+  synchronized void closeData() {
+    FileChannel open = data;
+    data = null;
+    try {
+      if (open != null) {
+        open.close();
+      }
+    } catch (IOException e) {
+      LoggerFactory.getLogger(StagedFile.class).debug("{} did not close", path(), e);
+    }
+  }
+
+  /** Gives the staged bytes up. The file is then equal to its base. */
+  void releaseBytes() {
+    hasBytes = false;
+    closeData();
+    // The next daemon must not find a state whose bytes are gone. A lost file's bytes fill the
+    // disk.
+    if (saveIfPossible() || state == State.LOST) {
+      directory.deleteData(name);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "/" + volume + "/" + key;
+  }
+}

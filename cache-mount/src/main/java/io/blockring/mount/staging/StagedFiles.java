@@ -1,0 +1,460 @@
+package io.blockring.mount.staging;
+
+import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.staging.StagedFile.State;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Properties;
+import java.util.SequencedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The staged files of a mount, by id and by name, and the changes of their bytes. A file has its
+ * name while a program may write it, or while its commit is pending. After that, a look-up finds
+ * the bucket's object again. Safe for many threads.
+ */
+public final class StagedFiles {
+  private static final Logger log = LoggerFactory.getLogger(StagedFiles.class);
+
+  /** The kernel may open a file that it has just looked up, so an unused file stays this long. */
+  static final Duration LINGER = Duration.ofSeconds(5);
+
+  private static final int MAX_FILES = 50_000;
+  private static final int LOAD_BYTES = 1 << 20;
+
+  /** The largest object of S3, and 10,000 parts of about 500 MiB. */
+  private static final long MAX_SIZE = 5L << 40;
+
+  /**
+   * safetensors renames such a file before it closes it, so early parts would have the wrong key.
+   */
+  private static final Pattern TEMPORARY = Pattern.compile("(.*/)?\\.tmp[^/]*", Pattern.DOTALL);
+
+  private final StagingDirectory directory;
+  private final Namespace cluster;
+  private final Bucket bucket;
+  private final Duration timeout;
+  private final Map<Long, StagedFile> byId = new ConcurrentHashMap<>();
+  private final ConcurrentNavigableMap<String, StagedFile> byPath =
+      new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
+
+  /**
+   * Loads what an earlier daemon has left.
+   *
+   * @param isTakeover whether that daemon served this very mount, so that its handles are still
+   *     open
+   */
+  public StagedFiles(
+      StagingDirectory directory,
+      Namespace cluster,
+      Bucket bucket,
+      Duration timeout,
+      boolean isTakeover)
+      throws IOException {
+    this.directory = directory;
+    this.cluster = cluster;
+    this.bucket = bucket;
+    this.timeout = timeout;
+    for (Map.Entry<String, Properties> saved : directory.load(isTakeover).entrySet()) {
+      StagedFile file;
+      try {
+        file = new StagedFile(directory, saved.getKey(), saved.getValue());
+      } catch (RuntimeException e) {
+        throw new IOException(saved.getKey() + ".state is damaged; move it and its data away", e);
+      }
+      if (!isTakeover) {
+        endHandles(file);
+      }
+      byId.put(file.id(), file);
+      if (file.isNamed) {
+        byPath.put(file.toString(), file);
+      }
+    }
+  }
+
+  /** The mount has ended under these handles, so nobody was told that their bytes are saved. */
+  private static void endHandles(StagedFile file) {
+    boolean wasOpen = file.hasWriters();
+    file.handles.clear();
+    if (file.state == State.CHANGED && !wasOpen) {
+      file.state = State.SET_ASIDE;
+      file.failure = "its mount ended during its commit";
+      file.moveToEndOfJournal();
+    } else if (file.state == State.CHANGED) {
+      log.warn("{} was still open when the last mount ended; its unsaved bytes are dropped", file);
+      file.state = State.SAVED;
+      file.isDeleted = true;
+    } else if (file.state == State.PENDING && !file.isSynced) {
+      file.state = State.SET_ASIDE;
+      file.failure = "it was written on after a failed commit, and then its mount ended";
+    }
+    file.isNamed = file.state == State.PENDING;
+    file.saveIfPossible();
+  }
+
+  /** Returns null when no staged file has this id any more. */
+  public @Nullable StagedFile get(long id) {
+    return byId.get(id);
+  }
+
+  /** Returns the staged file that a look-up of this key finds; null when there is none. */
+  public @Nullable StagedFile named(String volume, String key) {
+    StagedFile file = byPath.get("/" + volume + "/" + key);
+    if (file != null) {
+      file.usedNanos = System.nanoTime();
+    }
+    return file;
+  }
+
+  /** Returns the named files at any depth below a prefix, by their keys and in their order. */
+  public SequencedMap<String, StagedFile> below(String volume, String prefix) {
+    String folder = "/" + volume + "/" + prefix;
+    SequencedMap<String, StagedFile> files = new LinkedHashMap<>();
+    // The digit 0 follows the slash.
+    byPath
+        .subMap(folder, folder.substring(0, folder.length() - 1) + "0")
+        .forEach((path, file) -> files.put(path.substring(volume.length() + 2), file));
+    return files;
+  }
+
+  /** Notes that a rename has passed its checks, so that the next daemon finishes it. */
+  public void beginRename(long request) throws ErrnoException {
+    directory.onDisk(() -> Files.writeString(directory.rename(request), ""));
+  }
+
+  public boolean hasBegunRename(long request) throws ErrnoException {
+    return directory.onDisk(() -> Files.exists(directory.rename(request)));
+  }
+
+  public void endRename(long request) {
+    directory.delete(directory.rename(request));
+  }
+
+  Collection<StagedFile> all() {
+    return byId.values();
+  }
+
+  /**
+   * Gives a key a staged file, unless it has one.
+   *
+   * @param base the key's object; null to create the file
+   */
+  public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base)
+      throws ErrnoException {
+    StagedFile file =
+        base == null ? unnamed(volume, key, "", 0) : unnamed(volume, key, base.etag(), base.size());
+    try {
+      if (base == null) {
+        file.setLength(0);
+        file.hasBytes = true;
+        file.state = State.CHANGED;
+      } else {
+        file.base = base;
+        file.modifiedMillis = base.lastModifiedEpochMillis();
+      }
+      file.isNamed = true;
+      file.save();
+      StagedFile first = byPath.putIfAbsent(file.toString(), file);
+      if (first != null) {
+        drop(file);
+      }
+      return first == null ? file : first;
+    } catch (ErrnoException e) {
+      drop(file);
+      throw e;
+    }
+  }
+
+  /** Returns a file that stands for an object, and that no look-up finds. */
+  public StagedFile unnamed(VolumeInfo volume, String key, String etag, long size)
+      throws ErrnoException {
+    if (byId.size() >= MAX_FILES) {
+      throw new ErrnoException(
+          Errno.ENOSPC, "the mount has " + MAX_FILES + " staged files, which is its limit");
+    }
+    StagedFile file = new StagedFile(directory, volume, key, etag, size);
+    byId.put(file.id(), file);
+    return file;
+  }
+
+  /**
+   * Adds a handle.
+   *
+   * @throws ErrnoException ESTALE when the file no longer stands for its key
+   */
+  public void open(StagedFile file, long handle, boolean mayWrite) throws ErrnoException {
+    file.lock.acquireUninterruptibly();
+    try {
+      // A program can still reach a deleted file through /proc/self/fd.
+      boolean isReopened = file.isDeleted && !file.handles.isEmpty();
+      if (file.isDropped || (!file.isNamed && !isReopened && !regainsName(file, mayWrite))) {
+        throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
+      }
+      file.handles.put(handle, mayWrite);
+      try {
+        file.save();
+      } catch (ErrnoException e) {
+        file.handles.remove(handle);
+        throw e;
+      }
+    } finally {
+      file.lock.release();
+    }
+  }
+
+  /** The kernel releases a handle some time after its close, so a look-up may have come between. */
+  private boolean regainsName(StagedFile file, boolean mayWrite) throws ErrnoException {
+    if (!mayWrite || file.state != State.SAVED || file.isDeleted) {
+      return false;
+    }
+    file.base = null;
+    base(file);
+    file.isNamed = byPath.putIfAbsent(file.toString(), file) == null;
+    return file.isNamed;
+  }
+
+  /**
+   * Takes a file's name away if it needs none any more, and frees its bytes if nobody needs them.
+   */
+  void settle(StagedFile file) {
+    file.usedNanos = System.nanoTime();
+    boolean isUnsaved = file.state == State.CHANGED || file.state == State.PENDING;
+    if (file.isDeleted || (!file.hasWriters() && !isUnsaved)) {
+      unname(file);
+    }
+    boolean needsBytes = file.state != State.SAVED && file.state != State.LOST;
+    if (file.handles.isEmpty() && !needsBytes && file.hasBytes) {
+      file.releaseBytes();
+      return;
+    }
+    if (file.handles.isEmpty()) {
+      file.closeData();
+    }
+    file.saveIfPossible();
+  }
+
+  private void unname(StagedFile file) {
+    file.isNamed = false;
+    byPath.remove(file.toString(), file);
+  }
+
+  /** Moves a file to the key that it has got in the bucket. */
+  void rekey(StagedFile file, String key) {
+    String old = file.toString();
+    file.key = key;
+    file.base = null;
+    if (file.isNamed) {
+      byPath.put(file.toString(), file);
+    }
+    byPath.remove(old, file);
+  }
+
+  void drop(StagedFile file) {
+    unname(file);
+    byId.remove(file.id());
+    file.drop();
+  }
+
+  /** Returns the bytes of a range; null if that would block and the caller cannot wait. */
+  public @Nullable ByteBuffer read(StagedFile file, long offset, int size, boolean mayBlock)
+      throws ErrnoException {
+    boolean hasBytes = file.hasBytes;
+    if (!hasBytes && !mayBlock) {
+      return null;
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(Math.clamp(file.size - offset, 0, size));
+    if (hasBytes) {
+      file.read(offset, bytes);
+    } else if (bytes.hasRemaining()) {
+      readBase(file, offset, bytes);
+    }
+    return bytes.flip();
+  }
+
+  /** Writes bytes. Returns false if that would have to wait and the caller cannot. */
+  public boolean write(StagedFile file, long offset, ByteBuffer bytes, boolean mayBlock)
+      throws ErrnoException {
+    long end = requireSize(offset + bytes.remaining());
+    if (mayBlock) {
+      file.lock.acquireUninterruptibly();
+    } else if (!file.hasBytes || !file.lock.tryAcquire()) {
+      return false;
+    }
+    try {
+      beginChange(file, file.size, offset, end);
+      file.write(offset, bytes);
+      file.size = Math.max(file.size, end);
+      if (offset <= file.writtenEnd) {
+        file.writtenEnd = Math.max(file.writtenEnd, end);
+        sendEarlyParts(file);
+      }
+      return true;
+    } catch (ErrnoException e) {
+      // The writer of a memory map never hears of this error, so the file must not be saved.
+      file.writeErrno = e.errno();
+      file.saveIfPossible();
+      throw e;
+    } finally {
+      file.lock.release();
+    }
+  }
+
+  /**
+   * Sets a file's size.
+   *
+   * @param mayShrink false to leave a larger file as it is
+   */
+  public void resize(StagedFile file, long size, boolean mayShrink) throws ErrnoException {
+    requireSize(size);
+    file.lock.acquireUninterruptibly();
+    try {
+      if (file.handles.isEmpty()
+          && (file.isDropped || (!file.isNamed && !regainsName(file, true)))) {
+        throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
+      }
+      if (size == 0 && mayShrink && file.writeErrno != 0 && !file.isDeleted) {
+        beginChange(file, 0, 0, Long.MAX_VALUE);
+        file.setLength(0);
+        file.writeErrno = 0;
+        file.state = file.state == State.LOST ? State.PENDING : file.state;
+        file.save();
+      }
+      if (size > file.size || (size < file.size && mayShrink)) {
+        long kept = Math.min(size, file.size);
+        beginChange(file, kept, kept, Long.MAX_VALUE);
+        file.setLength(size);
+        file.size = size;
+        file.writtenEnd = Math.min(file.writtenEnd, size);
+      }
+    } finally {
+      file.lock.release();
+    }
+  }
+
+  private static long requireSize(long size) throws ErrnoException {
+    if (size < 0 || size > MAX_SIZE) {
+      throw new ErrnoException(Errno.EFBIG, "a file has at most 5 TiB");
+    }
+    return size;
+  }
+
+  /**
+   * Prepares a change of a range. The state says that the file has changed before it does.
+   *
+   * @param kept how many bytes of the base the change keeps
+   */
+  private void beginChange(StagedFile file, long kept, long from, long to) throws ErrnoException {
+    boolean isFirst =
+        (file.state == State.SAVED && !file.isDeleted) || file.isSynced || !file.hasBytes;
+    if (!file.hasBytes) {
+      load(file, kept);
+    }
+    if (isFirst) {
+      State before = file.state;
+      file.state = before == State.SAVED && !file.isDeleted ? State.CHANGED : before;
+      if (before.isFailed()) {
+        // A marker that is written again must not overtake the files that have failed meanwhile.
+        file.moveToEndOfJournal();
+      }
+      file.isSynced = false;
+      file.hasBytes = true;
+      file.save();
+    }
+    Upload upload = file.upload;
+    if (upload != null) {
+      upload.invalidate(from, to);
+    }
+    file.modifiedMillis = System.currentTimeMillis();
+  }
+
+  private void load(StagedFile file, long length) throws ErrnoException {
+    file.setLength(0);
+    directory.requireRoom(length);
+    ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(LOAD_BYTES, length));
+    for (long offset = 0; offset < length; offset += bytes.limit()) {
+      readBase(file, offset, bytes.clear().limit((int) Math.min(LOAD_BYTES, length - offset)));
+      file.write(offset, bytes.flip());
+    }
+    file.writtenEnd = length;
+  }
+
+  private void sendEarlyParts(StagedFile file) {
+    Upload upload = file.upload;
+    if (upload == null) {
+      if (file.writtenEnd <= Upload.PART_BYTES
+          || file.isDeleted
+          || TEMPORARY.matcher(file.key).matches()) {
+        return;
+      }
+      upload = new Upload(bucket, file, file.key, false);
+      file.upload = upload;
+    }
+    upload.sendUpTo(file.writtenEnd);
+  }
+
+  private void readBase(StagedFile file, long offset, ByteBuffer target) throws ErrnoException {
+    OpenObject base = base(file);
+    ReadScope scope = scope();
+    int start = target.position();
+    ErrnoException.retrying(
+        scope,
+        () -> {
+          try {
+            ByteSink sink = new ByteSink.IntoBuffer(target.position(start));
+            return cluster.read(base, offset, target.remaining(), sink, scope);
+          } catch (IOException e) {
+            throw new UncheckedIOException("a buffer refuses no bytes", e);
+          }
+        });
+  }
+
+  private OpenObject base(StagedFile file) throws ErrnoException {
+    OpenObject base = file.base;
+    if (base == null) {
+      VolumeInfo volume = cluster.volume(file.volume);
+      base = volume == null ? null : current(volume, file.key);
+      if (base == null || !base.etag().equals(file.baseEtag)) {
+        throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
+      }
+      file.base = base;
+    }
+    return base;
+  }
+
+  /** Returns the object that a key has now; null when it has none. */
+  public @Nullable OpenObject current(VolumeInfo volume, String key) throws ErrnoException {
+    ReadScope scope = scope();
+    try {
+      return ErrnoException.retrying(
+          scope, () -> cluster.open(volume, key, Namespace.Intent.STAT, scope));
+    } catch (ErrnoException e) {
+      if (e.errno() == Errno.ENOENT) {
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private ReadScope scope() {
+    return ReadScope.forReader(timeout.toMillis());
+  }
+}

@@ -1,0 +1,209 @@
+package io.blockring.mount.staging;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.HostShare;
+import io.blockring.client.flow.Retry;
+import io.blockring.client.flow.WorkerPool;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The directory with two files for each staged file: {@code ID.data} has its bytes, and {@code
+ * ID.state} what the next daemon must know. One process uses it at a time. Safe for many threads.
+ */
+public final class StagingDirectory implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(StagingDirectory.class);
+
+  /** Writes leave this much of the disk free, so that a state can still be saved. */
+  private static final long FLOOR_BYTES = 16L << 20;
+
+  /** The daemon of a mount that was just unmounted may need a moment to end. */
+  private static final Duration LOCK_WAIT = Duration.ofSeconds(10);
+
+  private static final Duration LOCK_PAUSE = Duration.ofMillis(100);
+  private static final int THREADS = HostShare.scale(8, HostShare.current().processors());
+  private static final int MAX_WAITING = 8192;
+  private static final String RENAME = "rename-";
+  private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|state|next)");
+
+  /** Work that may block in the kernel. */
+  interface DiskWork<T> {
+    T run() throws IOException;
+  }
+
+  private final Path path;
+  private final FileChannel lock;
+  private final WorkerPool disk =
+      WorkerPool.onPlatformThreads("staging-", THREADS, MAX_WAITING)
+          .endingIdleThreadsAfter(Duration.ofMinutes(1));
+
+  /**
+   * Creates the directory if it is missing, and locks it.
+   *
+   * @throws IOException also when another mount uses the directory
+   */
+  public StagingDirectory(Path path) throws IOException {
+    this.path = SecretFile.createDirectories(path);
+    this.lock = FileChannel.open(path.resolve("lock"), CREATE, WRITE);
+    Retry retry =
+        new Retry(Backoff.exact(LOCK_PAUSE, LOCK_PAUSE))
+            .until(System.nanoTime() + LOCK_WAIT.toNanos());
+    while (lock.tryLock() == null) {
+      if (!retry.pause(Duration.ZERO)) {
+        lock.close();
+        throw new IOException("another mount uses it");
+      }
+    }
+  }
+
+  Path data(String name) {
+    return path.resolve(name + ".data");
+  }
+
+  /** Returns the empty file that stands for a running rename. */
+  Path rename(long request) {
+    return path.resolve(RENAME + request);
+  }
+
+  /**
+   * Returns the saved states by their names, and deletes what has no state.
+   *
+   * @param isTakeover whether the kernel's requests are still those that the directory names
+   */
+  Map<String, Properties> load(boolean isTakeover) throws IOException {
+    Map<String, Properties> states = new HashMap<>();
+    try (Stream<Path> files = Files.list(path)) {
+      for (Path file : files.toList()) {
+        if (!isTakeover && String.valueOf(file.getFileName()).matches(RENAME + "\\d+")) {
+          Files.delete(file);
+        }
+        Matcher name = FILE.matcher(String.valueOf(file.getFileName()));
+        if (!name.matches()) {
+          continue;
+        }
+        // A state that was never synced may be empty after a power loss.
+        if (name.group(2).equals("next") || state(name.group(1)).toFile().length() == 0) {
+          Files.deleteIfExists(file);
+        } else if (name.group(2).equals("state")) {
+          Properties state = new Properties();
+          state.load(new StringReader(Files.readString(file)));
+          states.put(name.group(1), state);
+        }
+      }
+    }
+    return states;
+  }
+
+  private Path state(String name) {
+    return path.resolve(name + ".state");
+  }
+
+  /**
+   * Replaces a state in one step.
+   *
+   * @param isDurable whether it must also survive a power loss
+   */
+  void save(String name, Properties state, boolean isDurable) throws ErrnoException {
+    onDisk(
+        () -> {
+          StringWriter text = new StringWriter();
+          state.store(text, null);
+          Path next = Files.writeString(path.resolve(name + ".next"), text.toString());
+          if (isDurable) {
+            force(next);
+          }
+          Files.move(next, state(name), StandardCopyOption.ATOMIC_MOVE);
+          return isDurable && force(path);
+        });
+  }
+
+  /** Writes a file or a directory through to the disk. */
+  static boolean force(Path file) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, READ)) {
+      channel.force(true);
+      return true;
+    }
+  }
+
+  void deleteData(String name) {
+    delete(data(name));
+  }
+
+  void deleteState(String name) {
+    delete(state(name));
+  }
+
+  void delete(Path file) {
+    try {
+      onDisk(() -> Files.deleteIfExists(file));
+    } catch (ErrnoException e) {
+      log.warn("{} stays: {}", file, e.getMessage());
+    }
+  }
+
+  /** Refuses bytes that would fill the disk. */
+  void requireRoom(long bytes) throws ErrnoException {
+    long free = onDisk(() -> path.toFile().getUsableSpace());
+    if (free - bytes < FLOOR_BYTES) {
+      throw new ErrnoException(
+          Errno.ENOSPC,
+          "--staging-dir %s has %d bytes free, and needs %d"
+              .formatted(path, free, bytes + FLOOR_BYTES));
+    }
+  }
+
+  /** Does work of the disk on a platform thread. The caller is not interrupted out of it. */
+  <T> T onDisk(DiskWork<T> work) throws ErrnoException {
+    try {
+      if (!Thread.currentThread().isVirtual()) {
+        return work.run();
+      }
+      CompletableFuture<T> result = new CompletableFuture<>();
+      disk.execute(
+          () -> {
+            try {
+              result.complete(work.run());
+            } catch (IOException | RuntimeException | Error e) {
+              result.completeExceptionally(e);
+            }
+          });
+      return result.join();
+    } catch (IOException | CompletionException | RejectedExecutionException e) {
+      // Java tells the cause of an I/O error only by its text.
+      String cause = String.valueOf(e.getMessage());
+      boolean isFull = cause.contains("No space left") || cause.contains("quota exceeded");
+      int errno = isFull ? Errno.ENOSPC : cause.contains("too large") ? Errno.EFBIG : Errno.EIO;
+      throw new ErrnoException(errno, "--staging-dir " + path + ": " + cause);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    disk.shutdown();
+    lock.close();
+  }
+}

@@ -1,0 +1,239 @@
+package io.blockring.mount.staging;
+
+import io.blockring.client.flow.HostShare;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.CopySource;
+import io.blockring.wire.v1.WriteReply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One upload in parts: of a staged file's bytes, or of its base, which the bucket copies. Parts may
+ * leave while a program still writes. One that is changed afterwards is sent again. The caller
+ * holds the file's lock.
+ */
+final class Upload {
+  /** A file up to this size is put in one request. */
+  static final long PART_BYTES = 16L << 20;
+
+  private static final long COPIED_PART_BYTES = 128L << 20;
+  private static final int MAX_PARTS = 10_000;
+  private static final int PARTS_PER_UPLOAD = HostShare.scale(16, HostShare.current().processors());
+
+  /** All uploads of the process take turns at these places. */
+  private static final Semaphore ALL_PARTS = new Semaphore(2 * PARTS_PER_UPLOAD, true);
+
+  private static final class Part {
+    final CompletableFuture<String> etag = new CompletableFuture<>();
+    final long length;
+    volatile boolean isStale;
+
+    /** An attempt without an answer may still arrive, so its number must get no other bytes. */
+    volatile boolean hasLostAnswer;
+
+    Part(long length) {
+      this.length = length;
+    }
+  }
+
+  private final Bucket bucket;
+  private final StagedFile file;
+  private final String key;
+  private final String writeId;
+  private final @Nullable CopySource source;
+  private final long partBytes;
+  private final List<Part> parts = new ArrayList<>();
+  private final Semaphore places = new Semaphore(PARTS_PER_UPLOAD, true);
+  private volatile @Nullable String id;
+
+  /** After a failure, the parts that wait give up at once. */
+  private volatile @Nullable ErrnoException failure;
+
+  private volatile boolean isLost;
+  private volatile boolean isAbandoned;
+
+  /**
+   * @param isCopy whether the parts come from the file's base
+   */
+  Upload(Bucket bucket, StagedFile file, String key, boolean isCopy) {
+    this.bucket = bucket;
+    this.file = file;
+    this.key = key;
+    this.writeId = file.newWriteId();
+    this.source =
+        isCopy ? CopySource.newBuilder().setKey(file.key).setEtag(file.baseEtag).build() : null;
+    this.partBytes =
+        Math.max(isCopy ? COPIED_PART_BYTES : PART_BYTES, Math.ceilDiv(file.size, MAX_PARTS));
+  }
+
+  /** Starts the parts that end at this offset or before it. */
+  void sendUpTo(long end) {
+    while (parts.size() < Math.min(MAX_PARTS, end / partBytes)) {
+      parts.add(start(parts.size(), partBytes));
+    }
+  }
+
+  /** Notes that the bytes of this range change. */
+  void invalidate(long from, long to) {
+    for (long index = from / partBytes; index < parts.size() && index * partBytes < to; index++) {
+      parts.get((int) index).isStale = true;
+    }
+  }
+
+  /** Waits for the early parts, and returns whether this upload can become the file's object. */
+  boolean canComplete(String wantedKey) {
+    if (!key.equals(wantedKey) || file.size > MAX_PARTS * partBytes) {
+      return false;
+    }
+    parts.forEach(part -> part.etag.exceptionally(_ -> "").join());
+    return !isLost && parts.stream().noneMatch(part -> part.isStale && part.hasLostAnswer);
+  }
+
+  /** Sends what is missing, and completes the upload. */
+  WriteReply complete(String expectedEtag) throws ErrnoException {
+    failure = null;
+    int count = (int) Math.ceilDiv(file.size, partBytes);
+    for (int index = 0; index < count; index++) {
+      long length = Math.min(partBytes, file.size - index * partBytes);
+      if (index == parts.size()) {
+        parts.add(start(index, length));
+      } else if (!isReady(parts.get(index), length)) {
+        parts.set(index, start(index, length));
+      }
+    }
+    List<String> etags =
+        parts.subList(0, count).stream()
+            .map(part -> part.etag.exceptionally(_ -> "").join())
+            .toList();
+    ErrnoException cause = failure;
+    if (cause != null) {
+      if (isLost) {
+        return WriteReply.newBuilder().setStatus(WriteReply.Status.UPLOAD_LOST).build();
+      }
+      throw cause;
+    }
+    Change.Builder change = change(Change.Kind.COMPLETE_UPLOAD).setUploadId(id());
+    WriteReply reply =
+        bucket.send(
+            change.addAllPartEtags(etags).setExpectedEtag(expectedEtag).setLength(file.size));
+    if (Bucket.isDone(reply)) {
+      file.openUploads.remove(new StagedFile.OpenUpload(key, id()));
+    }
+    return reply;
+  }
+
+  private static boolean isReady(Part part, long length) {
+    return !part.isStale && part.length == length && part.etag.state() == Future.State.SUCCESS;
+  }
+
+  /** Stops the parts. The file's list of open uploads still has this one, until it is aborted. */
+  void abandon() {
+    isAbandoned = true;
+  }
+
+  private Part start(int index, long length) {
+    Part part = new Part(length);
+    file.runningParts.incrementAndGet();
+    Thread.ofVirtual()
+        .name("upload-part")
+        .start(
+            () -> {
+              places.acquireUninterruptibly();
+              ALL_PARTS.acquireUninterruptibly();
+              try {
+                part.etag.complete(send(part, index));
+              } catch (ErrnoException | RuntimeException | Error e) {
+                failure =
+                    e instanceof ErrnoException known
+                        ? known
+                        : new ErrnoException(Errno.EIO, e.toString());
+                part.etag.completeExceptionally(e);
+              } finally {
+                ALL_PARTS.release();
+                places.release();
+                file.runningParts.decrementAndGet();
+              }
+            });
+    return part;
+  }
+
+  private String send(Part part, int index) throws ErrnoException {
+    ErrnoException earlier = failure;
+    if (earlier != null) {
+      throw earlier;
+    }
+    if (isAbandoned || part.isStale) {
+      return "";
+    }
+    long offset = index * partBytes;
+    Change.Builder change = change(Change.Kind.PUT_PART).setUploadId(id());
+    change.setPartNumber(index + 1).setLength(part.length);
+    if (source != null) {
+      change.getSourceBuilder().setOffset(offset);
+    }
+    WriteReply reply =
+        bucket.send(
+            change,
+            file,
+            offset,
+            () -> {
+              part.hasLostAnswer = true;
+              return !isAbandoned && !part.isStale;
+            });
+    isLost |= reply.getStatus() == WriteReply.Status.UPLOAD_LOST;
+    if (!Bucket.isDone(reply)) {
+      throw new ErrnoException(Errno.ESTALE, reply.getMessage());
+    }
+    return reply.getEtag();
+  }
+
+  /** Begins the upload at its first use. The state names it before the bucket can have it. */
+  private synchronized String id() throws ErrnoException {
+    String known = id;
+    ErrnoException earlier = failure;
+    if (known != null) {
+      return known;
+    }
+    if (earlier != null) {
+      throw earlier;
+    }
+    StagedFile.OpenUpload unknown = new StagedFile.OpenUpload(key, "");
+    AtomicBoolean hasLostAnswer = new AtomicBoolean(!file.openUploads.add(unknown));
+    try {
+      file.save();
+      known =
+          bucket
+              .send(
+                  change(Change.Kind.BEGIN_UPLOAD),
+                  null,
+                  0,
+                  () -> {
+                    hasLostAnswer.set(true);
+                    return !isAbandoned;
+                  })
+              .getUploadId();
+    } catch (ErrnoException e) {
+      failure = e;
+      throw e;
+    }
+    id = known;
+    file.openUploads.add(new StagedFile.OpenUpload(key, known));
+    if (!hasLostAnswer.get()) {
+      file.openUploads.remove(unknown);
+    }
+    file.saveIfPossible();
+    return known;
+  }
+
+  private Change.Builder change(Change.Kind kind) {
+    Change.Builder change = Bucket.change(kind, file.volumeId, key).setWriteId(writeId);
+    return source == null ? change : change.setSource(source);
+  }
+}

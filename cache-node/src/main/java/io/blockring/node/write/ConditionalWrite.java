@@ -1,0 +1,472 @@
+package io.blockring.node.write;
+
+import io.blockring.client.cluster.WriteClient;
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.volumes.Volume;
+import io.blockring.origin.IdentityMode;
+import io.blockring.origin.OriginWriter;
+import io.blockring.origin.OriginWriter.Conditional;
+import io.blockring.origin.OriginWriter.Operation;
+import io.blockring.origin.OriginWriter.Stored;
+import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.CopySource;
+import io.blockring.wire.v1.WriteMark.Outcome;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteReply.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One change that a mount has asked for. It works with any {@link OriginWriter}, always has a
+ * condition, and always caches what it has written.
+ */
+public final class ConditionalWrite {
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+
+  /** A large object takes a while to reach its owners, and a mount waits for that. */
+  private static final Duration CACHE_WAIT = Duration.ofMinutes(10);
+
+  /** The wait for the cache ends this long before the caller gives up. */
+  private static final Duration REPLY_TIME = Duration.ofSeconds(10);
+
+  private static final List<Conditional> NEEDED =
+      List.of(
+          new Conditional(Operation.PUT, false),
+          new Conditional(Operation.PUT, true),
+          new Conditional(Operation.COMPLETE, false),
+          new Conditional(Operation.COMPLETE, true));
+
+  /** The verified bytes that follow a change. */
+  @FunctionalInterface
+  public interface Pieces {
+    /** Waits for the next piece, which has at least one byte. */
+    byte[] next() throws IOException;
+  }
+
+  private interface Request {
+    /** Returns null for a deletion. */
+    @Nullable Stored send() throws OriginException;
+  }
+
+  private final Writes writes;
+  private final Volume volume;
+  private final OriginWriter origin;
+  private final Change change;
+  private final String key;
+  private final long cachedByNanos;
+  private final OriginWriter.Upload upload;
+
+  /**
+   * @param volume is writable, and the caller may write the change's keys
+   * @param timeout how long the caller waits for the reply
+   */
+  public ConditionalWrite(Writes writes, Volume volume, Change change, Duration timeout) {
+    this.cachedByNanos = System.nanoTime() + timeout.minus(REPLY_TIME).toNanos();
+    this.writes = writes;
+    this.volume = volume;
+    this.origin = Objects.requireNonNull(volume.origin().writer());
+    this.change = change;
+    this.key = change.getKey();
+    this.upload = new OriginWriter.Upload(key, change.getUploadId());
+  }
+
+  public static WriteReply.Builder reply(Status status, @Nullable String message) {
+    return WriteReply.newBuilder().setStatus(status).setMessage(String.valueOf(message));
+  }
+
+  /** Makes the change. Every failure is a reply. */
+  public WriteReply run(Pieces pieces) throws InterruptedException {
+    try {
+      WriteReply.Builder refusal = ifIgnored(neededConditions());
+      return (refusal != null ? refusal : answer(pieces)).build();
+    } catch (IOException e) {
+      return reply(Status.TRY_AGAIN, e.getMessage()).setNodeIsCutOff(true).build();
+    } catch (OriginException e) {
+      Status status =
+          switch (e.kind()) {
+            case CHANGED -> Status.CONFLICT;
+            case NOT_FOUND -> Status.UPLOAD_LOST;
+            case DENIED -> e.isOfCredentials() ? Status.TRY_AGAIN : Status.DENIED;
+            case NO_BUCKET, ARCHIVED, BROKEN -> Status.REFUSED;
+            case THROTTLED, UNAVAILABLE -> Status.TRY_AGAIN;
+          };
+      return reply(status, e.getMessage())
+          .setNodeIsCutOff(e.getCause() instanceof IOException)
+          .build();
+    }
+  }
+
+  private WriteReply.Builder answer(Pieces pieces)
+      throws IOException, OriginException, InterruptedException {
+    return switch (change.getKind()) {
+      case CHECK, CHECK_STORE -> done();
+      case PUT -> put(pieces);
+      case DELETE -> delete();
+      case BEGIN_UPLOAD -> {
+        writes.requireOrigin(volume);
+        OpenObject source = source();
+        Map<String, String> headers = source == null ? Map.of() : source.headers();
+        yield done().setUploadId(origin.begin(key, change.getWriteId(), headers).id());
+      }
+      case PUT_PART -> done().setEtag(change.hasSource() ? copyPart() : putPart(pieces));
+      case COMPLETE_UPLOAD -> complete();
+      case ABORT_UPLOAD -> abort();
+      case UNRECOGNIZED -> reply(Status.REFUSED, "this node does not know the kind of change");
+    };
+  }
+
+  private static WriteReply.Builder done() {
+    return reply(Status.DONE, "");
+  }
+
+  /**
+   * Returns the refusal of a store that ignores one of these conditions; null if it honours all.
+   */
+  private WriteReply.@Nullable Builder ifIgnored(List<Conditional> needed)
+      throws OriginException, InterruptedException {
+    List<Boolean> honoured =
+        BoundedThreads.map(NEEDED.size(), needed, one -> writes.honours(volume, one, key));
+    if (!honoured.contains(false)) {
+      return null;
+    }
+    Conditional ignored = needed.get(honoured.indexOf(false));
+    return reply(
+        Status.READ_ONLY,
+        "the store of volume %s does not honour %s on %s, so two writers could overwrite each other unnoticed"
+            .formatted(
+                volume.name(),
+                ignored.namesEtag() ? "If-Match" : "If-None-Match",
+                ignored.operation() == Operation.PUT ? "a put" : "the completion of an upload"));
+  }
+
+  private List<Conditional> neededConditions() {
+    boolean namesEtag = !change.getExpectedEtag().isEmpty();
+    return switch (change.getKind()) {
+      case CHECK_STORE -> NEEDED;
+      case PUT -> List.of(new Conditional(Operation.PUT, namesEtag));
+      case COMPLETE_UPLOAD -> List.of(new Conditional(Operation.COMPLETE, namesEtag));
+      case CHECK, DELETE, BEGIN_UPLOAD, PUT_PART, ABORT_UPLOAD, UNRECOGNIZED -> List.of();
+    };
+  }
+
+  private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
+    WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
+    Body body = new Body(pieces, mark);
+    try {
+      return commit(
+          mark,
+          () -> body.left == 0,
+          () ->
+              origin.put(
+                  key, change.getWriteId(), change.getExpectedEtag(), body, change.getLength()),
+          stored -> cache(stored, List.of(body.take()), null));
+    } finally {
+      body.discard();
+    }
+  }
+
+  private WriteReply.Builder delete() throws IOException, OriginException {
+    if (key.endsWith("/")) {
+      // A folder's marker has no bytes to lose, and some stores give it no ETag.
+      Request delete =
+          () -> {
+            origin.delete(key, null);
+            return null;
+          };
+      return commit(writes.begin(volume, List.of(key), true), () -> true, delete, _ -> {});
+    }
+    String expected = change.getExpectedEtag();
+    boolean isConditional =
+        !expected.isEmpty() && writes.honours(volume, new Conditional(Operation.DELETE, true), key);
+    return commit(
+        writes.begin(volume, List.of(key), true),
+        () -> true,
+        () -> {
+          if (!isConditional && !expected.equals(etag(origin.current(key)))) {
+            throw new OriginException(Kind.CHANGED, key + " has changed");
+          }
+          if (!expected.isEmpty()) {
+            origin.delete(key, isConditional ? expected : null);
+          }
+          return null;
+        },
+        _ -> {});
+  }
+
+  private String putPart(Pieces pieces) throws OriginException, IOException {
+    writes.requireOrigin(volume);
+    Body body = new Body(pieces, null);
+    try {
+      String etag = origin.putPart(upload, change.getPartNumber(), body, change.getLength());
+      writes.spool().keep(spooledPart(change.getPartNumber(), etag), body.take());
+      return etag;
+    } finally {
+      body.discard();
+    }
+  }
+
+  private UploadSpool.Upload spooled(OriginWriter.Upload one) {
+    return new UploadSpool.Upload(new ObjectName(volume.id(), key), one.id());
+  }
+
+  private UploadSpool.Part spooledPart(int number, String etag) {
+    return new UploadSpool.Part(spooled(upload), Integer.toString(number), etag.replace("\"", ""));
+  }
+
+  private String copyPart() throws OriginException {
+    CopySource source = change.getSource();
+    String etag =
+        origin.copyPart(
+            upload,
+            change.getPartNumber(),
+            source.getKey(),
+            source.getEtag(),
+            source.getOffset(),
+            change.getLength());
+    writes
+        .spool()
+        .copied(
+            spooledPart(change.getPartNumber(), etag),
+            new UploadSpool.Copied(
+                source.getKey(), source.getEtag(), source.getOffset(), change.getLength()));
+    return etag;
+  }
+
+  private WriteReply.Builder complete() throws IOException, OriginException {
+    // A store that ignores the condition of a part's copy may have mixed two versions.
+    if (change.hasSource()
+        && !change
+            .getSource()
+            .getEtag()
+            .equals(etag(origin.current(change.getSource().getKey())))) {
+      throw new OriginException(Kind.CHANGED, change.getSource().getKey() + " has changed");
+    }
+    List<String> etags = change.getPartEtagsList();
+    List<UploadSpool.Part> parts =
+        IntStream.range(0, etags.size()).mapToObj(i -> spooledPart(i + 1, etags.get(i))).toList();
+    return commit(
+        writes.begin(volume, List.of(key), false),
+        () -> true,
+        () -> origin.complete(upload, etags, change.getExpectedEtag()),
+        stored ->
+            cache(
+                stored,
+                writes.spool().end(spooled(upload), parts),
+                isCopy(parts) ? source() : null));
+  }
+
+  /** Whether this node has seen that the parts are the source's bytes, in their order. */
+  private boolean isCopy(List<UploadSpool.Part> parts) {
+    CopySource source = change.getSource();
+    long offset = 0;
+    for (UploadSpool.Part part : parts) {
+      UploadSpool.Copied copied = writes.spool().copyOf(part);
+      if (copied == null
+          || !copied.equals(
+              new UploadSpool.Copied(source.getKey(), source.getEtag(), offset, copied.length()))) {
+        return false;
+      }
+      offset += copied.length();
+    }
+    return true;
+  }
+
+  private WriteReply.Builder abort() throws OriginException {
+    for (OriginWriter.Upload one : upload.id().isEmpty() ? origin.uploads(key) : List.of(upload)) {
+      writes.spool().end(spooled(one), List.of());
+      origin.abort(one);
+    }
+    return done();
+  }
+
+  /**
+   * Sends a request that changes the key, and ends its mark.
+   *
+   * @param mayHaveArrived whether the origin may have got the whole request
+   */
+  private WriteReply.Builder commit(
+      WriteMarks.Mark mark, BooleanSupplier mayHaveArrived, Request request, Consumer<Stored> cache)
+      throws IOException, OriginException {
+    Stored stored;
+    boolean isAnswered = true;
+    try {
+      stored = request.send();
+    } catch (OriginException e) {
+      boolean isSent = mayHaveArrived.getAsBoolean() && !(e.getCause() instanceof ConnectException);
+      // The mark of a request that the origin may still carry out is left to expire.
+      boolean isOver = !isSent || e.kind() != Kind.UNAVAILABLE;
+      try {
+        stored = origin.current(key);
+      } catch (OriginException unknown) {
+        if (isOver) {
+          mark.cancel();
+        }
+        throw e.kind() == Kind.CHANGED || e.kind() == Kind.NOT_FOUND ? unknown : e;
+      }
+      isAnswered = false;
+      if (!isDone(stored)) {
+        if (isOver) {
+          mark.end(Outcome.QUESTIONED, null);
+        }
+        return conflict(stored, e);
+      }
+    }
+    boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
+    writes.end(
+        mark,
+        volume,
+        List.of(key),
+        stored == null ? Outcome.DELETED : Outcome.WRITTEN,
+        stored != null && isPlainPut
+            ? Writes.entry(change.getLength(), stored.etag(), identityId())
+            : null);
+    if (stored != null) {
+      cache.accept(stored);
+    }
+    return done().setEtag(etag(stored));
+  }
+
+  /** Whether the key is as this change leaves it, because an earlier attempt has succeeded. */
+  private boolean isDone(@Nullable Stored current) {
+    return change.getKind() == Change.Kind.DELETE
+        ? current == null
+        : current != null && current.writeId().equals(change.getWriteId());
+  }
+
+  /** Some stores cut a connection off instead of saying that its condition has failed. */
+  private WriteReply.Builder conflict(@Nullable Stored current, OriginException failure)
+      throws OriginException {
+    boolean isMarkerDeletion = change.getKind() == Change.Kind.DELETE && key.endsWith("/");
+    if (isMarkerDeletion || change.getExpectedEtag().equals(etag(current))) {
+      throw failure.kind() == Kind.CHANGED
+          ? new OriginException(Kind.UNAVAILABLE, "" + failure.getMessage())
+          : failure;
+    }
+    String what = current == null ? "deleted" : "written";
+    return reply(Status.CONFLICT, "somebody else has " + what + " the file meanwhile")
+        .setEtag(etag(current))
+        .setWriteId(current == null ? "" : current.writeId());
+  }
+
+  private static String etag(@Nullable Stored object) {
+    return object == null ? "" : object.etag();
+  }
+
+  /** Returns the write id if it is a part of this volume's identities. */
+  private String identityId() {
+    return volume.settings().identity() == IdentityMode.AUTO ? change.getWriteId() : "";
+  }
+
+  private void cache(Stored stored, List<UploadSpool.Body> bodies, @Nullable OpenObject source) {
+    if (change.getLength() == 0) {
+      bodies.forEach(UploadSpool.Body::discard);
+      return;
+    }
+    String etag = stored.etag().replace("\"", "");
+    var written =
+        new CacheOnWrite.Written(
+            volume.info(), key, etag, stored.versionId(), identityId(), bodies, source);
+    writes
+        .cache()
+        .keep(
+            written,
+            Duration.ofNanos(
+                Math.clamp(cachedByNanos - System.nanoTime(), 0, CACHE_WAIT.toNanos())));
+  }
+
+  /** Returns the version that an upload copies; null when the cluster does not know it. */
+  private @Nullable OpenObject source() {
+    if (!change.hasSource()) {
+      return null;
+    }
+    try {
+      ReadScope scope = ReadScope.of(TrafficClass.READ, LOOKUP_TIMEOUT);
+      OpenObject source =
+          writes
+              .namespace()
+              .open(volume.info(), change.getSource().getKey(), Namespace.Intent.STAT, scope);
+      return source.etag().equals(change.getSource().getEtag()) ? source : null;
+    } catch (ReadException e) {
+      return null;
+    }
+  }
+
+  /** The bytes on their way to the origin. The spool gets a copy. */
+  private final class Body extends InputStream {
+    private final Pieces pieces;
+    private final WriteMarks.@Nullable Mark mark;
+    private final UploadSpool.Body spooled = writes.spool().begin(change.getLength());
+    private ByteBuffer piece = ByteBuffer.allocate(0);
+    private long left = change.getLength();
+    private boolean isTaken;
+
+    Body(Pieces pieces, WriteMarks.@Nullable Mark mark) {
+      this.pieces = pieces;
+      this.mark = mark;
+    }
+
+    /** Hands the spooled copy over. */
+    UploadSpool.Body take() {
+      isTaken = true;
+      return spooled;
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] one = new byte[1];
+      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) throws IOException {
+      if (!piece.hasRemaining()) {
+        if (left == 0) {
+          return -1;
+        }
+        advance();
+      }
+      int count = Math.min(length, piece.remaining());
+      piece.get(target, offset, count);
+      return count;
+    }
+
+    private void advance() throws IOException {
+      byte[] next = pieces.next();
+      // A caller that trickles must not keep its permit for days.
+      if (next.length != Math.min(left, WriteClient.PIECE_BYTES)) {
+        throw new IOException("a piece has " + next.length + " bytes, with " + left + " left");
+      }
+      if (next.length == left && mark != null) {
+        mark.renew();
+      }
+      spooled.append(next);
+      left -= next.length;
+      piece = ByteBuffer.wrap(next);
+    }
+
+    /** Gives the spooled copy up, unless it was taken. */
+    void discard() {
+      if (!isTaken) {
+        spooled.discard();
+      }
+    }
+  }
+}

@@ -1,0 +1,404 @@
+package io.blockring.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.blockring.chaos.MountedDirectory.Ended;
+import io.blockring.client.credentials.SecretFile;
+import io.blockring.demo.Await;
+import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
+import io.blockring.demo.GeneratedBucket;
+import io.blockring.demo.LocalCluster;
+import io.blockring.demo.LocalNode;
+import io.blockring.demo.OriginFault;
+import io.blockring.demo.OriginRequest;
+import io.blockring.demo.OriginTraffic;
+import io.blockring.demo.SampleFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** docs/operate/save.md, with two nodes, two writable mounts and a real S3 server. */
+@Order(3)
+@Timeout(600)
+class MountWritesIT {
+  private static final Duration WITHIN = Duration.ofSeconds(180);
+  private static final String TOKEN = "the-token-of-the-writers-key";
+  private static final SampleFile LARGE = SampleFile.ofBytes("large", (34L << 20) + 9, 1);
+
+  @TempDir private static Path home;
+  private static Stage stage;
+
+  /** This store says yes to every write. */
+  private static GeneratedBucket careless;
+
+  private static MountedDirectory here;
+  private static MountedDirectory there;
+
+  @BeforeAll
+  static void start() throws Exception {
+    MountedDirectory.assumePermitted();
+    Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
+    careless = GeneratedBucket.start("careless", List.of());
+    careless.takeWrites(
+        _ -> new GeneratedBucket.Reply("200 OK", "\"1\"", "<R><UploadId>1</UploadId></R>"),
+        _ -> List.of());
+    VolumePlan ignoring =
+        VolumePlan.bucket("s3://careless", careless.endpoint()).with("writable", "true");
+    stage =
+        Stage.open(
+            home,
+            List.of(
+                SampleFile.ofBytes(
+                    "team/a_folder_without_a_marker_outlasts_its_last_file/implicit/only", 9, 2)),
+            plan ->
+                plan.withVolume("careless", ignoring)
+                    .withVolume(
+                        Stage.VOLUME,
+                        Objects.requireNonNull(plan.volumes().get(Stage.VOLUME))
+                            .with("writable", "true")),
+            1,
+            1);
+    here = mount("here");
+    there = mount("there");
+  }
+
+  private static MountedDirectory mount(String name, String... more) throws Exception {
+    Path directory = Files.createDirectories(home.resolve(name));
+    return MountedDirectory.mount("/models/team", directory, stage.node(1), writable(name, more));
+  }
+
+  private static String[] writable(String name, String... more) {
+    String staging = "--staging-dir=" + home.resolve(name + "-staging");
+    return Stream.concat(
+            Stream.of("--writable", "--allow-other", "--mode=0666", staging), Stream.of(more))
+        .toArray(String[]::new);
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    try (GeneratedBucket _ = careless;
+        Stage _ = stage;
+        MountedDirectory _ = here;
+        MountedDirectory _ = there) {
+      // All are closed, even if one of them was never opened.
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a_closed_file_is_on_the_other_mount_at_once",
+        "an_open_file_shows_here_and_after_fsync_there",
+        "writes_in_any_order_make_the_right_object",
+        "a_memory_map_is_saved",
+        "a_redirection_keeps_the_old_object_until_its_command_ends",
+        "a_reader_keeps_its_version",
+        "a_rename_saves_an_open_file",
+        "files_and_folders_are_renamed",
+        "names_are_removed",
+        "a_folder_without_a_marker_outlasts_its_last_file",
+        "refusals_have_their_errors",
+        "tools_of_a_user_without_root_work"
+      })
+  void programs_can_rely_on(String rule) throws Exception {
+    check(rule, rule);
+  }
+
+  private static void check(String rule, String folder) throws Exception {
+    Path script = home.resolve("mount_writes.py");
+    try (InputStream source = MountWritesIT.class.getResourceAsStream("/mount_writes.py")) {
+      Files.write(script, Objects.requireNonNull(source).readAllBytes());
+    }
+    Files.createDirectories(here.path(folder));
+    Ended ended =
+        MountedDirectory.run(
+            WITHIN, "python3", "" + script, rule, "" + here.path(folder), "" + there.path(folder));
+    assertThat(ended.status()).as(ended.output()).isZero();
+  }
+
+  @Test
+  void a_saved_and_renamed_file_costs_its_readers_no_byte_from_the_bucket() throws Exception {
+    OriginTraffic before = stage.settledTraffic();
+    try (InputStream bytes = LARGE.open()) {
+      Files.copy(bytes, here.path("cached.tmp"));
+    }
+    Files.move(here.path("cached.tmp"), here.path("cached"));
+
+    assertLarge(there.path("cached"));
+    assertThat(stage.settledTraffic().since(before).bytes(OriginRequest.Operation.GET)).isZero();
+  }
+
+  @Test
+  void parts_leave_while_a_file_is_written_and_it_outlives_the_daemon() throws Exception {
+    assumeTrue(here.outlivesDaemon(), "a restart of the daemon needs Linux 6.9");
+    AtomicInteger parts = new AtomicInteger();
+    stage.bucket().proxy().breakWith(request -> count(request, parts));
+    try (InputStream bytes = LARGE.open();
+        OutputStream file = Files.newOutputStream(here.path("handed-over"))) {
+      file.write(bytes.readNBytes(20 << 20));
+      await("a part has left", () -> parts.get() > 0);
+      here.killDaemon();
+      bytes.transferTo(file);
+    } finally {
+      stage.bucket().proxy().heal();
+    }
+
+    assertLarge(there.path("handed-over"));
+    await("no upload is open", () -> stage.bucket().openUploads() == 0);
+  }
+
+  private static OriginFault count(OriginRequest request, AtomicInteger parts) {
+    parts.addAndGet(request.target().contains("partNumber=") ? 1 : 0);
+    return OriginFault.NONE;
+  }
+
+  @Test
+  void the_loser_of_a_conflict_keeps_its_bytes_until_a_command_retries_them() throws Exception {
+    check("of_two_writers_the_second_gets_an_error", "retried");
+    Ended listed = journal(here.path("retried"));
+    assertThat(listed.status()).isEqualTo(75);
+    assertThat(listed.output())
+        .containsPattern("(?s)conflict +5 +/models/team/retried/file.*set-aside +0 +\\S+/done");
+    await("a node knows", () -> failedCommits() == 2);
+
+    assertThat(journal(here.path("retried"), "--retry").status()).isZero();
+
+    assertThat(there.path("retried/file")).hasContent("loser");
+    assertThat(there.path("retried/done")).exists();
+    await("the nodes know that it is over", () -> failedCommits() == 0);
+  }
+
+  @Test
+  void a_marker_does_not_follow_a_discarded_file() throws Exception {
+    check("of_two_writers_the_second_gets_an_error", "discarded");
+    Path folder = here.path("discarded");
+    String id = journal(folder).output().lines().toList().get(1).split(" ")[0];
+
+    assertThat(journal(folder, "--discard", "--id=" + id, "--output=json").output())
+        .contains("\"state\":\"set-aside\"", "discarded/done")
+        .doesNotContain("\"conflict\"");
+    assertThat(journal(folder, "--discard").status()).isZero();
+
+    Files.writeString(folder.resolve("next"), "next");
+    assertThat(there.path("discarded").toFile().list()).containsExactlyInAnyOrder("file", "next");
+  }
+
+  @Test
+  void commits_that_an_outage_stops_follow_in_order_also_after_a_new_mount() throws Exception {
+    Files.createDirectories(here.path("outage"));
+    List<String> written = new CopyOnWriteArrayList<>();
+    try (MountedDirectory first = mount("impatient", "--timeout=5s")) {
+      await("the mount has found the folder", () -> Files.exists(first.path("outage")));
+      stage
+          .bucket()
+          .proxy()
+          .breakWith(
+              request ->
+                  request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+      assertThatThrownBy(() -> Files.writeString(first.path("outage/shard"), "shard"))
+          .hasMessageContaining("Input/output error");
+      assertThatThrownBy(() -> Files.writeString(first.path("outage/done"), ""))
+          .hasMessageContaining("Input/output error");
+      assertThat(first.path("outage/shard")).hasContent("shard");
+      assertThat(there.path("outage").toFile().list()).isEmpty();
+    } finally {
+      stage.bucket().proxy().breakWith(request -> note(request, written));
+    }
+
+    try (MountedDirectory _ = mount("impatient")) {
+      await("the marker is there", () -> Files.exists(there.path("outage/done")));
+    } finally {
+      stage.bucket().proxy().heal();
+    }
+    assertThat(there.path("outage/shard")).hasContent("shard");
+    assertThat(written).containsSubsequence("shard", "done").startsWith("shard");
+  }
+
+  @Test
+  void a_marker_neither_overtakes_a_later_shard_nor_follows_a_deleted_one() throws Exception {
+    try (MountedDirectory mount = mount("ordered", "--timeout=5s")) {
+      Path folder = mount.path("ordered");
+      await("the folder is made", () -> Files.exists(Files.createDirectories(folder)));
+      stage
+          .bucket()
+          .proxy()
+          .breakWith(
+              request ->
+                  request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+      for (String name : List.of("latest", "shard", "latest")) {
+        assertThatThrownBy(() -> Files.writeString(folder.resolve(name), name))
+            .isInstanceOf(IOException.class);
+      }
+      assertThat(journal(folder).output())
+          .containsPattern("(?s)pending +5 +\\S+/shard.*pending +6 +\\S+/latest");
+
+      await("the shard is deleted", () -> Files.deleteIfExists(folder.resolve("shard")));
+
+      assertThat(journal(folder).output()).containsPattern("set-aside +6 +\\S+/latest");
+      assertThat(journal(folder, "--discard").status()).isZero();
+    } finally {
+      stage.bucket().proxy().heal();
+    }
+  }
+
+  private static OriginFault note(OriginRequest request, List<String> written) {
+    if (request.method().equals("PUT") && request.target().contains("/outage/")) {
+      written.add(request.target().replaceFirst(".*/", ""));
+    }
+    return OriginFault.NONE;
+  }
+
+  @Test
+  void a_full_staging_disk_gives_enospc_and_leaves_the_old_object() throws Exception {
+    Path disk = Files.createDirectories(home.resolve("small-staging"));
+    assertThat(
+            MountedDirectory.run(
+                    "mount", "-t", "tmpfs", "-o", "size=24m,mode=700", "small", "" + disk)
+                .status())
+        .isZero();
+    try (MountedDirectory small = mount("small");
+        InputStream bytes = LARGE.open()) {
+      Files.createDirectory(small.path("disk"));
+      Files.writeString(small.path("disk/full"), "old");
+
+      assertThatThrownBy(() -> Files.write(small.path("disk/full"), bytes.readAllBytes()))
+          .hasMessageContaining("No space left");
+
+      assertThat(there.path("disk/full")).hasContent("old");
+      await("the room is free again", () -> disk.toFile().getUsableSpace() > 23 << 20);
+      assertThat(journal(small.path("disk")).output()).contains("lost");
+      Files.writeString(small.path("disk/full"), "new");
+      assertThat(journal(small.path("disk")).status()).isZero();
+      assertThat(there.path("disk/full")).hasContent("new");
+    } finally {
+      MountedDirectory.run("umount", "-l", "" + disk);
+    }
+  }
+
+  @Test
+  void a_mount_writes_only_where_its_key_and_the_volume_allow_it() throws Exception {
+    Path token = SecretFile.create(home.resolve("token"), TOKEN);
+    String team = "keys: {team: {role: writer, token: %s, paths: [/models/team, /plain]}}";
+    Path keys = SecretFile.create(home.resolve("keys.yaml"), team.formatted(TOKEN));
+    URI endpoint = stage.bucket().endpoint();
+    ClusterPlan plan =
+        ClusterPlan.ofWeights(1)
+            .withJvmFlags(NodeArchive.flags())
+            .withVolume(
+                "models",
+                VolumePlan.bucket("s3://" + Stage.BUCKET + "/keyed", endpoint)
+                    .with("writable", "true"))
+            .withVolume(
+                "plain", VolumePlan.bucket("s3://" + Stage.BUCKET + "/keyed/team", endpoint))
+            .withEnvironment(stage.bucket().environment())
+            .withSetting("security.keysFile", keys.toString());
+    try (LocalCluster cluster = LocalCluster.start(home.resolve("keyed"), plan)) {
+      cluster.awaitReady(WITHIN);
+      LocalNode node = cluster.node(1);
+      assertThat(refusal(node, "/models")).contains("none of them has the mount's write token");
+      assertThat(refusal(node, "/models", "--write-token-file=" + token))
+          .contains("key team has the paths /models/team/");
+      Path directory = Files.createDirectories(home.resolve("all"));
+      try (MountedDirectory all =
+          MountedDirectory.mount(
+              "/", directory, node, writable("all", "--write-token-file=" + token))) {
+        Files.writeString(Files.createDirectory(all.path("models/team")).resolve("allowed"), "yes");
+        assertThatThrownBy(() -> Files.writeString(all.path("models/other"), ""))
+            .isInstanceOf(AccessDeniedException.class);
+        assertThatThrownBy(
+                () -> Files.move(all.path("models/team/allowed"), all.path("models/other")))
+            .isInstanceOf(AccessDeniedException.class);
+        assertThatThrownBy(() -> Files.delete(all.path("plain/allowed")))
+            .hasMessageContaining("Read-only file system");
+        assertThatThrownBy(() -> Files.createDirectory(all.path("volume")))
+            .hasMessageContaining("Read-only file system");
+      }
+    }
+  }
+
+  @Test
+  void a_store_that_ignores_conditions_gets_no_mount_and_no_conditional_put() throws Exception {
+    assertThat(refusal(stage.node(1), "/careless"))
+        .contains("does not honour If-None-Match on a put");
+
+    URI key = stage.node(1).s3Endpoint().resolve("/careless/key");
+    HttpRequest.Builder put =
+        HttpRequest.newBuilder(key).PUT(HttpRequest.BodyPublishers.ofString("x"));
+    try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      assertThat(http.send(put.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(200);
+      put.header("If-None-Match", "*");
+      assertThat(http.send(put.build(), HttpResponse.BodyHandlers.ofString()).body())
+          .contains("NotImplemented", "If-None-Match");
+    }
+  }
+
+  private static String refusal(LocalNode node, String path, String... more) throws Exception {
+    List<String> command =
+        new ArrayList<>(
+            List.of("mount", path, "" + Files.createDirectories(home.resolve("refused"))));
+    command.addAll(List.of("--no-restart", "--node=" + node.controlAddress()));
+    command.addAll(List.of(writable("refused", more)));
+    Ended ended = MountedDirectory.cachectl(command.toArray(String[]::new));
+    assertThat(ended.status()).as(ended.output()).isEqualTo(78);
+    return ended.output();
+  }
+
+  private static Ended journal(Path directory, String... options) throws Exception {
+    return MountedDirectory.cachectl(
+        Stream.concat(Stream.of("journal", "" + directory), Stream.of(options))
+            .toArray(String[]::new));
+  }
+
+  private static double failedCommits() throws Exception {
+    return stage.metric(1, "blockring_mount_failed_commits")
+        + stage.metric(2, "blockring_mount_failed_commits");
+  }
+
+  private static void assertLarge(Path file) throws IOException {
+    try (InputStream expected = LARGE.open()) {
+      assertThat(Arrays.mismatch(Files.readAllBytes(file), expected.readAllBytes())).isEqualTo(-1);
+    }
+  }
+
+  private static void await(String what, Callable<Boolean> condition) throws InterruptedException {
+    Await.until(
+        what,
+        WITHIN,
+        () -> {
+          try {
+            return condition.call() ? null : "it is not so";
+          } catch (Exception e) {
+            return e.toString();
+          }
+        });
+  }
+}

@@ -1,0 +1,181 @@
+"""What programs can rely on in a writable mount: mount_writes.py CASE HERE THERE.
+
+HERE and THERE are one folder in two mounts. A case ends with status 0 if it holds.
+"""
+import errno
+import mmap
+import os
+import random
+import subprocess
+import sys
+import tempfile
+
+MIB = 1 << 20
+here, there = sys.argv[2:4]
+
+
+def content(size, seed=0):
+    return random.Random(seed).randbytes(size)
+
+
+def save(path, data):
+    with open(path, "wb") as file:
+        file.write(data)
+
+
+def seen(name):
+    with open(f"{there}/{name}", "rb") as file:
+        return file.read()
+
+
+def fails(code, call, *arguments):
+    try:
+        call(*arguments)
+    except OSError as e:
+        assert e.errno == code, e
+    else:
+        raise AssertionError(f"{call.__name__}{arguments} did not fail")
+
+
+def a_closed_file_is_on_the_other_mount_at_once():
+    for round, size in enumerate([0, 1, 5 * MIB, 33 * MIB + 7, 100]):
+        save("file", content(size, round))
+        assert seen("file") == content(size, round), size
+    for line in range(20):
+        with open("log", "ab") as file:
+            file.write(b"%d\n" % line)
+    assert seen("log").split() == [b"%d" % line for line in range(20)]
+    os.truncate("file", 10)
+    assert seen("file") == content(100, 4)[:10]
+
+
+def an_open_file_shows_here_and_after_fsync_there():
+    with open("events", "wb", buffering=0) as file:
+        file.write(b"one")
+        assert os.listdir(".") == ["events"] and open("events", "rb").read() == b"one"
+        subprocess.run(["true"], check=True, pass_fds=[file.fileno()])
+        assert os.listdir(there) == [], "the close of an inherited descriptor has published the file"
+        os.fsync(file.fileno())
+        assert seen("events") == b"one"
+        file.write(b"two")
+    assert seen("events") == b"onetwo"
+
+
+def writes_in_any_order_make_the_right_object():
+    model = bytearray(content(35 * MIB))
+    choices = random.Random(1)
+    with open("file", "w+b", buffering=0) as file:
+        file.write(model)
+        for step in range(40):
+            at, data = choices.randrange(len(model) + 9), content(choices.randrange(70_000), step)
+            if step % 10 == 9:
+                size = len(model) + choices.randrange(-2 * MIB, 2 * MIB)
+                file.truncate(size)
+                model = model[:size].ljust(size, b"\0")
+            model = model.ljust(at if data else 0, b"\0")
+            model[at:at + len(data)] = data
+            os.pwrite(file.fileno(), data, at)
+        assert os.pread(file.fileno(), len(model) + 1, 0) == model
+    assert seen("file") == model
+
+
+def a_memory_map_is_saved():
+    save("file", bytes(MIB))
+    with open("file", "r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:
+        mapped[5000:5005] = b"hello"
+    assert seen("file")[5000:5005] == b"hello"
+
+
+def a_redirection_keeps_the_old_object_until_its_command_ends():
+    save("file", b"old")
+    subprocess.run(["bash", "-ec", 'cat "$0/file" > file; : > empty', there], check=True)
+    assert seen("file") == b"old" and seen("empty") == b""
+
+
+def a_reader_keeps_its_version():
+    save("file", content(3 * MIB))
+    with open(f"{there}/file", "rb") as reader:
+        first = reader.read(10)
+        save(f"{there}/file", b"new")
+        assert first + reader.read() == content(3 * MIB)
+
+
+def a_rename_saves_an_open_file():
+    save("model", b"old")
+    descriptor = os.open(".tmpAbC", os.O_RDWR | os.O_CREAT | os.O_EXCL)
+    os.ftruncate(descriptor, 17 * MIB)
+    os.write(descriptor, content(17 * MIB))
+    os.rename(".tmpAbC", "model")
+    assert os.listdir(there) == ["model"] and seen("model") == content(17 * MIB)
+    os.pwrite(descriptor, b"later", 0)
+    os.close(descriptor)
+    assert seen("model")[:5] == b"later"
+
+
+def files_and_folders_are_renamed():
+    os.makedirs("step.tmp/deep/empty")
+    files = {"a": content(6 * MIB), "deep/b ü+%": b"b", "nothing": b""}
+    for name, data in files.items():
+        save(f"step.tmp/{name}", data)
+    os.rename("step.tmp", "step")
+    assert os.listdir(there) == ["step"] and os.listdir(f"{there}/step/deep/empty") == []
+    assert {name: seen(f"step/{name}") for name in files} == files
+    os.replace("step/a", "step/nothing")
+    assert sorted(os.listdir(f"{there}/step")) == ["deep", "nothing"] and seen("step/nothing") == files["a"]
+    os.mkdir("other")
+    fails(errno.ENOTEMPTY, os.rename, "other", "step")
+
+
+def names_are_removed():
+    os.mkdir("folder")
+    save("folder/file", b"x")
+    fails(errno.ENOTEMPTY, os.rmdir, f"{there}/folder")
+    os.unlink(f"{there}/folder/file")
+    assert os.listdir("folder") == []
+    os.rmdir("folder")
+    with tempfile.TemporaryFile(dir=".") as scratch:
+        scratch.write(b"never in the bucket")
+        scratch.seek(0)
+        assert scratch.read() == b"never in the bucket"
+    assert os.listdir(there) == []
+
+
+def a_folder_without_a_marker_outlasts_its_last_file():
+    os.unlink("implicit/only")
+    assert os.listdir(f"{there}/implicit") == []
+
+
+def refusals_have_their_errors():
+    save("file", b"x")
+    fails(errno.EPERM, os.symlink, "file", "link")
+    fails(errno.EPERM, os.link, "file", "link")
+    fails(errno.EPERM, os.mkfifo, "pipe")
+    fails(errno.EOPNOTSUPP, os.setxattr, "file", "user.a", b"b")
+    fails(errno.EEXIST, os.open, f"{there}/file", os.O_CREAT | os.O_EXCL)
+    fails(errno.EILSEQ, save, b"\xff", b"")
+    fails(errno.EFBIG, os.truncate, "file", 6 << 40)
+    assert seen("file") == b"x"
+
+
+def tools_of_a_user_without_root_work():
+    os.setuid(65534)
+    with tempfile.TemporaryDirectory() as source:
+        os.makedirs(f"{source}/tree/deep")
+        for number in range(4):
+            save(f"{source}/tree/deep/{number}", content(number * 50_000, number))
+        script = 'cp -rp "$0/tree" copied && tar -cC "$0" tree | tar -x && diff -r "$0/tree" "$1/copied" && diff -r "$0/tree" "$1/tree"'
+        subprocess.run(["sh", "-ec", script + " && rm -r copied tree", source, there], check=True)
+    assert os.listdir(there) == []
+
+
+def of_two_writers_the_second_gets_an_error():
+    loser = os.open("file", os.O_WRONLY | os.O_CREAT)
+    os.write(loser, b"loser")
+    save(f"{there}/file", b"winner")
+    fails(errno.ESTALE, os.close, loser)
+    fails(errno.EIO, save, "done", b"")
+    assert os.listdir(there) == ["file"] and seen("file") == b"winner"
+
+
+os.chdir(here)
+globals()[sys.argv[1]]()

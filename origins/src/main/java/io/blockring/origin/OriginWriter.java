@@ -1,0 +1,95 @@
+package io.blockring.origin;
+
+import io.blockring.client.read.OriginException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The writes of an {@link Origin}. Each call sends its request once, and ends within {@link
+ * Origin#WRITE_TIMEOUT} of its last byte. Keys are relative to the volume, and ETags have their
+ * quotes. Safe for many threads.
+ *
+ * <p>{@code expectedEtag} is a call's condition. It is the ETag that the key must have, or empty if
+ * the key must not exist. A condition that fails is an {@link OriginException} of kind CHANGED. An
+ * upload that the origin no longer has is one of kind NOT_FOUND. After UNAVAILABLE, the write may
+ * have happened, unless the cause is a {@link java.net.ConnectException}.
+ */
+public interface OriginWriter {
+  /** The requests that can have a condition. */
+  enum Operation {
+    PUT,
+    COMPLETE,
+    COPY,
+    DELETE
+  }
+
+  /**
+   * One kind of conditional request.
+   *
+   * @param namesEtag true if the condition names an ETag, false if it demands absence
+   */
+  record Conditional(Operation operation, boolean namesEtag) {}
+
+  /** An upload in parts. Nobody sees its bytes before it is complete. */
+  record Upload(String key, String id) {}
+
+  /**
+   * An object in the origin.
+   *
+   * @param versionId empty when the origin keeps no versions
+   * @param writeId the id that its writer gave to the object; empty when it has none
+   */
+  record Stored(String etag, String versionId, String writeId) {}
+
+  /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
+  Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
+      throws OriginException;
+
+  /**
+   * Begins an upload.
+   *
+   * @param headers those of a copied object, as {@link ObjectMetadata#headers} has them
+   */
+  Upload begin(String key, String writeId, Map<String, String> headers) throws OriginException;
+
+  /**
+   * Stores a part, and returns its ETag. All parts but the last have one size, of at least 5 MiB.
+   *
+   * @param number from 1 to 10,000
+   */
+  String putPart(Upload upload, int number, InputStream bytes, long length) throws OriginException;
+
+  /** Like {@link #putPart}, for bytes of another object, which the origin copies by itself. */
+  String copyPart(
+      Upload upload, int number, String sourceKey, String sourceEtag, long offset, long length)
+      throws OriginException;
+
+  /** Joins the parts with these ETags, from number 1 on, to the object. */
+  Stored complete(Upload upload, List<String> partEtags, String expectedEtag)
+      throws OriginException;
+
+  /** Deletes an upload's parts. An upload that is gone is no error. */
+  void abort(Upload upload) throws OriginException;
+
+  /** Returns the open uploads of one key, or the first 1,000. */
+  List<Upload> uploads(String key) throws OriginException;
+
+  /**
+   * Deletes an object.
+   *
+   * @param expectedEtag null for no condition
+   */
+  void delete(String key, @Nullable String expectedEtag) throws OriginException;
+
+  /** Returns the present object of a key; null when there is none. */
+  @Nullable Stored current(String key) throws OriginException;
+
+  /**
+   * Finds out whether the store refuses a request whose condition fails.
+   *
+   * @param probeKey an unused key, which is written and deleted
+   */
+  boolean honours(Conditional conditional, String probeKey) throws OriginException;
+}

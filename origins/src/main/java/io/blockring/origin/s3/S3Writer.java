@@ -1,0 +1,363 @@
+package io.blockring.origin.s3;
+
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.OriginLocation;
+import io.blockring.origin.OriginWriter;
+import io.blockring.origin.remote.OriginCalls.Question;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import javax.xml.stream.XMLInputFactory;
+import javax.xml.stream.XMLStreamException;
+import javax.xml.stream.XMLStreamReader;
+import org.apache.hc.core5.http.NoHttpResponseException;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.http.SdkHttpResponse;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.utils.http.SdkHttpUtils;
+
+/**
+ * Writes to a bucket through its {@link S3Relay}. The SDK's own calls would read a body twice, or
+ * hash it for the signature.
+ */
+final class S3Writer implements OriginWriter {
+  private static final int NOT_FOUND = 404;
+  private static final int CONFLICT = 409;
+  private static final int PRECONDITION_FAILED = 412;
+  private static final int NOT_IMPLEMENTED = 501;
+  private static final int MAX_CLOSED_CONNECTIONS = 8;
+  private static final String COPY_SOURCE = "x-amz-copy-source";
+  private static final String NO_OBJECTS_ETAG = "\"" + "0".repeat(32) + "\"";
+  private static final Set<String> UPLOAD_LOST = Set.of("NoSuchUpload", "InvalidPart");
+
+  /** These headers of an object are set by its writer, and so belong to a copy too. */
+  private static final Pattern COPIED =
+      Pattern.compile(
+          "cache-control|content-(disposition|encoding|language|type)|x-amz-meta-.*"
+              + "|x-amz-server-side-encryption(-aws-kms-key-id)?");
+
+  private final S3Relay relay;
+  private final String bucket;
+  private final String prefix;
+
+  S3Writer(S3Relay relay, OriginLocation location) {
+    this.relay = relay;
+    this.bucket = location.bucket();
+    this.prefix = location.prefix();
+  }
+
+  @Override
+  public Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
+      throws OriginException {
+    Call call = new Call("PUT", key).header(S3Relay.WRITE_ID, writeId).expect(expectedEtag);
+    return call.send(bytes, length).stored();
+  }
+
+  @Override
+  public Upload begin(String key, String writeId, Map<String, String> headers)
+      throws OriginException {
+    Call call = new Call("POST", key).query("uploads", "");
+    headers.forEach(
+        (name, value) -> {
+          if (COPIED.matcher(name).matches()) {
+            call.header(name, value);
+          }
+        });
+    return new Upload(key, call.header(S3Relay.WRITE_ID, writeId).send().required("UploadId"));
+  }
+
+  @Override
+  public String putPart(Upload upload, int number, InputStream bytes, long length)
+      throws OriginException {
+    return part(upload, number).send(bytes, length).stored().etag();
+  }
+
+  @Override
+  public String copyPart(
+      Upload upload, int number, String sourceKey, String sourceEtag, long offset, long length)
+      throws OriginException {
+    return part(upload, number)
+        .header(COPY_SOURCE, source(sourceKey))
+        .header(COPY_SOURCE + "-if-match", sourceEtag)
+        .header(COPY_SOURCE + "-range", "bytes=" + offset + "-" + (offset + length - 1))
+        .send()
+        .stored()
+        .etag();
+  }
+
+  private Call part(Upload upload, int number) {
+    return new Call("PUT", upload.key())
+        .query("uploadId", upload.id())
+        .query("partNumber", Integer.toString(number));
+  }
+
+  private String source(String key) {
+    return SdkHttpUtils.urlEncodeIgnoreSlashes(bucket + "/" + prefix + key);
+  }
+
+  @Override
+  public Stored complete(Upload upload, List<String> partEtags, String expectedEtag)
+      throws OriginException {
+    StringBuilder parts = new StringBuilder("<CompleteMultipartUpload>");
+    for (int i = 0; i < partEtags.size(); i++) {
+      String etag = partEtags.get(i).replace("&", "&amp;").replace("<", "&lt;");
+      parts.append(
+          "<Part><PartNumber>%s</PartNumber><ETag>%s</ETag></Part>".formatted(i + 1, etag));
+    }
+    return new Call("POST", upload.key())
+        .query("uploadId", upload.id())
+        .header("content-type", "application/xml")
+        .expect(expectedEtag)
+        .send(parts + "</CompleteMultipartUpload>")
+        .stored();
+  }
+
+  @Override
+  public void abort(Upload upload) throws OriginException {
+    new Call("DELETE", upload.key()).query("uploadId", upload.id()).mayMiss().sendAgainIfClosed();
+  }
+
+  @Override
+  public List<Upload> uploads(String key) throws OriginException {
+    Call list = new Call("GET", null).query("uploads", "").query("prefix", prefix + key).send();
+    List<String> keys = list.texts("Key");
+    List<String> ids = list.texts("UploadId");
+    return IntStream.range(0, Math.min(keys.size(), ids.size()))
+        .filter(i -> keys.get(i).equals(prefix + key))
+        .mapToObj(i -> new Upload(key, ids.get(i)))
+        .toList();
+  }
+
+  @Override
+  public void delete(String key, @Nullable String expectedEtag) throws OriginException {
+    Call call = new Call("DELETE", key).mayMiss();
+    (expectedEtag == null ? call : call.expect(expectedEtag)).send();
+  }
+
+  @Override
+  public @Nullable Stored current(String key) throws OriginException {
+    Call head = new Call("HEAD", key).mayMiss().sendAgainIfClosed();
+    // Some stores give the marker of a folder no ETag.
+    return head.status == NOT_FOUND ? null : head.stored(head.answered.getOrDefault("etag", ""));
+  }
+
+  @Override
+  public boolean honours(Conditional conditional, String probeKey) throws OriginException {
+    String failing = conditional.namesEtag() ? NO_OBJECTS_ETAG : "";
+    new Call("PUT", probeKey).send("probe");
+    try {
+      switch (conditional.operation()) {
+        case PUT ->
+            new Call("PUT", probeKey).expect(failing).header("connection", "close").send("probe");
+        case DELETE -> delete(probeKey, failing);
+        case COMPLETE -> completeProbe(probeKey, failing);
+        case COPY ->
+            new Call("PUT", probeKey)
+                .header(COPY_SOURCE, source(probeKey))
+                .header("x-amz-metadata-directive", "REPLACE")
+                .expect(failing)
+                .send();
+      }
+      return false;
+    } catch (OriginException e) {
+      if (e.kind() != Kind.CHANGED && e.kind() != Kind.BROKEN) {
+        throw e;
+      }
+      return e.kind() == Kind.CHANGED;
+    } finally {
+      deleteProbe(probeKey);
+    }
+  }
+
+  private void completeProbe(String key, String failing) throws OriginException {
+    Upload upload =
+        new Upload(key, new Call("POST", key).query("uploads", "").send().required("UploadId"));
+    try {
+      complete(upload, List.of(part(upload, 1).send("probe").stored().etag()), failing);
+    } finally {
+      abort(upload);
+    }
+  }
+
+  private void deleteProbe(String key) {
+    try {
+      new Call("DELETE", key).mayMiss().sendAgainIfClosed();
+    } catch (OriginException e) {
+      System.getLogger(S3Writer.class.getName())
+          .log(System.Logger.Level.WARNING, "a probe stays in the bucket: " + e.getMessage());
+    }
+  }
+
+  /** One request, and then its answer. */
+  private final class Call {
+    private final String method;
+    private final String key;
+    private final Map<String, String> query = new TreeMap<>();
+    private final Map<String, String> headers = new TreeMap<>();
+    private final Map<String, List<String>> elements = new HashMap<>();
+    private Map<String, String> answered = Map.of();
+    private boolean mayMiss;
+    private int status;
+
+    /**
+     * @param key null for the bucket itself
+     */
+    Call(String method, @Nullable String key) {
+      this.method = method;
+      this.key = key == null ? "" : prefix + key;
+    }
+
+    Call query(String name, String value) {
+      query.put(name, value);
+      return this;
+    }
+
+    Call header(String name, String value) {
+      headers.put(name, value);
+      return this;
+    }
+
+    Call expect(String etag) {
+      return etag.isEmpty() ? header("if-none-match", "*") : header("if-match", etag);
+    }
+
+    /** Takes the status 404 for an answer. */
+    Call mayMiss() {
+      mayMiss = true;
+      return this;
+    }
+
+    Call send() throws OriginException {
+      return send("");
+    }
+
+    /** Some stores close a connection after they have refused a body, and do not say so. */
+    Call sendAgainIfClosed() throws OriginException {
+      for (int attempt = 1; ; attempt++) {
+        try {
+          return send();
+        } catch (OriginException e) {
+          if (attempt == MAX_CLOSED_CONNECTIONS
+              || !(e.getCause() instanceof NoHttpResponseException)) {
+            throw e;
+          }
+        }
+      }
+    }
+
+    Call send(String body) throws OriginException {
+      byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+      return send(new ByteArrayInputStream(bytes), bytes.length);
+    }
+
+    Call send(InputStream bytes, long length) throws OriginException {
+      try {
+        var request = new S3Relay.Request(method, key, query, headers, bytes, length);
+        S3Relay.Response response = relay.send(request, _ -> {});
+        status = response.status();
+        answered = response.headers();
+        parse(response.body());
+      } catch (IOException e) {
+        throw new OriginException(Kind.UNAVAILABLE, this + ": no answer: " + e.getMessage(), e);
+      }
+      // A copy or a completion can fail with the status 200.
+      if ((status >= 300 || !texts("Code").isEmpty()) && !(mayMiss && status == NOT_FOUND)) {
+        throw refusal();
+      }
+      return this;
+    }
+
+    private OriginException refusal() {
+      String code = String.join("", texts("Code"));
+      String text = this + ": " + status + " " + code;
+      if (status == PRECONDITION_FAILED || code.equals("PreconditionFailed")) {
+        return new OriginException(Kind.CHANGED, text);
+      }
+      if (UPLOAD_LOST.contains(code)) {
+        return new OriginException(Kind.NOT_FOUND, text);
+      }
+      if (status == NOT_IMPLEMENTED) {
+        return new OriginException(Kind.BROKEN, text);
+      }
+      if (status == CONFLICT || status < 300) {
+        // The bucket has met another write of the key, or has failed after it sent its status.
+        return new OriginException(Kind.UNAVAILABLE, text);
+      }
+      SdkHttpResponse.Builder head = SdkHttpResponse.builder().statusCode(status);
+      answered.forEach(head::putHeader);
+      AwsErrorDetails details =
+          AwsErrorDetails.builder()
+              .errorCode(code)
+              .errorMessage(String.join("", texts("Message")))
+              .sdkHttpResponse(head.build())
+              .build();
+      return new S3Errors()
+          .translate(
+              new Question(toString(), true),
+              S3Exception.builder().statusCode(status).awsErrorDetails(details).build());
+    }
+
+    /** Collects the texts of a document's elements. A refusal need not have a document. */
+    private void parse(byte[] body) throws IOException {
+      String document = new String(body, StandardCharsets.UTF_8).strip();
+      if (document.isEmpty()) {
+        return;
+      }
+      XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
+      factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
+      factory.setProperty(XMLInputFactory.IS_COALESCING, true);
+      try {
+        XMLStreamReader xml = factory.createXMLStreamReader(new StringReader(document));
+        for (String element = ""; xml.hasNext(); ) {
+          if (xml.next() == XMLStreamReader.CHARACTERS) {
+            elements.computeIfAbsent(element, _ -> new ArrayList<>()).add(xml.getText());
+          }
+          element = xml.isStartElement() ? xml.getLocalName() : "";
+        }
+      } catch (XMLStreamException e) {
+        if (status < 300) {
+          throw new IOException("the answer is no complete XML document", e);
+        }
+      }
+    }
+
+    List<String> texts(String element) {
+      return elements.getOrDefault(element, List.of());
+    }
+
+    String required(String element) throws OriginException {
+      if (texts(element).isEmpty()) {
+        throw new OriginException(Kind.UNAVAILABLE, this + ": the answer has no " + element);
+      }
+      return texts(element).getFirst();
+    }
+
+    Stored stored() throws OriginException {
+      return stored(answered.containsKey("etag") ? answered.get("etag") : required("ETag"));
+    }
+
+    Stored stored(String etag) {
+      return new Stored(
+          S3Identities.quoted(etag),
+          answered.getOrDefault("x-amz-version-id", ""),
+          answered.getOrDefault(S3Relay.WRITE_ID, ""));
+    }
+
+    @Override
+    public String toString() {
+      return method + " s3://" + bucket + "/" + key;
+    }
+  }
+}
