@@ -68,6 +68,7 @@ case $1 in
     zone=$(zone)
     # Pods of any user read through bind mounts. On the server, the parent keeps other users out.
     # The group 0 gets nothing: some system accounts have it, and so do most containers that do not run as root.
+    (umask 077 && mkdir -p "$(dirname "$2")")
     chmod 0700 "$(dirname "$2")"
     if [ "$HOST_GROUP" != 0 ]; then
       chgrp "$HOST_GROUP" "$(dirname "$2")"

@@ -95,8 +95,17 @@ mount:
   fileCache: {}
   # More options of `cachectl mount`, such as [--gid=2000, --mode=0440].
   options: []
+  # A second container with a writable mount, for PersistentVolumes that ask for it: see docs/operate/csi.md.
+  writable:
+    # The Secret then needs the file writer.token: the token of a key with the role writer.
+    enabled: false
+    # Files lie in STAGING_DIR/RELEASE.NAMESPACE.staging on the server while they are written, and after a failed commit.
+    stagingDir: /var/lib/blockring-staging
+    # More options of `cachectl mount`. The options above and fileCache are only for the read-only mount.
+    options: []
   # A new pod breaks the open files of its server. So an upgrade waits until you delete the old pod.
   updateStrategy: OnDelete
+  # For each mount.
   resources:
     requests: {cpu: 250m, memory: 1Gi}
 

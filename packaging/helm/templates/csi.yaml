@@ -25,7 +25,14 @@ spec:
       containers:
         - name: csi
           {{- include "blockring.image" . | nindent 10 }}
-          args: [csi, {{ .Values.mount.hostPath }}/files, --node-name=$(SERVER), --kubelet-dir={{ $kubelet }}]
+          args:
+            - csi
+            - {{ .Values.mount.hostPath }}/files
+            - --node-name=$(SERVER)
+            - --kubelet-dir={{ $kubelet }}
+            {{- if (.Values.mount.writable).enabled }}
+            - --writable-mount={{ .Values.mount.hostPath }}/writable/files
+            {{- end }}
           env:
             - {name: SERVER, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
           readinessProbe:

@@ -1,7 +1,10 @@
 {{- if .Values.mount.enabled }}
 {{- /* localCopies is the name of version 0.2. */}}
 {{- $fileCache := .Values.mount.fileCache | default .Values.mount.localCopies }}
-{{- $directory := print .Values.mount.hostPath "/files" }}
+{{- $mounts := dict "mount" (print .Values.mount.hostPath "/files") }}
+{{- $writable := .Values.mount.writable | default dict }}
+{{- /* The writable mount has a parent of its own, which keeps hostGroup out. */}}
+{{- if $writable.enabled }}{{ $_ := set $mounts "writable-mount" (print .Values.mount.hostPath "/writable/files") }}{{ end }}
 {{- $credentials := dict "mtls-ca" "ca.pem" "mtls-certificate" "reader.pem" "mtls-key" "reader-key.pem" }}
 {{- if .Values.trustedNetwork }}
 {{- $credentials = dict "token-file" "reader.token" }}
@@ -23,11 +26,14 @@ spec:
       {{- include "blockring.network" . | nindent 6 }}
       serviceAccountName: {{ .Release.Name }}-mount
       containers:
-        - name: mount
-          {{- include "blockring.image" . | nindent 10 }}
+        {{- range $name, $directory := $mounts }}
+        {{- $isWritable := eq $name "writable-mount" }}
+        {{- $fileCache := ternary nil $fileCache $isWritable }}
+        - name: {{ $name }}
+          {{- include "blockring.image" $ | nindent 10 }}
           command: [bash, /etc/chart/lifecycle.sh, mount, {{ $directory }}]
           args:
-            - --node={{ include "blockring.host" . }}
+            - --node={{ include "blockring.host" $ }}
             - --wait=10m
             {{- range $option, $file := $credentials }}
             - --{{ $option }}=/etc/blockring/{{ $file }}
@@ -36,32 +42,43 @@ spec:
             - --file-cache-dir=/file-cache
             - --file-cache-size={{ .size }}
             {{- end }}
-            {{- range .Values.mount.options }}
+            {{- if $isWritable }}
+            - --writable
+            - --mode=0666
+            - --staging-dir={{ $writable.stagingDir }}/{{ include "blockring.uniqueName" $ }}.staging
+            - --write-token-file=/etc/writer/writer.token
+            {{- end }}
+            {{- range ternary $writable.options $.Values.mount.options $isWritable }}
             - {{ quote . }}
             {{- end }}
           env:
             - {name: SERVER, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
-            - {name: ZONE_LABEL, value: {{ quote .Values.zoneLabel }}}
-            - {name: HOST_GROUP, value: {{ .Values.mount.hostGroup | default 0 | int64 | quote }}}
+            - {name: ZONE_LABEL, value: {{ quote $.Values.zoneLabel }}}
+            - {name: HOST_GROUP, value: {{ ternary 0 $.Values.mount.hostGroup $isWritable | default 0 | int64 | quote }}}
           # There is no liveness probe: the supervisor restarts the daemon, and open files survive that.
           readinessProbe:
             exec:
               command: [sh, -c, "stat -f -c %T {{ $directory }} | grep -q fuse"]
             timeoutSeconds: 5
           securityContext: {privileged: true, runAsUser: 0, runAsGroup: 0}
-          resources: {{ toJson .Values.mount.resources }}
+          resources: {{ toJson $.Values.mount.resources }}
           volumeMounts:
             - {name: chart, mountPath: /etc/chart}
             - {name: credentials, mountPath: /etc/blockring}
-            - {name: tmp, mountPath: /tmp}
+            - {name: {{ if $isWritable }}writable-{{ end }}tmp, mountPath: /tmp}
             # The server's node sends its blocks without encryption through a socket there.
             - {name: run, mountPath: /run/blockring, readOnly: true}
-            - {name: host, mountPath: {{ .Values.mount.hostPath }}, mountPropagation: Bidirectional}
+            - {name: host, mountPath: {{ $.Values.mount.hostPath }}, mountPropagation: Bidirectional}
             # The mount sets the kernel's read-ahead there. A pod's own /sys can be read-only.
             - {name: bdi, mountPath: /sys/devices/virtual/bdi}
-            {{- if $fileCache }}
-            - {name: file-cache, mountPath: /file-cache, subPath: {{ include "blockring.uniqueName" . }}.mount}
+            {{- if $isWritable }}
+            - {name: writer, mountPath: /etc/writer}
+            - {name: staging, mountPath: {{ $writable.stagingDir }}}
             {{- end }}
+            {{- if $fileCache }}
+            - {name: file-cache, mountPath: /file-cache, subPath: {{ include "blockring.uniqueName" $ }}.mount}
+            {{- end }}
+        {{- end }}
       volumes:
         - {name: chart, configMap: {name: {{ .Release.Name }}-node}}
         - name: credentials
@@ -76,6 +93,11 @@ spec:
         - {name: run, hostPath: {path: /run/blockring.{{ include "blockring.uniqueName" . }}, type: DirectoryOrCreate}}
         - {name: host, hostPath: {path: {{ .Values.mount.hostPath }}, type: DirectoryOrCreate}}
         - {name: bdi, hostPath: {path: /sys/devices/virtual/bdi, type: Directory}}
+        {{- if $writable.enabled }}
+        - {name: writable-tmp, emptyDir: {}}
+        - {name: writer, secret: {secretName: {{ .Values.secretName }}, defaultMode: 0400, items: [{key: writer.token, path: writer.token}]}}
+        - {name: staging, hostPath: {path: {{ $writable.stagingDir }}, type: DirectoryOrCreate}}
+        {{- end }}
         {{- with $fileCache }}
         - {name: file-cache, hostPath: {path: {{ .path }}, type: Directory}}
         {{- end }}

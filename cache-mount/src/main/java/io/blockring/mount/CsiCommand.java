@@ -1,10 +1,13 @@
 package io.blockring.mount;
 
+import io.blockring.client.credentials.SecretFile;
 import io.blockring.mount.csi.CsiPlugin;
+import io.blockring.mount.kernel.MountPoint;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -13,7 +16,7 @@ import picocli.CommandLine.Parameters;
     name = "csi",
     description = {
       "Runs the CSI node plugin " + CsiPlugin.NAME + " and registers it with the kubelet.",
-      "The plugin gives pods folders of this host's mount, read-only."
+      "The plugin gives pods folders of this host's mount, read-only unless --writable-mount."
     },
     footerHeading = "%nExamples:%n",
     footer = "  cachectl csi /mnt/blockring/files --node-name gpu-01")
@@ -34,12 +37,21 @@ final class CsiCommand implements Callable<Integer> {
       description = "The kubelet's --root-dir. Default: ${DEFAULT-VALUE}.")
   private Path kubelet = Path.of("/var/lib/kubelet");
 
+  @Option(
+      names = "--writable-mount",
+      paramLabel = "DIRECTORY",
+      description =
+          "Where the host's second, writable mount is or will be. Only PersistentVolumes that ask for it get its folders.")
+  private @Nullable Path writable;
+
   @Override
   public Integer call() throws MountFailure, IOException, InterruptedException {
     Path socket = kubelet.resolve("plugins_registry", CsiPlugin.NAME + ".sock");
+    MountPoint readOnlyHost = Target.of(directory).point();
+    MountPoint writableHost = writableHost();
     CsiPlugin plugin;
     try {
-      plugin = new CsiPlugin(Target.of(directory).point(), nodeName, socket);
+      plugin = new CsiPlugin(readOnlyHost, writableHost, nodeName, socket);
     } catch (IOException e) {
       String reason = Objects.requireNonNullElse(e.getCause(), e).getMessage();
       throw new MountFailure(
@@ -51,5 +63,14 @@ final class CsiCommand implements Callable<Integer> {
     SmallHeap.start();
     String refusal = plugin.run();
     throw new MountFailure(MountFailure.UNAVAILABLE, "the kubelet refuses the plugin: " + refusal);
+  }
+
+  /** The plugin must serve readers also on a host that has never had the writable mount. */
+  private @Nullable MountPoint writableHost() throws MountFailure, IOException {
+    if (writable == null) {
+      return null;
+    }
+    SecretFile.createDirectories(writable.toAbsolutePath().resolveSibling(""));
+    return Target.of(writable).point();
   }
 }

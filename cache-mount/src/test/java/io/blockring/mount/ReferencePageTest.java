@@ -14,7 +14,7 @@ class ReferencePageTest {
   private static final Path PAGE = Path.of("../docs/reference/cachectl-mount.md");
   private static final String INTRODUCTION =
       """
-      # cachectl mount, cachectl umount, cachectl csi
+      # cachectl mount, cachectl umount, cachectl journal, cachectl csi
 
       Written by a test from the commands themselves:
       `./mvnw -pl cache-mount -am test -Dtest=ReferencePageTest -Dsurefire.failIfNoSpecifiedTests=false -Dreference=write`.

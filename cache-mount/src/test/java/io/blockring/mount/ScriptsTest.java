@@ -54,10 +54,14 @@ class ScriptsTest {
     String options = "rw,_netdev,x-systemd.after=a,allow_other,node=a,node=b:1,gid=7,mode=0440";
     assertThat(run("sh", helper, "blockring:/models", "/mnt", "-n", "-o", options)).isZero();
     assertThat(run("sh", helper, "blockring:/models", "/mnt", "-o", "noexec")).isEqualTo(1);
+    String saving = "rw,writable,node=a,staging-dir=/ssd,write-token-file=/token";
+    assertThat(run("sh", helper, "blockring:/out", "/mnt", "-o", saving)).isZero();
+    assertThat(run("sh", helper, "blockring:/out", "/mnt", "-o", "ro,writable")).isEqualTo(1);
     assertThat(calls())
         .containsExactly(
-            "mount --allow-other --node=a --node=b:1 --gid=7 --mode=0440 /models /mnt");
-    Mount.commandLine().parseArgs(calls().getFirst().split(" "));
+            "mount --allow-other --node=a --node=b:1 --gid=7 --mode=0440 /models /mnt",
+            "mount --writable --node=a --staging-dir=/ssd --write-token-file=/token /out /mnt");
+    calls().forEach(call -> Mount.commandLine().parseArgs(call.split(" ")));
   }
 
   private int supervise(String daemon) throws Exception {

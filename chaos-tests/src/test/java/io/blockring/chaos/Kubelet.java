@@ -7,6 +7,7 @@ import io.blockring.demo.Await;
 import io.blockring.wire.csi.NodeGrpc;
 import io.blockring.wire.csi.NodePublishVolumeRequest;
 import io.blockring.wire.csi.NodeUnpublishVolumeRequest;
+import io.blockring.wire.csi.VolumeCapability.AccessMode.Mode;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -54,11 +55,31 @@ final class Kubelet implements AutoCloseable {
   }
 
   void publish(String pod, String path) throws IOException {
+    publish(
+        pod,
+        path,
+        request -> request.getVolumeCapabilityBuilder().getMountBuilder().addMountFlags("ro"));
+  }
+
+  /** Publishes a volume with the attribute {@code writable}. */
+  void publishWritable(String pod, String path, Mode mode, boolean isReadOnly) throws IOException {
+    publish(
+        pod,
+        path,
+        request -> {
+          request.putVolumeContext("writable", "true").setReadonly(isReadOnly);
+          request.getVolumeCapabilityBuilder().getAccessModeBuilder().setMode(mode);
+        });
+  }
+
+  private void publish(String pod, String path, Consumer<NodePublishVolumeRequest.Builder> more)
+      throws IOException {
     Path note = Files.createDirectories(volume(pod).getParent()).resolve("vol_data.json");
     Files.writeString(note, "{\"driverName\":\"csi.blockring.io\"}");
     var request = NodePublishVolumeRequest.newBuilder().setVolumeId(pod);
     request.setTargetPath(volume(pod).toString()).putVolumeContext("path", path);
-    request.getVolumeCapabilityBuilder().getMountBuilder().addMountFlags("ro");
+    request.getVolumeCapabilityBuilder().getMountBuilder();
+    more.accept(request);
     call(node -> node.nodePublishVolume(request.build()));
   }
 
@@ -88,6 +109,7 @@ final class Kubelet implements AutoCloseable {
   private Process startPlugin() throws Exception {
     List<String> command = new ArrayList<>(MountedDirectory.javaCommand());
     command.addAll(List.of("csi", "" + host(), "--node-name=gpu-01", "--kubelet-dir=" + root));
+    command.add("--writable-mount=" + root.resolve("writable/files"));
     Path log = root.resolve("plugin.log");
     Process started = new ProcessBuilder(command).redirectError(log.toFile()).start();
     Await.until(

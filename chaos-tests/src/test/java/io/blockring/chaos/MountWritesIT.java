@@ -16,6 +16,7 @@ import io.blockring.demo.OriginFault;
 import io.blockring.demo.OriginRequest;
 import io.blockring.demo.OriginTraffic;
 import io.blockring.demo.SampleFile;
+import io.blockring.wire.csi.VolumeCapability.AccessMode.Mode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -154,6 +155,43 @@ class MountWritesIT {
 
     assertLarge(there.path("cached"));
     assertThat(stage.settledTraffic().since(before).bytes(OriginRequest.Operation.GET)).isZero();
+  }
+
+  @Test
+  void a_pod_writes_only_to_a_persistent_volume_that_asks_for_it() throws Exception {
+    String path = "/models/team/csi";
+    Files.createDirectory(here.path("csi"));
+    String bind = "mount --bind --make-private '%s' $0/%s";
+    try (Kubelet kubelet = new Kubelet(Files.createDirectory(home.resolve("kubelet")))) {
+      kubelet.shell(bind.formatted(here.path(""), "host"));
+      assertThatThrownBy(() -> kubelet.publish("reader", path))
+          .hasMessageContaining("must be read-only");
+      kubelet.shell("umount $0/host && mkdir $0/writable/files");
+      kubelet.shell(bind.formatted(here.path(""), "writable/files"));
+      try (var _ = MountedDirectory.mount("/", kubelet.host(), stage.node(1))) {
+        // The kubelet gives this mode to every inline volume.
+        assertThatThrownBy(
+                () -> kubelet.publishWritable("inline", path, Mode.SINGLE_NODE_WRITER, false))
+            .hasMessageContaining("PERMISSION_DENIED");
+        kubelet.publishWritable("reader", path, Mode.MULTI_NODE_MULTI_WRITER, true);
+        kubelet.publishWritable("writer", path, Mode.MULTI_NODE_MULTI_WRITER, false);
+        Path reader = kubelet.startContainer("reader");
+        Path writer = kubelet.startContainer("writer");
+
+        // The writable mount is replaced. Only the writer's volume may follow it.
+        kubelet.shell(bind.formatted(there.path(""), "writable/files"));
+        Object device = Files.getAttribute(there.path(""), "unix:dev");
+        await(
+            "the volume is repaired", () -> Files.getAttribute(writer, "unix:dev").equals(device));
+        Files.writeString(writer.resolve("saved"), "by a pod");
+
+        assertThat(reader.resolve("saved")).hasContent("by a pod");
+        assertThatThrownBy(() -> Files.delete(reader.resolve("saved")))
+            .hasMessageContaining("Read-only file system");
+        assertThatThrownBy(() -> kubelet.publish("writer", path))
+            .hasMessageContaining("ALREADY_EXISTS");
+      }
+    }
   }
 
   @Test

@@ -112,6 +112,34 @@ class HelmChartIT {
   }
 
   @Test
+  void only_a_second_mount_writes_and_the_host_group_does_not_reach_it() throws Exception {
+    assumeInstalled("helm");
+    assertThat(run(0, TEMPLATE)).doesNotContain("--writable", "writer.token", "staging");
+    Map<String, String> containers = new HashMap<>();
+    String values =
+        "--set mount.writable.enabled=true,mount.hostGroup=7,mount.options={--mode=0440}";
+    for (Object document : new Yaml().loadAll(run(0, TEMPLATE + values))) {
+      JsonNode object = new ObjectMapper().valueToTree(document);
+      object
+          .at("/spec/template/spec/containers")
+          .forEach(one -> containers.put(one.path("name").asText(), one.toString()));
+    }
+    String group = "\"HOST_GROUP\",\"value\":\"%d\"";
+    assertThat(containers.get("mount"))
+        .contains(group.formatted(7), "--mode=0440", "--file-cache-dir")
+        .doesNotContain("writ");
+    assertThat(containers.get("writable-mount"))
+        .contains(
+            group.formatted(0),
+            "/mnt/blockring/writable/files",
+            "--writable",
+            "--write-token-file",
+            "--staging-dir=/var/lib/blockring-staging/blockring.cache.staging")
+        .doesNotContain("--mode=0440", "file-cache");
+    assertThat(containers.get("csi")).contains("--writable-mount=/mnt/blockring/writable/files");
+  }
+
+  @Test
   void wrong_values_are_refused_by_name() throws Exception {
     assumeInstalled("helm");
     assertThat(run(1, TEMPLATE + "--set mount.enable=true,stateDir=here"))
@@ -128,7 +156,9 @@ class HelmChartIT {
         "KUBERNETES_SCHEMAS names no folder of schemas; .ci/run sets it");
     init("--disks /nvme");
     String typo = "{apiVersion: v1, kind: Service, metadata: {name: planted}, spec: {prots: []}}";
-    Files.writeString(work.resolve("all.yaml"), run(0, TEMPLATE + FROM_INIT) + "\n---\n" + typo);
+    Files.writeString(
+        work.resolve("all.yaml"),
+        run(0, TEMPLATE + FROM_INIT + "--set mount.writable.enabled=true") + "\n---\n" + typo);
     // Kubernetes has no schema of a ServiceMonitor.
     String command =
         """
@@ -178,6 +208,10 @@ class HelmChartIT {
     assertThat(lifecycle("mount " + host.resolve("files"), "a", "label zone=z"))
         .contains("--allow-other");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(host)))
+        .isEqualTo("rwx------");
+    lifecycle("mount " + host.resolve("writable/files"), "a", "label zone=z");
+    assertThat(
+            PosixFilePermissions.toString(Files.getPosixFilePermissions(host.resolve("writable"))))
         .isEqualTo("rwx------");
     hostGroup = "$(id -g | sed s/^0$/1/)"; // Only root may choose a group that it is not in.
     lifecycle("mount " + host.resolve("files"), "a", "label zone=z");

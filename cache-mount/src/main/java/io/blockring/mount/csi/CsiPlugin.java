@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,11 +44,13 @@ public final class CsiPlugin implements AutoCloseable {
   /**
    * Begins to listen, in place of an earlier plugin. Only this user may connect.
    *
-   * @param host where the host's mount is or will be
+   * @param host where the host's read-only mount is or will be
+   * @param writableHost the same for its writable mount; null when no pod may write
    * @throws IOException when the socket cannot be made
    */
-  public CsiPlugin(MountPoint host, String nodeName, Path socket) throws IOException {
-    this.volumes = new CsiVolumes(host);
+  public CsiPlugin(MountPoint host, @Nullable MountPoint writableHost, String nodeName, Path socket)
+      throws IOException {
+    this.volumes = new CsiVolumes(host, writableHost);
     this.socket = socket;
     Files.deleteIfExists(socket);
     this.server =

@@ -13,17 +13,21 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The CSI volumes of this host's pods: volumes in Kubernetes' sense, not Blockring's. Each is a
- * bind mount, and read-only because the host's mount is. The kernel's table of mounts is the only
+ * bind mount of the host's read-only mount or of its writable one. A read-only flag on the bind
+ * would not propagate out of the plugin's container. The kernel's table of mounts is the only
  * record of them. Safe for many threads.
  */
 final class CsiVolumes {
@@ -32,8 +36,10 @@ final class CsiVolumes {
   /** A look-up in a mount that hangs cannot be broken off, and keeps its thread. */
   static final int MAX_LOOKUPS = 32;
 
-  private final MountPoint host;
-  private final Semaphore lookups = new Semaphore(MAX_LOOKUPS);
+  /** One of the host's mounts. If it hangs, it does not use up the look-ups of the other. */
+  private record Host(MountPoint point, boolean isWritable, Semaphore lookups) {}
+
+  private final List<Host> hosts = new ArrayList<>();
   private final Set<MountPoint> changing = ConcurrentHashMap.newKeySet();
 
   /**
@@ -41,13 +47,25 @@ final class CsiVolumes {
    */
   private final Set<Mounted> reported = new HashSet<>();
 
-  CsiVolumes(MountPoint host) {
-    this.host = host;
+  CsiVolumes(MountPoint readOnly, @Nullable MountPoint writable) {
+    hosts.add(new Host(readOnly, false, new Semaphore(MAX_LOOKUPS)));
+    if (writable != null) {
+      hosts.add(new Host(writable, true, new Semaphore(MAX_LOOKUPS)));
+    }
   }
 
   /** Shows a path of the cluster at a directory. Harmless when the directory shows it already. */
-  void publish(Path path, Path directory) throws IOException, StatusException {
-    Path folder = lookUp(path);
+  void publish(Path path, Path directory, boolean isWritable) throws IOException, StatusException {
+    Host host =
+        hosts.stream()
+            .filter(one -> one.isWritable() == isWritable)
+            .findAny()
+            .orElseThrow(
+                () ->
+                    failure(
+                        Status.FAILED_PRECONDITION,
+                        "this host has no writable mount: set mount.writable.enabled in the chart, or --writable-mount"));
+    Path folder = lookUp(host, path);
     MountPoint volume = pointAt(directory);
     change(
         volume,
@@ -58,12 +76,12 @@ final class CsiVolumes {
           Mounted before = volume.mounted();
           if (before == null) {
             Files.createDirectories(volume.target());
-          } else if (!before.shows(path)) {
+          } else if (!before.shows(path) || before.isWritable() != isWritable) {
             throw failure(Status.ALREADY_EXISTS, directory + " has another mount than " + path);
-          } else if (before.device().equals(host.device())) {
+          } else if (before.device().equals(host.point().device())) {
             return;
           }
-          bind(path, folder, volume);
+          bind(host, path, folder, volume);
         });
   }
 
@@ -92,14 +110,21 @@ final class CsiVolumes {
   void repair() throws IOException {
     Map<String, Mounted> table = MountPoint.table();
     reported.retainAll(table.values());
-    Mounted current = table.get(host.target().toString());
+    hosts.forEach(host -> repair(host, table));
+  }
+
+  private void repair(Host host, Map<String, Mounted> table) {
+    Mounted current = table.get(host.point().target().toString());
     if (current == null || !current.isOurs()) {
       return;
     }
     for (Mounted old : table.values()) {
       try {
-        if (old.isOurs() && !old.device().equals(current.device()) && isOfThisDriver(old)) {
-          repair(old);
+        if (old.isOurs()
+            && old.isWritable() == host.isWritable()
+            && !old.device().equals(current.device())
+            && isOfThisDriver(old)) {
+          repair(host, old);
         }
       } catch (IOException | StatusException e) {
         if (reported.add(old)) {
@@ -109,14 +134,14 @@ final class CsiVolumes {
     }
   }
 
-  private void repair(Mounted old) throws IOException, StatusException {
-    Path folder = lookUp(old.path());
+  private void repair(Host host, Mounted old) throws IOException, StatusException {
+    Path folder = lookUp(host, old.path());
     MountPoint volume = new MountPoint(Path.of(old.target()));
     change(
         volume,
         () -> {
           if (old.equals(volume.mounted())) {
-            bind(old.path(), folder, volume);
+            bind(host, old.path(), folder, volume);
           }
         });
   }
@@ -130,22 +155,29 @@ final class CsiVolumes {
   }
 
   /** Returns the folder in the host's mount that has a path of the cluster. */
-  private Path lookUp(Path path) throws IOException, StatusException {
-    Mounted mounted = host.mounted();
+  private static Path lookUp(Host host, Path path) throws IOException, StatusException {
+    Mounted mounted = host.point().mounted();
     if (mounted == null || !mounted.isOurs()) {
-      throw unavailable("is absent");
+      throw unavailable(host, "is absent");
     }
     if (!path.startsWith(mounted.path())) {
       throw failure(Status.NOT_FOUND, "this host mounts only " + mounted.path() + ", not " + path);
     }
-    if (!lookups.tryAcquire()) {
-      throw unavailable("has not answered " + MAX_LOOKUPS + " look-ups yet");
+    if (!host.lookups().tryAcquire()) {
+      throw unavailable(host, "has not answered " + MAX_LOOKUPS + " look-ups yet");
     }
     try {
-      if (host.ask() != MountPoint.State.ALIVE) {
-        throw unavailable("is dead");
+      if (host.point().ask() != MountPoint.State.ALIVE) {
+        throw unavailable(host, "is dead");
       }
-      Path folder = host.target().resolve(mounted.path().relativize(path));
+      if (mounted.isWritable() != host.isWritable()) {
+        throw unavailable(
+            host,
+            host.isWritable()
+                ? "is read-only, but must be writable"
+                : "is writable, but must be read-only");
+      }
+      Path folder = host.point().target().resolve(mounted.path().relativize(path));
       if (!Files.readAttributes(folder, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
           .isDirectory()) {
         throw failure(Status.INVALID_ARGUMENT, "path is '" + path + "', but must be a folder");
@@ -154,7 +186,7 @@ final class CsiVolumes {
     } catch (NoSuchFileException e) {
       throw failure(Status.NOT_FOUND, "the cluster has no folder " + path);
     } finally {
-      lookups.release();
+      host.lookups().release();
     }
   }
 
@@ -162,7 +194,8 @@ final class CsiVolumes {
    * Leaves an old mount below the new one, because the new one propagates into containers through
    * it.
    */
-  private void bind(Path path, Path folder, MountPoint volume) throws IOException, StatusException {
+  private static void bind(Host host, Path path, Path folder, MountPoint volume)
+      throws IOException, StatusException {
     try {
       volume.bind(folder);
     } catch (SystemCallException e) {
@@ -176,9 +209,9 @@ final class CsiVolumes {
     }
     // The host's mount may have gone since the look-up, or another file system covers the folder.
     Mounted bound = volume.mounted();
-    if (bound == null || !bound.shows(path)) {
+    if (bound == null || !bound.shows(path) || bound.isWritable() != host.isWritable()) {
       volume.detach();
-      throw unavailable("does not serve " + folder);
+      throw unavailable(host, "does not serve " + folder);
     }
     log.info("bound {} at {}", path, volume.target());
   }
@@ -214,11 +247,11 @@ final class CsiVolumes {
     }
   }
 
-  private StatusException unavailable(String trouble) {
+  private static StatusException unavailable(Host host, String trouble) {
     return failure(
         Status.UNAVAILABLE,
         "the Blockring mount at %s %s; see the log of cachectl mount on this host"
-            .formatted(host.target(), trouble));
+            .formatted(host.point().target(), trouble));
   }
 
   private static StatusException failure(Status status, String message) {

@@ -5,6 +5,8 @@ import io.blockring.wire.csi.NodeGetInfoResponse;
 import io.blockring.wire.csi.NodeGrpc;
 import io.blockring.wire.csi.NodePublishVolumeRequest;
 import io.blockring.wire.csi.NodeUnpublishVolumeRequest;
+import io.blockring.wire.csi.VolumeCapability;
+import io.blockring.wire.csi.VolumeCapability.AccessMode.Mode;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
@@ -41,14 +43,40 @@ final class NodeService extends NodeGrpc.NodeImplBase {
       }
       for (String name : request.getVolumeContextMap().keySet()) {
         boolean isOfKubernetes = name.contains("/");
-        require(name.equals("path") || isOfKubernetes, "a volume attribute", name, "path");
+        require(
+            name.matches("path|writable") || isOfKubernetes,
+            "a volume attribute",
+            name,
+            "path or writable");
       }
       String path = request.getVolumeContextOrDefault("path", "");
-      volumes.publish(path("the volume attribute path", path), target);
+      volumes.publish(path("the volume attribute path", path), target, isWritable(request));
       CsiPlugin.send(reply, Empty.getDefaultInstance());
     } catch (IOException | StatusException e) {
       fail(reply, e);
     }
+  }
+
+  /**
+   * Only a PersistentVolume, which the operator writes, may write. A pod's author chooses all
+   * attributes of an inline volume, but not its access mode: the kubelet makes it ReadWriteOnce.
+   */
+  private static boolean isWritable(NodePublishVolumeRequest request) throws StatusException {
+    String asked = request.getVolumeContextOrDefault("writable", "false");
+    require(asked.matches("true|false"), "the volume attribute writable", asked, "true or false");
+    VolumeCapability capability = request.getVolumeCapability();
+    if (asked.equals("false")
+        || request.getReadonly()
+        || capability.getMount().getMountFlagsList().contains("ro")) {
+      return false;
+    }
+    if (capability.getAccessMode().getMode() != Mode.MULTI_NODE_MULTI_WRITER) {
+      throw Status.PERMISSION_DENIED
+          .withDescription(
+              "only a PersistentVolume whose first access mode is ReadWriteMany can be writable")
+          .asException();
+    }
+    return true;
   }
 
   @Override

@@ -34,8 +34,10 @@ public record MountPoint(Path target) {
    * @param device {@code major:minor}
    * @param root the folder of the file system that a bind mount shows; otherwise {@code /}
    * @param source what was mounted, as {@code blockring:/models}
+   * @param isWritable whether the file system takes writes, whatever the flags of a bind mount say
    */
-  public record Mounted(String device, String root, String target, String type, String source) {
+  public record Mounted(
+      String device, String root, String target, String type, String source, boolean isWritable) {
     public boolean isOurs() {
       return type.equals(TYPE);
     }
@@ -159,7 +161,8 @@ public record MountPoint(Path target) {
         unescape(fields[3]),
         unescape(fields[4]),
         fields[hyphen + 1],
-        unescape(fields[hyphen + 2]));
+        unescape(fields[hyphen + 2]),
+        fields[hyphen + 3].startsWith("rw"));
   }
 
   /** The kernel writes space, tab, newline and backslash in octal. */

@@ -152,7 +152,8 @@ class ProtocolTest {
     MountPoint.Mounted mounted = MountPoint.table(table).get("/mnt/a b");
     assertThat(mounted)
         .isEqualTo(
-            new MountPoint.Mounted("0:52", "/", "/mnt/a b", "fuse.blockring", "blockring:/models"));
+            new MountPoint.Mounted(
+                "0:52", "/", "/mnt/a b", "fuse.blockring", "blockring:/models", false));
     assertThat(MountPoint.table(table).get("/mnt/a")).isNull();
   }
 }

@@ -32,6 +32,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "  cachectl --address gpu-01,gpu-02 nodes",
       "",
       "cachectl serve starts a node, and cachectl mount mounts files as a directory (umount ends it).",
+      "cachectl journal shows the files that a writable mount could not save.",
       "cachectl csi gives folders of such a directory to the pods of Kubernetes.",
       "In the source tree, ./cachectl demo starts a sample cluster. Each has its own --help.",
       "Which cluster: --address, else --context, else CACHECTL_ADDRESS, else CACHECTL_CONTEXT,",

@@ -28,6 +28,8 @@ final class OtherPrograms {
           List.of("PATH", "DIR"),
           "umount",
           List.of("DIR"),
+          "journal",
+          List.of("DIR"),
           "csi",
           List.of("DIR"));
 
