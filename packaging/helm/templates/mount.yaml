@@ -25,6 +25,10 @@ spec:
       {{- include "blockring.pod" . | nindent 6 }}
       {{- include "blockring.network" . | nindent 6 }}
       serviceAccountName: {{ .Release.Name }}-mount
+      {{- if $writable.enabled }}
+      # The mount must tell a pod's writer from its child, whose close would otherwise commit half a file.
+      hostPID: true
+      {{- end }}
       containers:
         {{- range $name, $directory := $mounts }}
         {{- $isWritable := eq $name "writable-mount" }}

@@ -114,11 +114,13 @@ class HelmChartIT {
   @Test
   void only_a_second_mount_writes_and_the_host_group_does_not_reach_it() throws Exception {
     assumeInstalled("helm");
-    assertThat(run(0, TEMPLATE)).doesNotContain("--writable", "writer.token", "staging");
+    assertThat(run(0, TEMPLATE)).doesNotContain("--writable", "writer.token", "staging", "hostPID");
     Map<String, String> containers = new HashMap<>();
     String values =
         "--set mount.writable.enabled=true,mount.hostGroup=7,mount.options={--mode=0440}";
-    for (Object document : new Yaml().loadAll(run(0, TEMPLATE + values))) {
+    String rendered = run(0, TEMPLATE + values);
+    assertThat(rendered).containsOnlyOnce("hostPID: true");
+    for (Object document : new Yaml().loadAll(rendered)) {
       JsonNode object = new ObjectMapper().valueToTree(document);
       object
           .at("/spec/template/spec/containers")
