@@ -101,6 +101,13 @@ public final class GeneratedBucket implements CountedBucket {
     Reply write(Write write) throws IOException, InterruptedException;
   }
 
+  /** Reads the body of a write from its connection, and answers it. */
+  @FunctionalInterface
+  interface Receiver {
+    void receive(String key, HttpHead head, HttpInput in, OutputStream out)
+        throws IOException, InterruptedException;
+  }
+
   private final String name;
 
   private final NavigableMap<String, SampleFile> files =
@@ -111,6 +118,7 @@ public final class GeneratedBucket implements CountedBucket {
   private volatile Bodies bodies = this::body;
   private volatile Contents contents = key -> files.tailMap(key, true).values().iterator();
   private volatile Function<SampleFile, List<String>> metadata = _ -> List.of();
+  private volatile Receiver receiver = this::write;
   private volatile Hold hold = () -> {};
   private volatile Writer writer = _ -> new Reply("501 Not Implemented", "", "");
 
@@ -178,6 +186,12 @@ public final class GeneratedBucket implements CountedBucket {
   public void takeWrites(Writer next, Function<SampleFile, List<String>> metadataOf) {
     metadata = metadataOf;
     writer = next;
+  }
+
+  /** Like {@link #takeWrites}, for bodies that must not be held in memory. */
+  void receiveWrites(Receiver next, Function<SampleFile, List<String>> metadataOf) {
+    metadata = metadataOf;
+    receiver = next;
   }
 
   @Override
@@ -258,7 +272,7 @@ public final class GeneratedBucket implements CountedBucket {
           // s3fs begins with a GET of the bucket itself, and reads only its status.
           case "GET" ->
               head(out, request.target().contains("?") ? "501 Not Implemented" : "200 OK", 0, "");
-          default -> write(key, head, in, out);
+          default -> receiver.receive(key, head, in, out);
         }
       }
     }
@@ -291,7 +305,7 @@ public final class GeneratedBucket implements CountedBucket {
     out.write(document);
   }
 
-  private @Nullable SampleFile find(String key) {
+  @Nullable SampleFile find(String key) {
     Iterator<SampleFile> following = contents.from(key);
     SampleFile first = following.hasNext() ? following.next() : null;
     return first != null && first.path().equals(key) ? first : null;
@@ -447,14 +461,14 @@ public final class GeneratedBucket implements CountedBucket {
     return "\"" + HexFormat.of().formatHex(first.array()) + "-1\"";
   }
 
-  private static void head(OutputStream out, String status, long length, String headers)
+  static void head(OutputStream out, String status, long length, String headers)
       throws IOException {
     String head = "HTTP/1.1 " + status + "\r\nContent-Length: " + length + "\r\n" + headers;
     out.write((head + "x-amz-request-id: GENERATED\r\n\r\n").getBytes(StandardCharsets.ISO_8859_1));
   }
 
   /** The parameters of a request's target that have a value. */
-  private static Map<String, String> query(String target) {
+  static Map<String, String> query(String target) {
     Map<String, String> query = new HashMap<>();
     for (String one : target.substring(target.indexOf('?') + 1).split("&", -1)) {
       String[] pair = one.split("=", 2);

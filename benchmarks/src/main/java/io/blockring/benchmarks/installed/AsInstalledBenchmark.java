@@ -1,6 +1,7 @@
 package io.blockring.benchmarks.installed;
 
 import io.blockring.benchmarks.Goal;
+import io.blockring.benchmarks.Spread;
 import io.blockring.benchmarks.restart.SparseStore;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
@@ -10,6 +11,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
+import io.blockring.demo.CountedWrites;
 import io.blockring.demo.Programs;
 import java.io.EOFException;
 import java.io.IOException;
@@ -19,12 +21,15 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.StringJoiner;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -66,6 +71,7 @@ public final class AsInstalledBenchmark {
           case "flight" -> rows.blocksInFlight();
           case "stop" -> rows.readersThatStop();
           case "cold" -> rows.coldStream();
+          case "save" -> rows.save();
           case "tls" -> rows.warmClusterWithTls();
           case "ssd" -> rows.objectFromSsd();
           case "start" -> {
@@ -196,8 +202,7 @@ public final class AsInstalledBenchmark {
         "s3fs %s DIRECTORY -f -o ro,url=%s,use_path_request_style,public_bucket=1"
                 .formatted(DistantBucket.NAME, bucket.endpoint())
             + ",use_cache=CACHE,kernel_cache,parallel_count=8");
-    if (Programs.run("sh", "-c", "command -v juicefs || true").isBlank()) {
-      System.out.println("juicefs is not installed and is left out");
+    if (!hasJuicefs()) {
       return peers;
     }
     String load =
@@ -219,6 +224,102 @@ public final class AsInstalledBenchmark {
             + " --bucket %s --cache-dir CACHE sqlite3://%s/juicefs.db DIRECTORY"
                 .formatted(url, folder));
     return peers;
+  }
+
+  private static boolean hasJuicefs() throws IOException {
+    boolean isInstalled = !Programs.run("sh", "-c", "command -v juicefs || true").isBlank();
+    if (!isInstalled) {
+      System.out.println("juicefs is not installed and is left out");
+    }
+    return isInstalled;
+  }
+
+  private void save() throws Exception {
+    try (Installation lone = init(Installation.DISK)) {
+      Server server = lone.first();
+      server.allowWrites();
+      Process node = lone.restart("").getFirst();
+      Server.Mount ours = server.mountWritable();
+      Map<String, String> peers = savingPeers(lone.folder());
+      Map<Server.Mount, List<Cost>> costs = new LinkedHashMap<>(Map.of(ours, new ArrayList<>()));
+      for (Map.Entry<String, String> peer : peers.entrySet()) {
+        costs.put(server.mount(peer.getKey(), peer.getValue()), new ArrayList<>());
+      }
+      List<Double> untilStored = new ArrayList<>();
+      for (int round = 0; round < ROUNDS; round++) {
+        for (Server.Mount mount : costs.keySet()) {
+          Path file = mount.directory().resolve("saved-" + mount.name() + "-" + round);
+          costs
+              .get(mount)
+              .add(
+                  mount.equals(ours)
+                      ? Cost.of(
+                          List.of(node, ours.process()), GIB, () -> untilStored.add(write(file)))
+                      : Cost.of(List.of(mount.process()), GIB, () -> write(file)));
+        }
+      }
+      List<Double> speeds = new ArrayList<>();
+      costs.forEach(
+          (mount, rounds) ->
+              speeds.add(Cost.afterFirst("save, " + mount.name(), rounds).gigabytesPerSecond()));
+      double own = speeds.removeFirst();
+      double fastest = Collections.max(speeds);
+      Spread stored = new Spread(untilStored.subList(1, ROUNDS));
+      System.out.println(
+          "save, blockring, until the bucket has the object and before it is cached: "
+              + stored.format("%.2f")
+              + " GB/s");
+      String beside = " / the best of " + peers.keySet();
+      Goal.atLeast("save, speed until close returns" + beside, own / fastest, 1);
+      Goal.atLeast("save, speed until the bucket has it" + beside, stored.median() / fastest, 1);
+    }
+  }
+
+  /** Returns the commands of the other mounts, whose close also waits for the bucket. */
+  private Map<String, String> savingPeers(Path folder) throws IOException {
+    Map<String, String> peers = new LinkedHashMap<>();
+    // Without a key, s3fs is spared the hash of each body.
+    peers.put(
+        "s3fs",
+        "s3fs %s DIRECTORY -f -o url=%s,use_path_request_style,public_bucket=1"
+                .formatted(DistantBucket.NAME, bucket.endpoint())
+            + ",use_cache=CACHE,parallel_count=16,multipart_size=16");
+    if (hasJuicefs()) {
+      String format =
+          "juicefs format --storage file --bucket $0/chunks/ --access-key any --secret-key any"
+              + " sqlite3://$0/juicefs.db jfs 2>&1";
+      Programs.run("sh", "-c", format, "" + folder);
+      peers.put(
+          "juicefs",
+          "juicefs mount --no-usage-report --no-agent --no-syslog --backup-meta 0 --storage minio"
+              + " --bucket %s/%s --cache-dir CACHE sqlite3://%s/juicefs.db DIRECTORY"
+                  .formatted(bucket.endpoint(), DistantBucket.NAME, folder));
+    }
+    return peers;
+  }
+
+  /** Writes 1 GiB in order, 1 MiB at a time. Returns the GB/s until the bucket had all of it. */
+  private double write(Path file) throws IOException {
+    byte[] random = new byte[(int) MIB];
+    new SplittableRandom(1).nextBytes(random);
+    ByteBuffer piece = ByteBuffer.allocateDirect(random.length).put(random);
+    long before = bucket.stored().bytes();
+    long start = System.nanoTime();
+    try (FileChannel out =
+        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      for (long at = 0; at < GIB; ) {
+        at += out.write(piece.clear().position((int) (at % MIB)));
+      }
+    }
+    CountedWrites.Stored stored = bucket.stored();
+    if (stored.bytes() - before < GIB) {
+      throw new IOException(
+          file
+              + " is closed, but the bucket has only "
+              + (stored.bytes() - before)
+              + " bytes of it");
+    }
+    return (double) GIB / (stored.lastNanos() - start);
   }
 
   private void warmClusterWithTls() throws Exception {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** The speed of one read, and the processor time of the programs that served it. */
+/** The speed of one read or save, and the processor time of the programs that served it. */
 record Cost(double gigabytesPerSecond, double cpuSecondsPerGigabyte) {
   private static final Duration LOOK = Duration.ofMillis(500);
   private static final int MAX_LOOKS = 30;

@@ -1,5 +1,6 @@
 package io.blockring.benchmarks.installed;
 
+import io.blockring.demo.CountedWrites;
 import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -15,13 +16,15 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.zip.CRC32C;
 
 /**
- * A bucket that answers after 40 ms and sends 90 MB/s a stream, as Amazon's S3 does. All objects
- * repeat one array of random bytes, so that the bucket leaves the processors to its readers.
+ * A bucket that answers after 40 ms and sends or takes 90 MB/s a stream, as Amazon's S3 does. All
+ * objects repeat one array of random bytes, so that the bucket leaves the processors to its
+ * readers.
  */
 final class DistantBucket implements AutoCloseable {
   static final String NAME = "bucket";
   static final String ADDRESS = "10.0.0.1";
 
+  private static final Duration DELAY = Duration.ofMillis(40);
   private static final long BYTES_PER_SECOND = 90_000_000;
   private static final int STEP_BYTES = 512 << 10;
   private static final int TRICKLE_BYTES = 1 << 10;
@@ -34,6 +37,7 @@ final class DistantBucket implements AutoCloseable {
   private record Block(String key, long index) {}
 
   private final GeneratedBucket bucket;
+  private final CountedWrites writes;
   private final byte[] content = new byte[PERIOD_BYTES];
   private final LongAdder sent = new LongAdder();
   private final Map<Thread, Block> trickling = new ConcurrentHashMap<>();
@@ -42,8 +46,9 @@ final class DistantBucket implements AutoCloseable {
   DistantBucket() throws IOException {
     new SplittableRandom(1).nextBytes(content);
     bucket = GeneratedBucket.start(NAME, InetAddress.getByName(ADDRESS));
-    bucket.answerAfter(Duration.ofMillis(40));
+    bucket.answerAfter(DELAY);
     bucket.sendBodies(this::send);
+    writes = new CountedWrites(bucket, DELAY, BYTES_PER_SECOND);
   }
 
   URI endpoint() {
@@ -68,6 +73,10 @@ final class DistantBucket implements AutoCloseable {
   /** The bytes of all bodies so far. */
   long sentBytes() {
     return sent.sum();
+  }
+
+  CountedWrites.Stored stored() {
+    return writes.stored();
   }
 
   /** Lets bodies trickle if they begin at this offset or later, so that their requests pile up. */

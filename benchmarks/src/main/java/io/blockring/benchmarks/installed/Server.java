@@ -1,10 +1,12 @@
 package io.blockring.benchmarks.installed;
 
+import io.blockring.client.credentials.SecretFile;
 import io.blockring.demo.Await;
 import io.blockring.demo.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 final class Server implements AutoCloseable {
   static final String LOCALHOST = "localhost";
 
+  private static final String WRITE_TOKEN = "the-token-of-the-benchmarks-writer";
   private static final Duration START = Duration.ofMinutes(3);
   private static final String FOLDERS =
       """
@@ -137,11 +140,33 @@ final class Server implements AutoCloseable {
 
   /** Mounts the volume with the options of {@code init}. */
   Mount mount(String javaOptions) throws IOException, InterruptedException {
+    return mountWith(javaOptions, "");
+  }
+
+  /** Makes the volume writable and adds a writer's key, as docs/operate/save.md says. */
+  void allowWrites() throws IOException {
+    Files.writeString(
+        etc().resolve("node.yaml"), "    writable: true\n", StandardOpenOption.APPEND);
+    Files.writeString(
+        etc().resolve("keys.yaml"),
+        "  saver: {role: writer, token: %s, paths: [/models]}\n".formatted(WRITE_TOKEN),
+        StandardOpenOption.APPEND);
+    SecretFile.create(etc().resolve("write.token"), WRITE_TOKEN);
+  }
+
+  /** Needs a node that has started after {@link #allowWrites}. */
+  Mount mountWritable() throws IOException, InterruptedException {
+    return mountWith(
+        "", "--writable --staging-dir=CACHE --write-token-file=/etc/blockring/write.token");
+  }
+
+  private Mount mountWith(String javaOptions, String options)
+      throws IOException, InterruptedException {
     String connection = Files.readString(etc().resolve("mount.env")).strip().split("=", 2)[1];
     return mount(
         "blockring",
-        "env BLOCKRING_JAVA_OPTIONS='%s' %s mount --foreground %s /models DIRECTORY"
-            .formatted(javaOptions, launcher, connection));
+        "env BLOCKRING_JAVA_OPTIONS='%s' %s mount --foreground %s %s /models DIRECTORY"
+            .formatted(javaOptions, launcher, connection, options));
   }
 
   /**
