@@ -145,6 +145,14 @@ def a_folder_without_a_marker_outlasts_its_last_file():
     assert os.listdir(f"{there}/implicit") == []
 
 
+def python_imports_a_module_that_it_has_just_written():
+    sys.dont_write_bytecode = True
+    sys.path.insert(0, here)
+    for name in ["first", "second", "third"]:
+        save(f"{name}.py", b"")
+        __import__(name)
+
+
 def refusals_have_their_errors():
     save("file", b"x")
     fails(errno.EPERM, os.symlink, "file", "link")

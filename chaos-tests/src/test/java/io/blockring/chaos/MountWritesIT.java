@@ -126,6 +126,7 @@ class MountWritesIT {
         "files_and_folders_are_renamed",
         "names_are_removed",
         "a_folder_without_a_marker_outlasts_its_last_file",
+        "python_imports_a_module_that_it_has_just_written",
         "refusals_have_their_errors",
         "tools_of_a_user_without_root_work"
       })

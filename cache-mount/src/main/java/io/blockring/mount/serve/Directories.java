@@ -259,6 +259,11 @@ final class Directories {
     return scope == null ? times.cached(directory) : times.current(directory, scope);
   }
 
+  /** Moves the time of a folder whose names are about to change. */
+  void moveTime(Inode.Directory directory) {
+    times.change(directory);
+  }
+
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {
     Inode inode = kept.present(parent, child, valid);
     return entry(inode, inode instanceof Inode.Directory folder ? times.last(folder) : null, valid);

@@ -171,7 +171,7 @@ public final class FileSystem {
     }
     switch (request) {
       case FuseRequest.Create asked -> {
-        Inode.Directory parent = directory(asked);
+        Inode.Directory parent = changing(asked.header().inode());
         String key = NameChanges.key(parent, asked.name());
         writes.create(lookups.volume(parent.volume()), key, asked, pending);
       }
@@ -182,7 +182,7 @@ public final class FileSystem {
         directories.answerAttributes(inode(asked), pending, scope());
       }
       case FuseRequest.MakeDirectory asked -> {
-        names.makeDirectory(directory(asked), asked);
+        names.makeDirectory(changing(asked.header().inode()), asked);
         var made = new Children.Child(Objects.requireNonNull(asked.name()), null);
         directories.answer(
             directory(asked),
@@ -191,11 +191,13 @@ public final class FileSystem {
             pending,
             scope());
       }
-      case FuseRequest.Unlink asked -> names.unlink(directory(asked), asked, scope());
+      case FuseRequest.Unlink asked ->
+          names.unlink(changing(asked.header().inode()), asked, scope());
       case FuseRequest.RemoveDirectory asked ->
-          names.removeDirectory(directory(asked), asked, scope());
+          names.removeDirectory(changing(asked.header().inode()), asked, scope());
       case FuseRequest.Rename asked ->
-          names.rename(directory(asked), directory(inode(asked.newDirectory())), asked, scope());
+          names.rename(
+              changing(asked.header().inode()), changing(asked.newDirectory()), asked, scope());
       case FuseRequest.SetXattr asked when Journal.ATTRIBUTE.equals(asked.name()) ->
           writes.command(directory(asked), asked.value());
       case FuseRequest.SetXattr _, FuseRequest.Write _, FuseRequest.Allocate _ ->
@@ -203,6 +205,13 @@ public final class FileSystem {
       case FuseRequest.Flush _, FuseRequest.Sync _ -> {} // An object has no unsaved bytes.
     }
     pending.answer();
+  }
+
+  /** The kernel lets nobody list a directory during a change, and then asks for its time again. */
+  private Inode.Directory changing(long id) throws ErrnoException {
+    Inode.Directory directory = directory(inode(id));
+    directories.moveTime(directory);
+    return directory;
   }
 
   /** Answers a request that is not always quick, if the answer is in memory. Does not block. */

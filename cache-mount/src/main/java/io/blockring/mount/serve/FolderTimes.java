@@ -155,6 +155,16 @@ final class FolderTimes {
     }
   }
 
+  /**
+   * Notes that this mount changes a folder's names, so that its programs need not wait to see it.
+   */
+  synchronized void change(Inode.Directory directory) {
+    Listed listed = listings.get(new Folder(directory));
+    if (listed != null) {
+      listed.beginTrial();
+    }
+  }
+
   /** Returns a folder's attributes as they are. They are not valid if its listing has expired. */
   synchronized Shown last(Inode.Directory directory) {
     Folder folder = new Folder(directory);
