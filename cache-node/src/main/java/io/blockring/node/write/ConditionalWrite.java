@@ -376,7 +376,8 @@ public final class ConditionalWrite {
   }
 
   private void cache(Stored stored, List<UploadSpool.Body> bodies, @Nullable OpenObject source) {
-    if (change.getLength() == 0) {
+    // An empty file has no blocks, but its reader would ask the bucket for its version.
+    if (key.endsWith("/")) {
       bodies.forEach(UploadSpool.Body::discard);
       return;
     }
