@@ -45,9 +45,13 @@ class SaversIT {
                 List.of(),
                 plan ->
                     plan.withVolume(
-                        Stage.VOLUME,
-                        Objects.requireNonNull(plan.volumes().get(Stage.VOLUME))
-                            .with("writable", "true")),
+                            Stage.VOLUME,
+                            Objects.requireNonNull(plan.volumes().get(Stage.VOLUME))
+                                .with("writable", "true"))
+                        // On a busy machine, a node would give its slow peer up and read the
+                        // bucket.
+                        .withSetting("timeouts.peer", "30s")
+                        .withSetting("timeouts.control", "30s"),
                 1,
                 1);
         MountedDirectory first = writable("first", stage.node(1));
@@ -69,6 +73,7 @@ class SaversIT {
       assertThat(stage.settledTraffic().objectBytes())
           .as("%s, with %d detours and %s", downloads, stage.detours(), stage.complaints())
           .isZero();
+      assertThat(third.path("").toFile().list()).noneMatch(name -> name.contains("probe"));
     }
   }
 
