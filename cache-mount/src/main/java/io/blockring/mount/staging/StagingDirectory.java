@@ -15,10 +15,12 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
@@ -46,6 +48,7 @@ public final class StagingDirectory implements AutoCloseable {
 
   private static final Duration LOCK_PAUSE = Duration.ofMillis(100);
   private static final int THREADS = HostShare.scale(8, HostShare.current().processors());
+  private static final int BLOCK_BYTES = 4096;
   private static final int MAX_WAITING = 8192;
   private static final String RENAME = "rename-";
   private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|state|next)");
@@ -132,13 +135,34 @@ public final class StagingDirectory implements AutoCloseable {
         () -> {
           StringWriter text = new StringWriter();
           state.store(text, null);
-          Path next = Files.writeString(path.resolve(name + ".next"), text.toString());
+          Path next = path.resolve(name + ".next");
+          try {
+            Files.writeString(next, text.toString());
+          } catch (IOException e) {
+            Files.deleteIfExists(next);
+            overwrite(state(name), text.toString(), e);
+            return isDurable && force(state(name));
+          }
           if (isDurable) {
             force(next);
           }
           Files.move(next, state(name), StandardCopyOption.ATOMIC_MOVE);
           return isDurable && force(path);
         });
+  }
+
+  /**
+   * A full disk has no room for a second state, but one write can replace the block of the first.
+   */
+  private static void overwrite(Path state, String text, IOException cause) throws IOException {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    long length = state.toFile().length();
+    if (length == 0 || Math.max(length, bytes.length) > BLOCK_BYTES) {
+      throw cause;
+    }
+    byte[] padded = Arrays.copyOf(bytes, (int) Math.max(length, bytes.length));
+    Arrays.fill(padded, bytes.length, padded.length, (byte) '\n');
+    Files.write(state, padded, WRITE);
   }
 
   /** Writes a file or a directory through to the disk. */
