@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -35,6 +36,9 @@ public final class Journal {
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final int CONCURRENT = 8;
+
+  /** The bucket may still begin an upload this long after the request has failed. */
+  private static final Duration LATE_BEGIN = Duration.ofSeconds(10);
 
   /**
    * A failed commit.
@@ -76,7 +80,8 @@ public final class Journal {
   /** Starts the work in the background. It ends with the process. */
   public void start() {
     PeriodicTask.onVirtualThread("journal", PAUSE, this::retryPending).start();
-    PeriodicTask.onVirtualThread("open-uploads", PAUSE, this::abortUploads).start();
+    PeriodicTask.onVirtualThread("open-uploads", PAUSE, () -> abortUploads(Journal::isSettled))
+        .start();
     PeriodicTask.onVirtualThread("unused-files", PAUSE, this::dropUnused).start();
   }
 
@@ -195,8 +200,18 @@ public final class Journal {
 
   /** Aborts the uploads that no commit will complete. Each gets one attempt. */
   public void abortUploads() throws InterruptedException {
-    List<StagedFile> due = files.all().stream().filter(Journal::hasOnlyAbandonedUploads).toList();
+    abortUploads(_ -> true);
+  }
+
+  private void abortUploads(Predicate<StagedFile> isDue) throws InterruptedException {
+    List<StagedFile> due =
+        files.all().stream().filter(isDue.and(Journal::hasOnlyAbandonedUploads)).toList();
     BoundedThreads.forEach(CONCURRENT, due, this::abortUploads);
+  }
+
+  private static boolean isSettled(StagedFile file) {
+    return System.nanoTime() - file.beganNanos > LATE_BEGIN.toNanos()
+        || file.openUploads.stream().noneMatch(upload -> upload.id().isEmpty());
   }
 
   private static boolean hasOnlyAbandonedUploads(StagedFile file) {

@@ -107,6 +107,10 @@ public final class StagedFile {
 
   // The other fields end with this daemon.
   volatile long usedNanos = System.nanoTime();
+
+  /** When a request that begins an upload last ended, or else when this daemon met the file. */
+  volatile long beganNanos = System.nanoTime();
+
   volatile boolean isDropped;
   volatile @Nullable OpenObject base;
   volatile @Nullable Upload upload;

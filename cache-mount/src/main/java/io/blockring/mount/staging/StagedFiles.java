@@ -81,13 +81,6 @@ public final class StagedFiles {
       } catch (RuntimeException e) {
         throw new IOException(saved.getKey() + ".state is damaged; move it and its data away", e);
       }
-      if (file.hasBytes && !Files.exists(file.path())) {
-        // The bytes were freed after a commit, and the disk refused the state that says so.
-        file.hasBytes = false;
-        file.state = State.SAVED;
-        file.isDeleted = true;
-        file.isNamed = false;
-      }
       if (!isTakeover) {
         endHandles(file);
       }

@@ -222,6 +222,8 @@ final class Upload {
     } catch (ErrnoException e) {
       failure = e;
       throw e;
+    } finally {
+      file.beganNanos = System.nanoTime();
     }
     id = known;
     file.openUploads.add(new StagedFile.OpenUpload(key, known));
