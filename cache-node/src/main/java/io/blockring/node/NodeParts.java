@@ -317,6 +317,7 @@ final class NodeParts {
         new WriteMarks(cluster::view, metadata, WriteMarks.TIMEOUT),
         closing(new UploadSpool(state.path().resolve("uploads"), spoolBytes)),
         closing(new CacheOnWrite(namespace, store, buffers, cluster::view, control)),
-        namespace);
+        namespace,
+        () -> cluster.view().selfId());
   }
 }

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +53,7 @@ public final class Writes {
   private final UploadSpool spool;
   private final CacheOnWrite cache;
   private final Namespace namespace;
+  private final Supplier<String> nodeId;
   private final Permits permits = new Permits("writes", MAX_WRITES);
 
   private final AsyncCache<Probe, Finding> probes =
@@ -64,7 +67,9 @@ public final class Writes {
       WriteMarks marks,
       UploadSpool spool,
       CacheOnWrite cache,
-      Namespace namespace) {
+      Namespace namespace,
+      Supplier<String> nodeId) {
+    this.nodeId = nodeId;
     this.volumes = volumes;
     this.marks = marks;
     this.spool = spool;
@@ -180,7 +185,9 @@ public final class Writes {
   }
 
   private Finding probe(Volume volume, Conditional conditional, String folder) {
-    String key = folder + Origin.PROBE_KEY + "-" + ReadScope.newTraceId();
+    // The series outlasts a restart, so that a probe finds what the one before it has left.
+    String series = Long.toHexString(Digest.of(nodeId.get(), volume.name() + conditional).high());
+    String key = folder + Origin.PROBE_KEY + "-" + series + "-" + ReadScope.newTraceId();
     try {
       WriteMarks.Mark mark = begin(volume, List.of(key), true);
       try {

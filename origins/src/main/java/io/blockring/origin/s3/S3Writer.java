@@ -2,6 +2,7 @@ package io.blockring.origin.s3;
 
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.remote.OriginCalls.Question;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import javax.xml.stream.XMLInputFactory;
@@ -47,6 +49,10 @@ final class S3Writer implements OriginWriter {
       Pattern.compile(
           "cache-control|content-(disposition|encoding|language|type)|x-amz-meta-.*"
               + "|x-amz-server-side-encryption(-aws-kms-key-id)?");
+
+  /** The probes whose keys differ only in their last word run one after the other. */
+  private static final Pattern PROBE_SERIES =
+      Pattern.compile("(.*" + Pattern.quote(Origin.PROBE_KEY) + "-\\w+-)\\w+");
 
   private final S3Relay relay;
   private final String bucket;
@@ -131,12 +137,17 @@ final class S3Writer implements OriginWriter {
 
   @Override
   public List<Upload> uploads(String key) throws OriginException {
+    return uploadsFrom(key).stream().filter(upload -> upload.key().equals(key)).toList();
+  }
+
+  /** Returns the open uploads whose keys begin with this text. */
+  private List<Upload> uploadsFrom(String key) throws OriginException {
     Call list = new Call("GET", null).query("uploads", "").query("prefix", prefix + key).send();
     List<String> keys = list.texts("Key");
     List<String> ids = list.texts("UploadId");
     return IntStream.range(0, Math.min(keys.size(), ids.size()))
-        .filter(i -> keys.get(i).equals(prefix + key))
-        .mapToObj(i -> new Upload(key, ids.get(i)))
+        .filter(i -> keys.get(i).startsWith(prefix + key))
+        .mapToObj(i -> new Upload(keys.get(i).substring(prefix.length()), ids.get(i)))
         .toList();
   }
 
@@ -188,6 +199,22 @@ final class S3Writer implements OriginWriter {
       complete(upload, List.of(part(upload, 1).send("probe").stored().etag()), failing);
     } finally {
       abort(upload);
+      abortEarlierProbes(key);
+    }
+  }
+
+  /** A probe that lost an answer, or whose node died, has left its upload open. */
+  private void abortEarlierProbes(String key) throws OriginException {
+    Matcher series = PROBE_SERIES.matcher(key);
+    try {
+      for (Upload upload : series.matches() ? uploadsFrom(series.group(1)) : List.<Upload>of()) {
+        abort(upload);
+      }
+    } catch (OriginException e) {
+      // The S3 port works without the right to list uploads.
+      if (e.kind() == Kind.UNAVAILABLE || e.kind() == Kind.THROTTLED) {
+        throw e;
+      }
     }
   }
 
