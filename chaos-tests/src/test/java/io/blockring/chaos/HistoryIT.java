@@ -61,6 +61,7 @@ class HistoryIT {
       List.of(Kind.PARTITION, Kind.CRASH_IN_WRITE, Kind.MOUNT_PAUSE);
   private static final int MIN_FAULT_SECONDS = 3;
   private static final int MAX_FAULT_SECONDS = 14;
+  private static final int WRITABLE_MOUNTS = LENGTH.isZero() && FAULTS.isEmpty() ? 0 : 2;
   private static final int UPLOADS = 6;
   private static final int PROBLEMS_SHOWN = 8;
 
@@ -107,7 +108,7 @@ class HistoryIT {
     List<Executable> checks = new ArrayList<>();
     HistoryReport report;
     try (MountedDirectory mount = mount()) {
-      Workload workload = new Workload(cluster.nodes(), mount, seed);
+      Workload workload = new Workload(cluster.nodes(), mount, writableMounts(), seed);
       Random choices = new Random(seed.value());
       Nemesis nemesis = new Nemesis(cluster, firewall, bucket, mount, workload, choices);
       try (workload) {
@@ -139,6 +140,21 @@ class HistoryIT {
         cluster.node(1),
         "--file-cache-dir=" + home.resolve("file-cache"),
         "--file-cache-size=64MiB");
+  }
+
+  private List<MountedDirectory> writableMounts() throws IOException, InterruptedException {
+    List<MountedDirectory> mounts = new ArrayList<>();
+    for (int i = 1; i <= WRITABLE_MOUNTS && MountedDirectory.isPermitted(); i++) {
+      mounts.add(
+          MountedDirectory.mount(
+              "/" + Workload.WRITABLE,
+              Files.createDirectory(home.resolve("writable-" + i)),
+              cluster.node(i),
+              "--writable",
+              "--staging-dir=" + home.resolve("staging-" + i)));
+      parts.push(mounts.getLast());
+    }
+    return mounts;
   }
 
   private static void play(Nemesis nemesis, Random choices) throws Exception {

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -65,7 +66,9 @@ final class HistoryReport {
     return faults.stream()
         .filter(fault -> fault.kind().failsNoOtherWrite())
         .flatMap(fault -> writes(List.of(fault), false).stream())
-        .filter(write -> write.outcome() != Outcome.ACKNOWLEDGED)
+        .filter(
+            write ->
+                write.outcome() != Outcome.ACKNOWLEDGED && write.outcome() != Outcome.OVERTAKEN)
         .map(this::describe)
         .toList();
   }
@@ -96,6 +99,11 @@ final class HistoryReport {
                     .collect(
                         Collectors.groupingBy(
                             Anomaly::kind, TreeMap::new, Collectors.counting()))));
+    Map<String, Long> byPlace =
+        writes.stream()
+            .filter(write -> write.outcome() == Outcome.ACKNOWLEDGED)
+            .collect(Collectors.groupingBy(Write::place, TreeMap::new, Collectors.counting()));
+    text.append("The acknowledged writes were at ").append(byPlace).append(".\n");
     text.append("Failed writes and their longest wait are given for the victims | the others.\n");
     text.append(
         ROW.formatted(

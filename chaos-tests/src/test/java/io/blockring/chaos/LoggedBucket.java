@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class LoggedBucket implements AutoCloseable {
   private static final Pattern KEY = Pattern.compile("<Key>(.*?)</Key>");
   private static final Pattern PART = Pattern.compile("<PartNumber>(\\d+)</PartNumber>");
+  private static final String COPY_SOURCE = "x-amz-copy-source";
+  private static final Reply NO_KEY = error("404 Not Found", "NoSuchKey");
+  private static final Reply CHANGED = error("412 Precondition Failed", "PreconditionFailed");
   private static final Reply NO_CONTENT = new Reply("204 No Content", "", "");
   private static final Reply BROKEN = error("500 Internal Server Error", "InternalError");
   private static final int MAX_DELAY_MILLIS = 400;
@@ -115,6 +119,18 @@ final class LoggedBucket implements AutoCloseable {
     return below;
   }
 
+  /** Returns the keys of the uploads that are neither completed nor aborted. */
+  List<String> openUploads() {
+    return uploads.values().stream().map(upload -> upload.creation().key()).toList();
+  }
+
+  /** Frees the memory of an object, whose bytes the caller has found equal to these. */
+  synchronized void compact(SampleFile object, SampleFile computed) {
+    metadata.put(computed, metadata.getOrDefault(object, List.of()));
+    objects = new TreeMap<>(objects);
+    objects.replace(computed.path(), object, computed);
+  }
+
   private void beforeAnswer() throws IOException, InterruptedException {
     if (mood == Mood.AWAY) {
       throw new IOException("the bucket is away");
@@ -156,13 +172,20 @@ final class LoggedBucket implements AutoCloseable {
     };
   }
 
-  private Reply apply(Write write) {
+  private synchronized Reply apply(Write write) {
+    if (write.method().equals("GET")) {
+      return listUploads(write.query().getOrDefault("prefix", ""));
+    }
+    Reply refusal = failedCondition(write);
+    if (refusal != null) {
+      return refusal;
+    }
     String upload = write.query().get("uploadId");
     if (upload != null) {
       return continueUpload(upload, write);
     }
     if (write.method().equals("PUT")) {
-      String source = write.copySource();
+      String source = write.header().apply(COPY_SOURCE);
       return source == null
           ? new Reply("200 OK", put(write, write.body().array()), "")
           : copy(source, write);
@@ -180,14 +203,53 @@ final class LoggedBucket implements AutoCloseable {
     return result("InitiateMultipartUploadResult", "<UploadId>" + id + "</UploadId>");
   }
 
+  private @Nullable Reply failedCondition(Write write) {
+    SampleFile file = objects().get(write.key());
+    String expected = write.header().apply("if-match");
+    if (file == null) {
+      // The log shall have every deletion that may be acknowledged.
+      return expected == null || write.method().equals("DELETE") ? null : NO_KEY;
+    }
+    boolean isOther = expected != null && !expected.equals(GeneratedBucket.etag(file));
+    return isOther || write.header().apply("if-none-match") != null ? CHANGED : null;
+  }
+
+  private Reply listUploads(String prefix) {
+    StringBuilder found = new StringBuilder();
+    uploads.forEach(
+        (id, upload) -> {
+          String key = upload.creation().key();
+          if (key.startsWith(prefix)) {
+            found.append(
+                "<Upload><Key>%s</Key><UploadId>%s</UploadId></Upload>".formatted(key, id));
+          }
+        });
+    return result("ListMultipartUploadsResult", found.toString());
+  }
+
   private Reply copy(String source, Write write) {
+    return copy(source, write, "CopyObjectResult", bytes -> put(write, bytes.array()));
+  }
+
+  /**
+   * @param store returns the ETag of the copied bytes
+   */
+  private Reply copy(String source, Write write, String root, Function<ByteBuffer, String> store) {
     SampleFile file = objects().get(source.substring(source.indexOf('/', 1) + 1));
     if (file == null) {
-      return error("404 Not Found", "NoSuchKey");
+      return NO_KEY;
     }
-    ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
-    file.read(0, bytes);
-    return result("CopyObjectResult", "<ETag>" + put(write, bytes.array()) + "</ETag>");
+    String expected = write.header().apply(COPY_SOURCE + "-if-match");
+    if (expected != null && !expected.equals(GeneratedBucket.etag(file))) {
+      return CHANGED;
+    }
+    String range = write.header().apply(COPY_SOURCE + "-range");
+    String[] ends = range == null ? null : range.split("[=-]", -1);
+    int first = ends == null ? 0 : Integer.parseInt(ends[1]);
+    int end = ends == null ? (int) file.size() : Integer.parseInt(ends[2]) + 1;
+    ByteBuffer bytes = ByteBuffer.allocate(end - first);
+    file.read(first, bytes);
+    return result(root, "<ETag>" + store.apply(bytes) + "</ETag>");
   }
 
   private Reply continueUpload(String id, Write write) {
@@ -198,8 +260,15 @@ final class LoggedBucket implements AutoCloseable {
     }
     if (isPart) {
       String number = write.query().get("partNumber");
-      upload.parts().put(number, write.body());
-      return new Reply("200 OK", "\"part-" + number + "\"", "");
+      Function<ByteBuffer, String> store =
+          bytes -> {
+            upload.parts().put(number, bytes);
+            return "\"part-" + number + "\"";
+          };
+      String source = write.header().apply(COPY_SOURCE);
+      return source == null
+          ? new Reply("200 OK", store.apply(write.body()), "")
+          : copy(source, write, "CopyPartResult", store);
     }
     if (write.method().equals("DELETE")) {
       return NO_CONTENT;

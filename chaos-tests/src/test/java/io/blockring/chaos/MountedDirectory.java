@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;
+import io.blockring.mount.staging.Journal;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +21,7 @@ import java.util.regex.Pattern;
 /** {@code cachectl mount} as its users run it: a background process and a directory. */
 final class MountedDirectory implements AutoCloseable {
   private static final Duration SLOW = Duration.ofSeconds(60);
+  private static final String JOURNAL = Journal.ATTRIBUTE.substring("user.".length());
   private static final Pattern PROCESS = Pattern.compile("\\(process (\\d+), log (.*)\\)");
 
   /** What a program ended with. */
@@ -110,6 +114,27 @@ final class MountedDirectory implements AutoCloseable {
 
   Path path(String below) {
     return directory.resolve(below);
+  }
+
+  /** Returns the failed commits below a folder of a writable mount. */
+  List<Journal.Entry> journal(String folder) throws IOException {
+    ByteBuffer lines = ByteBuffer.allocate(64 << 10);
+    attributes(folder).read(JOURNAL, lines);
+    return StandardCharsets.US_ASCII
+        .decode(lines.flip())
+        .toString()
+        .lines()
+        .map(Journal.Entry::parse)
+        .toList();
+  }
+
+  /** Gives up all failed commits of a writable mount. */
+  void discardJournal() throws IOException {
+    attributes("").write(JOURNAL, StandardCharsets.US_ASCII.encode("discard"));
+  }
+
+  private UserDefinedFileAttributeView attributes(String folder) {
+    return Files.getFileAttributeView(path(folder), UserDefinedFileAttributeView.class);
   }
 
   /** What the command said when it had mounted. */

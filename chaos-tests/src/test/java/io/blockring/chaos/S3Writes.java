@@ -26,7 +26,7 @@ final class S3Writes {
   private static final int SMALL_BYTES = 2_000;
 
   /** The larger ones have several blocks, and a mount treats them differently. */
-  private static final List<Integer> SIZES =
+  static final List<Integer> SIZES =
       List.of(SMALL_BYTES, SMALL_BYTES, SMALL_BYTES, 20_000, 20_000, 300_000, 600_000);
 
   private static final byte[] NO_BODY = {};
@@ -153,7 +153,7 @@ final class S3Writes {
     return "<%s>%s</%s>".formatted(root, content, root).getBytes(StandardCharsets.UTF_8);
   }
 
-  private static byte[] bytes(SampleFile file) throws IOException {
+  static byte[] bytes(SampleFile file) throws IOException {
     try (InputStream content = file.open()) {
       return content.readAllBytes();
     }

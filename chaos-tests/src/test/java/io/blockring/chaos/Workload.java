@@ -27,9 +27,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writers at every node, and readers at every node and in a mount. They work on the keys of the
- * current {@link Round} until they are closed. A <em>place</em> is the name of a node or the mount.
- * One thread may use this.
+ * Writers at every node and in the writable mounts, and readers at every node and in a mount. They
+ * work on the keys of the current {@link Round} until they are closed. A <em>place</em> is the name
+ * of a node or the mount. One thread may use this.
  */
 final class Workload implements AutoCloseable {
   /** This volume takes the writes. It shows the bucket below {@link #PREFIX}. */
@@ -77,7 +77,15 @@ final class Workload implements AutoCloseable {
   private volatile List<String> keysToWrite = Round.HOT;
   private volatile boolean isClosed;
 
-  Workload(List<LocalNode> nodes, @Nullable MountedDirectory mount, Seed seed) {
+  /**
+   * @param writable mounts of {@link #WRITABLE}. Nobody reads there, because a mount shows its own
+   *     unsaved bytes
+   */
+  Workload(
+      List<LocalNode> nodes,
+      @Nullable MountedDirectory mount,
+      List<MountedDirectory> writable,
+      Seed seed) {
     this.nodes = nodes;
     this.seed = seed;
     this.choices = new Random(seed.value());
@@ -89,6 +97,10 @@ final class Workload implements AutoCloseable {
       for (int i = 0; i < WRITERS_PER_NODE; i++) {
         start(node.name(), true, own -> new S3Writes(node, http, round()).any(keysToWrite, own));
       }
+    }
+    for (MountedDirectory one : writable) {
+      String place = "writable mount " + (writable.indexOf(one) + 1);
+      start(place, true, own -> new MountWrites(place, one, round()).any(keysToWrite, own));
     }
     for (String place : places.keySet()) {
       for (int i = 0; i < READERS_PER_PLACE; i++) {

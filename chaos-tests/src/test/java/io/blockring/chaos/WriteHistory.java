@@ -45,6 +45,10 @@ final class WriteHistory {
     ACKNOWLEDGED,
     /** The node said that nothing was written. */
     REFUSED,
+    /**
+     * Another writer has changed the key or its folder first. An earlier step may have happened.
+     */
+    OVERTAKEN,
     UNKNOWN
   }
 

@@ -69,18 +69,19 @@ public final class GeneratedBucket implements CountedBucket {
   }
 
   /**
-   * A PUT, POST or DELETE.
+   * A PUT, POST or DELETE, or the GET that lists the open uploads.
    *
    * @param key empty for the bucket itself
    * @param query the parameters that have a value
    * @param metadata the lines of the user metadata
+   * @param header returns null for a header that the request does not have
    */
   public record Write(
       String method,
       String key,
       Map<String, String> query,
       List<String> metadata,
-      @Nullable String copySource,
+      Function<String, @Nullable String> header,
       ByteBuffer body) {}
 
   /**
@@ -254,6 +255,10 @@ public final class GeneratedBucket implements CountedBucket {
     traffic.request(request.operation());
     String path = URLDecoder.decode(request.target().split("\\?", 2)[0], StandardCharsets.UTF_8);
     String key = path.substring(Math.min(path.length(), name.length() + 2));
+    if (request.operation() == Operation.LIST && request.target().matches(".*[?&]uploads\\b.*")) {
+      write(key, head, in, out);
+      return;
+    }
     switch (request.operation()) {
       case GET, HEAD, PROBE -> {
         SampleFile file = find(key);
@@ -291,14 +296,13 @@ public final class GeneratedBucket implements CountedBucket {
       body.reset();
       chunks.chunkedBody(OutputStream.nullOutputStream(), body::write);
     }
-    String source = head.header("x-amz-copy-source");
     ByteBuffer bytes = ByteBuffer.wrap(body.toByteArray());
     List<String> lines =
         head.headers().stream()
             .filter(line -> line.toLowerCase(Locale.ROOT).startsWith("x-amz-meta-"))
             .toList();
     Reply reply =
-        writer.write(new Write(head.word(0), key, query(head.word(1)), lines, source, bytes));
+        writer.write(new Write(head.word(0), key, query(head.word(1)), lines, head::header, bytes));
     byte[] document = reply.document().getBytes(StandardCharsets.UTF_8);
     String etag = reply.etag().isEmpty() ? "" : "ETag: " + reply.etag() + "\r\n";
     head(out, reply.status(), document.length, etag);
@@ -454,10 +458,14 @@ public final class GeneratedBucket implements CountedBucket {
     return names;
   }
 
-  /** As of an object that came in parts: no MD5 of the bytes, which begin with what names them. */
+  /**
+   * As of an object that came in parts: no MD5 of the bytes, which begin with what names them. The
+   * size counts too, so an append changes it.
+   */
   public static String etag(SampleFile file) {
     ByteBuffer first = ByteBuffer.allocate(16).limit((int) Math.min(16, file.size()));
     file.read(0, first);
+    first.clear().putLong(8, first.getLong(8) ^ file.size());
     return "\"" + HexFormat.of().formatHex(first.array()) + "-1\"";
   }
 

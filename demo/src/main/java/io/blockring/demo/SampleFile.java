@@ -42,10 +42,14 @@ public final class SampleFile {
   private final long key;
 
   SampleFile(Stamp stamp, Recipe recipe) {
+    this(stamp, recipe, stamp.key());
+  }
+
+  private SampleFile(Stamp stamp, Recipe recipe, long key) {
     this.stamp = stamp;
     this.recipe = recipe;
     this.layout = recipe.layout(stamp);
-    this.key = stamp.key();
+    this.key = key;
   }
 
   /** A file of self-describing bytes only. */
@@ -87,6 +91,11 @@ public final class SampleFile {
   /** What an overwrite of this file holds: the same kind of content, every cell different. */
   public SampleFile withVersion(int version) {
     return new SampleFile(new Stamp(stamp.path(), stamp.seed(), version), recipe);
+  }
+
+  /** Returns the same bytes under another path, as after a rename. */
+  public SampleFile at(String path) {
+    return new SampleFile(new Stamp(path, stamp.seed(), stamp.version()), _ -> layout, key);
   }
 
   /** Fills the target's remaining room with the bytes from {@code offset} on. */

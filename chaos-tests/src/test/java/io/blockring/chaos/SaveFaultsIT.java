@@ -1,0 +1,308 @@
+package io.blockring.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.blockring.chaos.LoggedBucket.Mood;
+import io.blockring.demo.Await;
+import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.ClusterPlan.VolumePlan;
+import io.blockring.demo.ClusterStatus;
+import io.blockring.demo.LocalCluster;
+import io.blockring.demo.LocalNode;
+import io.blockring.mount.staging.Journal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Whatever is killed, cut, failing or full, every acknowledged file is whole in the bucket, no
+ * marker precedes a file whose close has failed, and no upload stays open.
+ *
+ * <p>{@code chaos-tests/run SaveFaultsIT --count 200} plays so many faults, two at a time.
+ */
+@Tag("long")
+class SaveFaultsIT {
+  private static final int FAULTS = Integer.getInteger("blockring.chaos.count", 20);
+  private static final int FAULTS_AT_ONCE = 2;
+  private static final int WRITERS = 6;
+  private static final int MAX_REST_MILLIS = 1_000;
+
+  /** Some faults outlast the mount's timeout, so that calls fail. */
+  private static final String TIMEOUT = "--timeout=2s";
+
+  private static final int MAX_FAULT_MILLIS = 4_000;
+  private static final int PROBLEMS_SHOWN = 6;
+
+  /** Faults with the same target take turns. */
+  private enum Kind {
+    DAEMON_KILL("daemon"),
+    NODE_KILL("nodes"),
+    PARTITION("nodes"),
+    MOUNT_CUT("nodes"),
+    BUCKET_SLOW("bucket"),
+    BUCKET_FLAKY("bucket"),
+    BUCKET_AWAY("bucket"),
+    FULL_DISK("disk");
+
+    final String target;
+
+    Kind(String target) {
+      this.target = target;
+    }
+  }
+
+  private final Seed seed = Seed.of("SaveFaultsIT");
+  private final Firewall firewall = new Firewall();
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>(List.of(firewall));
+  private final List<Kind> deck = new ArrayList<>();
+  private final Set<String> busyTargets = new HashSet<>();
+  private final Queue<Save> saves = new ConcurrentLinkedQueue<>();
+  private final Queue<String> problems = new ConcurrentLinkedQueue<>();
+  private final Map<String, Integer> counts = new ConcurrentSkipListMap<>();
+  private final AtomicLong acknowledged = new AtomicLong();
+  private final AtomicLong handOvers = new AtomicLong();
+  private volatile boolean isOver;
+  private LoggedBucket bucket;
+  private LocalCluster cluster;
+  private SmallDisk disk;
+  private MountedDirectory mount;
+
+  @BeforeEach
+  void start(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path home) throws Exception {
+    MountedDirectory.assumePermitted();
+    System.out.println("SaveFaultsIT: the logs are in " + home);
+    bucket = new LoggedBucket(seed);
+    parts.push(bucket);
+    VolumePlan volume = VolumePlan.bucket("s3://" + Stage.BUCKET + "/", bucket.server().endpoint());
+    cluster =
+        LocalCluster.start(
+            home,
+            ClusterPlan.ofWeights(1, 1, 1)
+                .proxied()
+                .withJvmFlags(NodeArchive.flags())
+                .withVolume("data", volume.with("writable", "true"))
+                .withEnvironment(bucket.server().environment()));
+    parts.push(cluster);
+    firewall.forwardTo(cluster.nodes());
+    cluster.awaitReady(Workload.TIMEOUT);
+    ClusterStatus.awaitOneRing(cluster, Workload.TIMEOUT);
+    disk = SmallDisk.at(home.resolve("disk"), "72m");
+    parts.push(disk);
+    mount =
+        MountedDirectory.mount(
+            "/data",
+            Files.createDirectory(home.resolve("mount")),
+            cluster.node(1),
+            "--writable",
+            "--staging-dir=" + disk.path().resolve("staging"),
+            TIMEOUT);
+    parts.push(mount);
+    assumeTrue(mount.outlivesDaemon(), "a restart of the daemon needs Linux 6.9");
+  }
+
+  @AfterEach
+  void stop() {
+    isOver = true;
+    Assertions.assertAll(parts.stream().map(part -> part::close));
+  }
+
+  @Test
+  void every_acknowledged_file_is_whole_in_the_bucket() throws Exception {
+    Random choices = new Random(seed.value());
+    // The start of a process costs much CPU, so the other faults come more often.
+    List<Kind> mix = new ArrayList<>(List.of(Kind.values()));
+    mix.addAll(EnumSet.complementOf(EnumSet.of(Kind.NODE_KILL)));
+    mix.addAll(EnumSet.complementOf(EnumSet.of(Kind.NODE_KILL, Kind.DAEMON_KILL, Kind.PARTITION)));
+    for (int i = 0; i < FAULTS; i++) {
+      deck.add(mix.get(i % mix.size()));
+    }
+    Collections.shuffle(deck, choices);
+    // These are platform threads, because a call into a mount blocks its carrier.
+    ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
+    parts.push(threads::shutdownNow);
+    List<Future<?>> writers = new ArrayList<>();
+    for (int i = 0; i < WRITERS; i++) {
+      int writer = i;
+      writers.add(threads.submit(() -> saveAgainAndAgain(writer)));
+    }
+    Callable<Void> faults = () -> playFaults(choices);
+    for (Future<?> played : threads.invokeAll(Collections.nCopies(FAULTS_AT_ONCE, faults))) {
+      played.get();
+    }
+    isOver = true;
+    for (Future<?> writer : writers) {
+      writer.get(Workload.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    Assertions.assertAll(
+        () ->
+            awaitNone(
+                "pending commits",
+                () ->
+                    mount.journal("").stream()
+                        .filter(entry -> entry.state().equals("pending"))
+                        .toList()),
+        () -> awaitNone("open uploads", bucket::openUploads),
+        this::checkSaves);
+  }
+
+  private void checkSaves() throws IOException {
+    System.out.printf("SaveFaultsIT: %d faults, %d saves, %s%n", FAULTS, saves.size(), counts);
+    List<Journal.Entry> left = mount.journal("");
+    for (Save save : saves) {
+      save.checkAtEnd();
+      // Each folder has one writer, so a conflict could only be one with itself.
+      left.stream()
+          .filter(entry -> entry.path().startsWith("/data/" + save.folder))
+          .filter(entry -> !entry.error().contains("a write to it has failed"))
+          .forEach(entry -> save.report("the journal keeps " + entry));
+    }
+    assertThat(problems.stream().limit(PROBLEMS_SHOWN))
+        .as("the first of %d problems", problems.size())
+        .isEmpty();
+  }
+
+  private static void awaitNone(String what, Callable<List<?>> found) throws InterruptedException {
+    Await.until(
+        "there are no " + what,
+        Duration.ofMinutes(1),
+        () -> {
+          try {
+            List<?> left = found.call();
+            return left.isEmpty() ? null : left.toString();
+          } catch (Exception e) {
+            return e.toString();
+          }
+        });
+  }
+
+  private @Nullable Void saveAgainAndAgain(int writer) throws InterruptedException {
+    RandomGenerator choices = seed.choices(writer);
+    Save.Scene scene = new Save.Scene(mount, bucket, handOvers::get, this::count, this::note);
+    // The kernel locks a folder during a mkdir, so each writer has its own.
+    String own = "writer-" + writer + "/";
+    for (int i = 0; !isOver; i++) {
+      Save save = new Save(scene, own + i + "/", choices);
+      saves.add(save);
+      count(save.run() ? "whole saves" : "broken saves");
+      save.compact();
+      Thread.sleep(choices.nextInt(MAX_REST_MILLIS));
+    }
+    return null;
+  }
+
+  private void note(String problem) {
+    System.out.println("SaveFaultsIT: " + problem);
+    problems.add(problem);
+  }
+
+  private void count(String event) {
+    counts.merge(event, 1, Integer::sum);
+    if (Stream.of(Save.Step.values()).anyMatch(step -> step.name().equals(event))) {
+      acknowledged.incrementAndGet();
+    }
+  }
+
+  private @Nullable Void playFaults(Random choices) throws Exception {
+    for (Kind kind = draw(); kind != null; kind = draw()) {
+      long goal = acknowledged.get() + 1;
+      Await.until(
+          "a file is saved between two faults; " + counts,
+          Workload.TIMEOUT,
+          () -> acknowledged.get() >= goal ? null : "none was");
+      count(kind.name());
+      Instant began = Instant.now();
+      play(kind, choices);
+      System.out.printf("SaveFaultsIT: %s from %s to %s%n", kind, began, Instant.now());
+      synchronized (deck) {
+        busyTargets.remove(kind.target);
+      }
+    }
+    return null;
+  }
+
+  /** Returns null when the other thread has the target of all faults that are left. */
+  private @Nullable Kind draw() {
+    synchronized (deck) {
+      for (int i = 0; i < deck.size(); i++) {
+        if (busyTargets.add(deck.get(i).target)) {
+          return deck.remove(i);
+        }
+      }
+      return null;
+    }
+  }
+
+  private void play(Kind kind, Random choices) throws Exception {
+    List<LocalNode> nodes = new ArrayList<>(cluster.nodes());
+    Collections.shuffle(nodes, choices);
+    int millis = choices.nextInt(MAX_FAULT_MILLIS / 8, MAX_FAULT_MILLIS);
+    switch (kind) {
+      case DAEMON_KILL -> {
+        handOvers.incrementAndGet();
+        mount.killDaemon();
+        mount.daemon();
+        handOvers.incrementAndGet();
+      }
+      case NODE_KILL -> {
+        cluster.awaitReady(Workload.TIMEOUT);
+        nodes.getFirst().kill();
+        nodes.getFirst().start();
+      }
+      case PARTITION, MOUNT_CUT -> {
+        if (kind == Kind.PARTITION) {
+          nodes.stream().skip(1).forEach(other -> firewall.separate(nodes.getFirst(), other));
+        } else {
+          long pid = mount.daemon().pid();
+          nodes.stream()
+              .skip(choices.nextInt(nodes.size()))
+              .forEach(node -> firewall.cutCalls(pid, node));
+        }
+        Thread.sleep(millis);
+        firewall.lift();
+      }
+      case BUCKET_SLOW, BUCKET_FLAKY, BUCKET_AWAY -> {
+        bucket.become(Mood.valueOf(kind.name().substring("BUCKET_".length())));
+        Thread.sleep(millis);
+        bucket.become(Mood.WELL);
+      }
+      case FULL_DISK -> {
+        disk.fill();
+        Thread.sleep(millis);
+        disk.free();
+      }
+    }
+  }
+}
