@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,7 @@ final class LoggedBucket implements AutoCloseable {
   private final Map<SampleFile, List<String>> metadata =
       Collections.synchronizedMap(new WeakHashMap<>());
   private volatile Mood mood = Mood.WELL;
+  private volatile Predicate<String> isRefused = _ -> false;
   private volatile @Nullable Held held;
 
   @GuardedBy("this")
@@ -92,6 +94,11 @@ final class LoggedBucket implements AutoCloseable {
 
   void become(Mood next) {
     mood = next;
+  }
+
+  /** From now on, each write of such a key gets a 500. */
+  void refuse(Predicate<String> keys) {
+    isRefused = keys;
   }
 
   Held hold(String key) {
@@ -142,6 +149,9 @@ final class LoggedBucket implements AutoCloseable {
 
   private Reply write(Write write) throws IOException, InterruptedException {
     beforeAnswer();
+    if (isRefused.test(write.key())) {
+      return BROKEN;
+    }
     Held now = held;
     if (now != null && now.key().equals(write.key())) {
       now.arrived().countDown();

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class SaveFaultsIT {
-  private static final int FAULTS = Integer.getInteger("blockring.chaos.count", 20);
+  private static final int FAULTS = Integer.getInteger("blockring.chaos.count", 40);
   private static final int FAULTS_AT_ONCE = 2;
   private static final int WRITERS = 6;
   private static final int MAX_REST_MILLIS = 1_000;
@@ -74,6 +74,8 @@ class SaveFaultsIT {
     BUCKET_SLOW("bucket"),
     BUCKET_FLAKY("bucket"),
     BUCKET_AWAY("bucket"),
+    /** The bucket refuses files and takes markers, so only the mount can keep them in order. */
+    FILES_REFUSED("files"),
     FULL_DISK("disk");
 
     final String target;
@@ -118,7 +120,7 @@ class SaveFaultsIT {
     firewall.forwardTo(cluster.nodes());
     cluster.awaitReady(Workload.TIMEOUT);
     ClusterStatus.awaitOneRing(cluster, Workload.TIMEOUT);
-    disk = SmallDisk.at(home.resolve("disk"), "72m");
+    disk = SmallDisk.at(home.resolve("disk"), "96m");
     parts.push(disk);
     mount =
         MountedDirectory.mount(
@@ -144,7 +146,15 @@ class SaveFaultsIT {
     // The start of a process costs much CPU, so the other faults come more often.
     List<Kind> mix = new ArrayList<>(List.of(Kind.values()));
     mix.addAll(EnumSet.complementOf(EnumSet.of(Kind.NODE_KILL)));
-    mix.addAll(EnumSet.complementOf(EnumSet.of(Kind.NODE_KILL, Kind.DAEMON_KILL, Kind.PARTITION)));
+    mix.addAll(
+        EnumSet.complementOf(
+            EnumSet.of(
+                Kind.NODE_KILL,
+                Kind.DAEMON_KILL,
+                Kind.PARTITION,
+                Kind.BUCKET_SLOW,
+                Kind.BUCKET_AWAY,
+                Kind.FULL_DISK)));
     for (int i = 0; i < FAULTS; i++) {
       deck.add(mix.get(i % mix.size()));
     }
@@ -175,7 +185,11 @@ class SaveFaultsIT {
                         .filter(entry -> entry.state().equals("pending"))
                         .toList()),
         () -> awaitNone("open uploads", bucket::openUploads),
-        this::checkSaves);
+        this::checkSaves,
+        () ->
+            assertThat(counts)
+                .as("what the run has met")
+                .containsKeys("failed close", "files in parts"));
   }
 
   private void checkSaves() throws IOException {
@@ -297,6 +311,11 @@ class SaveFaultsIT {
         bucket.become(Mood.valueOf(kind.name().substring("BUCKET_".length())));
         Thread.sleep(millis);
         bucket.become(Mood.WELL);
+      }
+      case FILES_REFUSED -> {
+        bucket.refuse(key -> key.matches(".*-\\d+(/\\w)?"));
+        Thread.sleep(MAX_FAULT_MILLIS + millis);
+        bucket.refuse(_ -> false);
       }
       case FULL_DISK -> {
         disk.fill();
