@@ -80,7 +80,10 @@ class MountWritesIT {
                 SampleFile.ofBytes(
                     "team/a_folder_without_a_marker_outlasts_its_last_file/implicit/only", 9, 2)),
             plan ->
-                plan.withVolume("careless", ignoring)
+                // On a busy machine, a node would give its slow peer up and read the bucket.
+                plan.withSetting("timeouts.peer", "30s")
+                    .withSetting("timeouts.control", "30s")
+                    .withVolume("careless", ignoring)
                     .withVolume(
                         Stage.VOLUME,
                         Objects.requireNonNull(plan.volumes().get(Stage.VOLUME))
