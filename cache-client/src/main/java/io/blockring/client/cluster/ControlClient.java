@@ -192,10 +192,10 @@ public class ControlClient implements AutoCloseable {
             .write();
     try {
       boolean isOpen = call.write(WriteRequest.newBuilder().setChange(change).build());
-      for (long sent = 0; isOpen && sent < WriteClient.bodyLength(change); ) {
-        WriteRequest next = WriteClient.piece(bytes, sent, change.getLength());
-        sent += next.getPiece().size();
-        isOpen = call.write(next);
+      byte[] piece = new byte[0];
+      for (long sent = 0; isOpen && sent < WriteClient.bodyLength(change); sent += piece.length) {
+        piece = WriteClient.room(piece, change.getLength() - sent);
+        isOpen = call.write(WriteClient.piece(bytes, sent, piece));
       }
       call.halfClose();
       WriteReply reply = call.read();

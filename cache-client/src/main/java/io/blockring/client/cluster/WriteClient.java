@@ -96,8 +96,17 @@ public final class WriteClient {
     return (int) crc.getValue();
   }
 
-  static WriteRequest piece(Bytes bytes, long offset, long length) throws IOException {
-    byte[] piece = new byte[(int) Math.min(PIECE_BYTES, length - offset)];
+  /**
+   * Returns the array for the next piece. That is the last one's if it fits, because a new array
+   * for each piece keeps the garbage collector busy.
+   */
+  public static byte[] room(byte[] last, long leftBytes) {
+    int length = (int) Math.min(PIECE_BYTES, leftBytes);
+    return last.length == length ? last : new byte[length];
+  }
+
+  /** gRPC copies a request as it takes it, so the array may be used again after that. */
+  static WriteRequest piece(Bytes bytes, long offset, byte[] piece) throws IOException {
     bytes.read(offset, ByteBuffer.wrap(piece));
     return WriteRequest.newBuilder()
         .setPiece(UnsafeByteOperations.unsafeWrap(piece))

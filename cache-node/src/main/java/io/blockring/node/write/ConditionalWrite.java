@@ -57,8 +57,8 @@ public final class ConditionalWrite {
   /** The verified bytes that follow a change. */
   @FunctionalInterface
   public interface Pieces {
-    /** Waits for the next piece, which has at least one byte. */
-    byte[] next() throws IOException;
+    /** Waits for the next piece, and fills the array with it. */
+    void next(byte[] target) throws IOException;
   }
 
   private interface Request {
@@ -416,6 +416,7 @@ public final class ConditionalWrite {
     private final WriteMarks.@Nullable Mark mark;
     private final UploadSpool.Body spooled = writes.spool().begin(change.getLength());
     private ByteBuffer piece = ByteBuffer.allocate(0);
+    private byte[] next = new byte[0];
     private long left = change.getLength();
     private boolean isTaken;
 
@@ -450,11 +451,8 @@ public final class ConditionalWrite {
     }
 
     private void advance() throws IOException {
-      byte[] next = pieces.next();
-      // A caller that trickles must not keep its permit for days.
-      if (next.length != Math.min(left, WriteClient.PIECE_BYTES)) {
-        throw new IOException("a piece has " + next.length + " bytes, with " + left + " left");
-      }
+      next = WriteClient.room(next, left);
+      pieces.next(next);
       if (next.length == left && mark != null) {
         mark.renew();
       }

@@ -182,6 +182,7 @@ public final class UploadSpool implements AutoCloseable {
     private final Deque<Piece> pieces = new ArrayDeque<>();
     private final AtomicBoolean isDiscarded = new AtomicBoolean();
     private ByteBuffer unread = ByteBuffer.allocate(0);
+    private byte[] loaded = new byte[0];
     private long written;
 
     private Body(long length) {
@@ -226,7 +227,9 @@ public final class UploadSpool implements AutoCloseable {
       while (target.hasRemaining() && (unread.hasRemaining() || !pieces.isEmpty())) {
         if (!unread.hasRemaining()) {
           Piece next = pieces.remove();
-          unread = ByteBuffer.wrap(onDisk(() -> load(next)));
+          byte[] room = loaded.length == next.length ? loaded : new byte[next.length];
+          loaded = room;
+          unread = ByteBuffer.wrap(onDisk(() -> load(next, room)));
         }
         int count = Math.min(target.remaining(), unread.remaining());
         target.put(unread.array(), unread.position(), count);
@@ -235,10 +238,12 @@ public final class UploadSpool implements AutoCloseable {
                 ? ByteBuffer.allocate(0)
                 : unread.position(unread.position() + count);
       }
+      if (pieces.isEmpty()) {
+        loaded = new byte[0];
+      }
     }
 
-    private byte[] load(Piece piece) throws IOException {
-      byte[] loaded = new byte[piece.length];
+    private byte[] load(Piece piece, byte[] loaded) throws IOException {
       try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
         in.seek(piece.offset);
         in.readFully(loaded);

@@ -186,14 +186,18 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
       }
     }
 
-    byte[] nextPiece() throws IOException {
+    void nextPiece(byte[] target) throws IOException {
       WriteRequest request = next();
-      byte[] piece = request.getPiece().toByteArray();
-      if (WriteClient.crc(piece) != request.getCrc()) {
-        throw new IOException("a piece of " + piece.length + " bytes is damaged");
+      // A caller that sends short pieces could keep its permit for days.
+      if (request.getPiece().size() != target.length) {
+        throw new IOException(
+            "a piece has " + request.getPiece().size() + " bytes, not " + target.length);
+      }
+      request.getPiece().copyTo(target, 0);
+      if (WriteClient.crc(target) != request.getCrc()) {
+        throw new IOException("a piece was damaged on its way");
       }
       replies.request(1);
-      return piece;
     }
 
     void end(WriteReply reply) {
