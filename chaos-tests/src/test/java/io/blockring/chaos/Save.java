@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,13 +49,11 @@ final class Save {
   /**
    * What all saves share.
    *
-   * @param handOvers counts the beginnings and the ends of the daemon's absences
    * @param count is told each acknowledged step, and each error
    */
   record Scene(
       MountedDirectory mount,
       LoggedBucket bucket,
-      LongSupplier handOvers,
       Consumer<String> count,
       Consumer<String> problems) {}
 
@@ -76,9 +73,6 @@ final class Save {
 
   /** What the bucket may have under each name. An acknowledgement leaves one choice. */
   private final Map<String, List<Content>> allowed = new TreeMap<>();
-
-  /** A child that inherits a descriptor commits it, if the daemon does not know its writer. */
-  private final Map<String, Content> mayBeShort = new HashMap<>();
 
   /** The old name of a file may be gone only if the new one has its bytes. */
   private final Map<String, Map.Entry<String, Content>> failedRenames = new HashMap<>();
@@ -172,7 +166,6 @@ final class Save {
    */
   private void write(String name, Content content, long from, @Nullable Step step)
       throws IOException {
-    long handOvers = scene.handOvers().getAsLong();
     boolean isWritten = false;
     tell("write " + name + " " + content);
     try (FileChannel file = open(name, from)) {
@@ -189,14 +182,11 @@ final class Save {
         failedClose = Map.entry(name, content);
       }
       throw e;
-    } finally {
-      noteHandOver(handOvers, name, content);
     }
     acknowledged(name, content);
   }
 
   private void renameOpen(String name, String target) throws IOException {
-    long handOvers = scene.handOvers().getAsLong();
     Content content = anyContent();
     try (FileChannel file = open(name, 0)) {
       copy(content, file);
@@ -205,14 +195,6 @@ final class Save {
         sync(name, content, file);
       }
       rename(name, target, Map.of("", content));
-    } finally {
-      noteHandOver(handOvers, name, content);
-    }
-  }
-
-  private void noteHandOver(long before, String name, Content content) {
-    if (before % 2 == 1 || before != scene.handOvers().getAsLong()) {
-      mayBeShort.put(name, content);
     }
   }
 
@@ -280,7 +262,6 @@ final class Save {
 
   private void acknowledged(String name, Content content) {
     allowed.put(name, new ArrayList<>(List.of(content)));
-    mayBeShort.remove(name);
     closed.remove(name);
     if (content.size > 0 && name.startsWith("file-")) {
       closed.add(name);
@@ -324,14 +305,8 @@ final class Save {
 
   private boolean isExcused(String name) {
     SampleFile object = object(name);
-    if (object == null) {
-      Map.Entry<String, Content> moved = failedRenames.get(name);
-      return moved != null && has(moved.getKey(), moved.getValue());
-    }
-    Content whole = mayBeShort.get(name);
-    return whole != null
-        && object.size() < whole.size
-        && isEqual(object, new Content(whole.seed, object.size()));
+    Map.Entry<String, Content> moved = failedRenames.get(name);
+    return object == null && moved != null && has(moved.getKey(), moved.getValue());
   }
 
   private void checkFailedClose(String name, Content content) {

@@ -94,7 +94,6 @@ class SaveFaultsIT {
   private final Queue<String> problems = new ConcurrentLinkedQueue<>();
   private final Map<String, Integer> counts = new ConcurrentSkipListMap<>();
   private final AtomicLong acknowledged = new AtomicLong();
-  private final AtomicLong handOvers = new AtomicLong();
   private volatile boolean isOver;
   private LoggedBucket bucket;
   private LocalCluster cluster;
@@ -224,7 +223,7 @@ class SaveFaultsIT {
 
   private @Nullable Void saveAgainAndAgain(int writer) throws InterruptedException {
     RandomGenerator choices = seed.choices(writer);
-    Save.Scene scene = new Save.Scene(mount, bucket, handOvers::get, this::count, this::note);
+    Save.Scene scene = new Save.Scene(mount, bucket, this::count, this::note);
     // The kernel locks a folder during a mkdir, so each writer has its own.
     String own = "writer-" + writer + "/";
     for (int i = 0; !isOver; i++) {
@@ -285,10 +284,8 @@ class SaveFaultsIT {
     int millis = choices.nextInt(MAX_FAULT_MILLIS / 8, MAX_FAULT_MILLIS);
     switch (kind) {
       case DAEMON_KILL -> {
-        handOvers.incrementAndGet();
         mount.killDaemon();
         mount.daemon();
-        handOvers.incrementAndGet();
       }
       case NODE_KILL -> {
         cluster.awaitReady(Workload.TIMEOUT);

@@ -21,7 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -38,12 +38,15 @@ final class FileWrites {
   private static final int MAX_ATTRIBUTE_BYTES = 64 << 10;
 
   private static final int SHELL_DESCRIPTORS = 10;
+  private static final int MAX_THREADS = 1024;
 
   private final FileSystem.Writing writing;
   private final StagedFiles files;
   private final Commits commits;
   private final Replies replies;
-  private final Map<Long, Writers> writers = new ConcurrentHashMap<>();
+
+  /** The threads of each handle whose processes are noted already. */
+  private final Map<Long, Set<Integer>> writingThreads = new ConcurrentHashMap<>();
 
   FileWrites(FileSystem.Writing writing, Ownership owner) {
     this.writing = writing;
@@ -98,7 +101,7 @@ final class FileWrites {
     FuseRequest.Header header = pending.request().header();
     files.open(file, header.id(), mayWrite);
     if (mayWrite) {
-      writers.computeIfAbsent(header.id(), _ -> new Writers()).add(header.processId());
+      noteWriter(file, header.id(), header.processId());
     }
     if (!pending.answer(reply)) {
       release(file, header.id());
@@ -106,7 +109,7 @@ final class FileWrites {
   }
 
   private void release(StagedFile file, long handle) throws ErrnoException {
-    writers.remove(handle);
+    writingThreads.remove(handle);
     commits.release(file, handle);
   }
 
@@ -132,8 +135,10 @@ final class FileWrites {
       }
       case FuseRequest.Write asked -> {
         if (files.write(file, asked.offset(), asked.bytes(), mayBlock)) {
-          Optional.ofNullable(writers.get(asked.handle()))
-              .ifPresent(known -> known.add(asked.header().processId()));
+          // The kernel itself writes the pages of a memory map.
+          if (asked.header().processId() != 0) {
+            noteWriter(file, asked.handle(), asked.header().processId());
+          }
           pending.answer(Replies.written(asked.bytes().remaining()));
         }
       }
@@ -164,12 +169,10 @@ final class FileWrites {
       }
       case FuseRequest.Allocate asked -> files.resize(file, asked.size(), false);
       case FuseRequest.Flush asked -> {
-        Writers known = writers.get(asked.handle());
-        if (isRedirection(file, asked.header().processId())) {
-          break;
-        }
+        int thread = asked.header().processId();
         if (file.isWritableBy(asked.handle())
-            && (known == null || known.has(asked.header().processId()))) {
+            && file.isWrittenBy(process(thread))
+            && !isRedirection(file, thread)) {
           commits.commit(file);
         }
       }
@@ -241,35 +244,21 @@ final class FileWrites {
   }
 
   /**
-   * The processes that have opened a handle or written through it. A child that only inherits the
-   * descriptor closes it too, and that must not publish a checkpoint in the middle of its save.
+   * Notes the process that opens or writes a file. A child that only inherits the descriptor closes
+   * it too, and that must not publish a checkpoint in the middle of its save.
    */
-  private static final class Writers {
-    private static final int MAX_THREADS = 1024;
-    private static final int UNKNOWN = 0;
-
-    private final Map<Integer, Integer> processByThread = new ConcurrentHashMap<>();
-
-    /**
-     * @param thread 0 for the kernel, which writes the pages of memory maps
-     */
-    void add(int thread) {
-      if ((thread != 0 || processByThread.isEmpty()) && processByThread.size() < MAX_THREADS) {
-        processByThread.computeIfAbsent(thread, Writers::process);
-      }
+  private void noteWriter(StagedFile file, long handle, int thread) {
+    Set<Integer> known = writingThreads.computeIfAbsent(handle, _ -> ConcurrentHashMap.newKeySet());
+    if (known.size() > MAX_THREADS) {
+      known.clear();
     }
-
-    /** In doubt, a thread belongs to a writer. */
-    boolean has(int thread) {
-      int process = process(thread);
-      return process == UNKNOWN
-          || processByThread.size() >= MAX_THREADS
-          || processByThread.containsValue(process)
-          || processByThread.containsValue(UNKNOWN);
+    if (known.add(thread)) {
+      file.addWriter(process(thread));
     }
+  }
 
-    private static int process(int thread) {
-      return (int) field(thread, "status", "Tgid:");
-    }
+  /** Returns 0 for a thread that this daemon cannot see. */
+  private static int process(int thread) {
+    return (int) field(thread, "status", "Tgid:");
   }
 }

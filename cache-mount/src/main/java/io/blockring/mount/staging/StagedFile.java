@@ -39,6 +39,7 @@ public final class StagedFile {
   private static final long ID_BIT = Long.MIN_VALUE;
 
   private static final int NAME_DIGITS = 12;
+  private static final int MAX_WRITERS = 64;
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final AtomicLong LAST_FAILED_AT = new AtomicLong();
 
@@ -73,6 +74,9 @@ public final class StagedFile {
 
   /** Each open handle, and whether it may write. */
   final Map<Long, Boolean> handles = new ConcurrentHashMap<>();
+
+  /** The processes that have opened this file for writing, or written it. 0 stands for any. */
+  private final Set<Integer> writers = ConcurrentHashMap.newKeySet();
 
   final Set<OpenUpload> openUploads = ConcurrentHashMap.newKeySet();
 
@@ -163,6 +167,8 @@ public final class StagedFile {
       String[] words = field.split(" ", 3);
       if (words[0].equals("handle")) {
         handles.put(Long.parseLong(words[1]), Boolean.parseBoolean(saved.getProperty(field)));
+      } else if (words[0].equals("writer")) {
+        writers.add(Integer.parseInt(words[1]));
       } else if (words[0].equals("upload")) {
         openUploads.add(new OpenUpload(words[2], saved.getProperty(field)));
       }
@@ -191,6 +197,7 @@ public final class StagedFile {
             Map.entry("failure", failure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
     handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
+    writers.forEach(process -> saved.setProperty("writer " + process, ""));
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
     directory.save(name, saved, failedAt != 0);
   }
@@ -246,6 +253,20 @@ public final class StagedFile {
   /** Whether a handle of this file was opened for writing. */
   public boolean isWritableBy(long handle) {
     return handles.getOrDefault(handle, false);
+  }
+
+  /**
+   * @param process 0 when it is unknown
+   */
+  public void addWriter(int process) {
+    if (writers.add(writers.size() < MAX_WRITERS ? process : 0)) {
+      saveIfPossible();
+    }
+  }
+
+  /** In doubt, a process counts as a writer. */
+  public boolean isWrittenBy(int process) {
+    return process == 0 || writers.isEmpty() || writers.contains(process) || writers.contains(0);
   }
 
   public boolean hasWriters() {
