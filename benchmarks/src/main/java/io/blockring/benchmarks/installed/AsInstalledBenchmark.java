@@ -287,7 +287,7 @@ public final class AsInstalledBenchmark {
     if (hasJuicefs()) {
       String format =
           "juicefs format --storage file --bucket $0/chunks/ --access-key any --secret-key any"
-              + " sqlite3://$0/juicefs.db jfs 2>&1";
+              + " sqlite3://$0/juicefs.db saved 2>&1";
       Programs.run("sh", "-c", format, "" + folder);
       peers.put(
           "juicefs",
