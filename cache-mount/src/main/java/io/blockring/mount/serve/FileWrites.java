@@ -81,7 +81,12 @@ final class FileWrites {
       writing.bucket().check(volume, key);
       file = files.stage(volume, key, null);
     }
-    open(file, true, pending, entry(file, pending), Replies.openedStaged(asked.header().id()));
+    try {
+      open(file, true, pending, entry(file, pending), Replies.openedStaged(asked.header().id()));
+    } catch (ErrnoException e) {
+      commits.undoCreation(file);
+      throw e;
+    }
   }
 
   /**

@@ -302,6 +302,18 @@ public final class Commits {
     files.settle(file);
   }
 
+  /** Takes the name of a new file away if no program has got a handle of it. */
+  public void undoCreation(StagedFile file) {
+    file.lock.acquireUninterruptibly();
+    try {
+      if (file.state == State.CHANGED && file.handles.isEmpty() && file.baseEtag.isEmpty()) {
+        discard(file);
+      }
+    } finally {
+      file.lock.release();
+    }
+  }
+
   /** Deletes a staged file and its object. An object of another writer stays. */
   public void delete(StagedFile file) throws ErrnoException {
     file.lock.acquireUninterruptibly();

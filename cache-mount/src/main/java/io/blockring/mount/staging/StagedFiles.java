@@ -118,11 +118,7 @@ public final class StagedFiles {
 
   /** Returns the staged file that a look-up of this key finds; null when there is none. */
   public @Nullable StagedFile named(String volume, String key) {
-    StagedFile file = byPath.get("/" + volume + "/" + key);
-    if (file != null) {
-      file.usedNanos = System.nanoTime();
-    }
-    return file;
+    return byPath.get("/" + volume + "/" + key);
   }
 
   /** Returns the named files at any depth below a prefix, by their keys and in their order. */
@@ -175,6 +171,7 @@ public final class StagedFiles {
       file.save();
       StagedFile first = byPath.putIfAbsent(file.toString(), file);
       if (first != null) {
+        first.usedNanos = System.nanoTime();
         drop(file);
       }
       return first == null ? file : first;
