@@ -12,7 +12,6 @@ import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.staging.StagedFile;
-import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
@@ -45,7 +44,6 @@ final class Directories {
   private final InodeTable inodes;
   private final KeptNames kept;
   private final ListingsAhead ahead;
-  private final @Nullable StagedFiles staged;
   private final Replies replies;
   private final LongSupplier nanoTime;
   private final FolderTimes times;
@@ -58,7 +56,6 @@ final class Directories {
       Lookups lookups,
       InodeTable inodes,
       ListingsAhead ahead,
-      @Nullable StagedFiles staged,
       FileSystem.Options settings,
       LongSupplier nanoTime) {
     this.cluster = cluster;
@@ -67,7 +64,6 @@ final class Directories {
     this.inodes = inodes;
     this.kept = new KeptNames(inodes, nanoTime);
     this.ahead = ahead;
-    this.staged = staged;
     this.replies = new Replies(settings.owner());
     this.nanoTime = nanoTime;
     this.times =
@@ -190,8 +186,7 @@ final class Directories {
       }
     }
     // A file that is saved during the listing must be in one of the two.
-    Map<String, StagedFile> unsaved =
-        staged == null ? Map.of() : staged.below(volume.name(), prefix);
+    Map<String, StagedFile> unsaved = lookups.stagedBelow(volume, prefix);
     Folders.Listing listing =
         ErrnoException.retrying(scope, () -> folders.listFolder(volume, prefix, startAfter, scope));
     if (!listing.page().isLast() && listing.valid().isPositive()) {
@@ -235,9 +230,7 @@ final class Directories {
     if (listed == null) {
       return true;
     }
-    if (staged != null
-        && (listed.etag().isEmpty()
-            || staged.named(parent.volume(), parent.prefix() + child.name()) != null)) {
+    if (lookups.mayBeStaged(parent, child.name(), listed)) {
       return false;
     }
     Folders.Found now =

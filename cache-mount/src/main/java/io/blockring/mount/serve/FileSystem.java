@@ -74,12 +74,12 @@ public final class FileSystem {
     this.inodes =
         new InodeTable(settings.volume(), settings.prefix(), settings.stateFile("inodes"));
     ListingsAhead ahead = new ListingsAhead(folders, settings.deadline());
-    this.lookups = new Lookups(cluster, folders, inodes, settings.freshness());
+    StagedFiles staged = writing == null ? null : writing.files();
+    this.lookups = new Lookups(cluster, folders, inodes, staged, settings.freshness());
     this.writes = writing == null ? null : new FileWrites(writing, settings.owner());
     this.names = writing == null ? null : new NameChanges(cluster, folders, lookups, writing);
-    StagedFiles staged = writing == null ? null : writing.files();
     this.directories =
-        new Directories(cluster, folders, lookups, inodes, ahead, staged, settings, nanoTime);
+        new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
     this.smallFiles = new SmallFiles(cluster, folders, ahead, inodes);
     this.readAhead = readAhead;
     this.reads = new FileReads(cluster, new Windows(cluster, settings.memoryBytes()));

@@ -10,11 +10,14 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.staging.StagedFile;
+import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +49,7 @@ final class Lookups {
   private final Namespace cluster;
   private final Folders folders;
   private final InodeTable inodes;
+  private final @Nullable StagedFiles staged;
   private final Duration longest;
 
   /** The last key that was found below each folder. While that key exists, the folder does. */
@@ -55,9 +59,16 @@ final class Lookups {
   private record Folder(String volume, String prefix) {}
 
   /**
+   * @param staged null for a mount that is not writable
    * @param freshness shortens the time for which the kernel keeps an answer; may be null
    */
-  Lookups(Namespace cluster, Folders folders, InodeTable inodes, @Nullable Duration freshness) {
+  Lookups(
+      Namespace cluster,
+      Folders folders,
+      InodeTable inodes,
+      @Nullable StagedFiles staged,
+      @Nullable Duration freshness) {
+    this.staged = staged;
     this.cluster = cluster;
     this.folders = folders;
     this.inodes = inodes;
@@ -103,6 +114,18 @@ final class Lookups {
     return forKernel(
         parent,
         ErrnoException.retrying(scope, () -> ask(volume, parent.prefix() + name, name, scope)));
+  }
+
+  /** Returns the staged files at any depth below a prefix, by their keys. */
+  Map<String, StagedFile> stagedBelow(VolumeInfo volume, String prefix) {
+    return staged == null ? Map.of() : staged.below(volume.name(), prefix);
+  }
+
+  /** Whether a listed name may stand for a staged file. One that is only staged has no ETag. */
+  boolean mayBeStaged(Inode.Directory parent, String name, Stamp listed) {
+    return staged != null
+        && (listed.etag().isEmpty()
+            || staged.named(parent.volume(), parent.prefix() + name) != null);
   }
 
   /** Returns the volume as it is now. A removed volume leaves stale directories behind. */
