@@ -24,6 +24,7 @@ import io.blockring.wire.v1.WriteReply.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -108,8 +109,12 @@ public final class ConditionalWrite {
             case NO_BUCKET, ARCHIVED, BROKEN -> Status.REFUSED;
             case THROTTLED, UNAVAILABLE -> Status.TRY_AGAIN;
           };
+      // One closed connection must not move the upload away from the node that has spooled its
+      // parts.
       return reply(status, e.getMessage())
-          .setNodeIsCutOff(e.getCause() instanceof IOException)
+          .setNodeIsCutOff(
+              e.getCause() instanceof ConnectException
+                  || e.getCause() instanceof SocketTimeoutException)
           .build();
     }
   }

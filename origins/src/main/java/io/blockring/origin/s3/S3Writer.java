@@ -142,7 +142,11 @@ final class S3Writer implements OriginWriter {
 
   /** Returns the open uploads whose keys begin with this text. */
   private List<Upload> uploadsFrom(String key) throws OriginException {
-    Call list = new Call("GET", null).query("uploads", "").query("prefix", prefix + key).send();
+    Call list =
+        new Call("GET", null)
+            .query("uploads", "")
+            .query("prefix", prefix + key)
+            .sendAgainIfClosed();
     List<String> keys = list.texts("Key");
     List<String> ids = list.texts("UploadId");
     return IntStream.range(0, Math.min(keys.size(), ids.size()))
