@@ -147,7 +147,9 @@ final class ProxiedConnection implements AutoCloseable {
   }
 
   private boolean keep(Upstream bucket, HttpHead response) throws IOException {
-    if (response.isClose() || (!response.isChunked() && response.contentLength() < 0)) {
+    boolean hasEnd =
+        response.isChunked() || response.contentLength() >= 0 || response.status() == 204;
+    if (response.isClose() || !hasEnd) {
       return false;
     }
     upstream = new Upstream(bucket.socket(), bucket.in(), bucket.out(), System.nanoTime());
