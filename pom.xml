@@ -5,7 +5,7 @@
 
   <groupId>io.blockring</groupId>
   <artifactId>blockring</artifactId>
-  <version>0.3.0-SNAPSHOT</version>
+  <version>0.3.0</version>
   <packaging>pom</packaging>
   <name>Blockring</name>
   <description>A distributed read cache for the model and dataset files of GPU fleets.</description>
