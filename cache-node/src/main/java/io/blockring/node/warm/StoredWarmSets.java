@@ -40,6 +40,9 @@ public final class StoredWarmSets implements WarmSetRecords {
    */
   private static final int MAX_ONE_TIME_SETS = 20;
 
+  /** Each node has this many more for the sets of jobs. */
+  private static final int MAX_JOB_SETS = 10;
+
   private final Cluster cluster;
   private final ClusterState clusterState;
 
@@ -132,15 +135,31 @@ public final class StoredWarmSets implements WarmSetRecords {
    * @throws OperationException of kind BUSY when all one-time sets of this node are unfinished
    */
   synchronized void put(WarmSet set, boolean isNamed) throws OperationException {
-    String id = set.getName();
-    if (!isNamed
-        && !WarmSets.hasPins(set)
-        && !WarmSets.hasFreshness(set)
-        && !WarmSets.isLasting(set)) {
-      id = freeId();
-      clusterState.put(
-          new RecordKey(STATE, id), ByteString.EMPTY); // The old state belongs to another set.
+    boolean hasOwnRecord =
+        isNamed || WarmSets.hasPins(set) || WarmSets.hasFreshness(set) || WarmSets.isLasting(set);
+    store(hasOwnRecord ? set.getName() : takeId("/", MAX_ONE_TIME_SETS), set);
+  }
+
+  /**
+   * Stores a set of {@link JobWarmups}, unless an equal one is under way: all ranks of a job ask
+   * for the same. Jobs have records of their own, so they never keep an operator waiting.
+   *
+   * @return the name of the set that does the work
+   * @throws OperationException of kind BUSY when all jobs' sets of this node are unfinished
+   */
+  synchronized String putForJob(WarmSet set) throws OperationException {
+    for (WarmSetEntry entry : all()) {
+      if (entry.goal() == Goal.RUN && !hasEnded(entry) && JobWarmups.isSame(set, entry.set())) {
+        return entry.set().getName();
+      }
     }
+    // The jobs of a thousand nodes must not fill the cluster state.
+    boolean hasRoom = clusterState.bytes() < ClusterState.MAX_BYTES / 2;
+    store(takeId("/job-", hasRoom ? MAX_JOB_SETS : 1), set);
+    return set.getName();
+  }
+
+  private void store(String id, WarmSet set) throws OperationException {
     if (!clusterState.edit(
         new RecordKey(SET, id), before -> asked(set(before).toBuilder().setSet(set)))) {
       throw new OperationException(
@@ -152,24 +171,25 @@ public final class StoredWarmSets implements WarmSetRecords {
     }
   }
 
-  private String freeId() throws OperationException {
+  /** Returns the id, of so many, whose set has ended first. It forgets the runs of that set. */
+  private String takeId(String infix, int count) throws OperationException {
     String node = cluster.view().selfId();
     Map<String, WarmSetEntry> taken =
         all().stream().collect(Collectors.toMap(WarmSetEntry::id, Function.identity()));
-    return IntStream.range(0, MAX_ONE_TIME_SETS)
-        .mapToObj(number -> node + "/" + number)
-        .filter(id -> !taken.containsKey(id) || hasEnded(taken.get(id)))
-        .min(
-            Comparator.comparingLong(
-                id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
-        .orElseThrow(
-            () ->
-                new OperationException(
-                    OperationException.Kind.BUSY,
-                    MAX_ONE_TIME_SETS
-                        + " warm-ups that "
-                        + node
-                        + " took are not over: the limit"));
+    String free =
+        IntStream.range(0, count)
+            .mapToObj(number -> node + infix + number)
+            .filter(id -> !taken.containsKey(id) || hasEnded(taken.get(id)))
+            .min(
+                Comparator.comparingLong(
+                    id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
+            .orElseThrow(
+                () ->
+                    new OperationException(
+                        OperationException.Kind.BUSY,
+                        count + " warm-ups that " + node + " took are not over: the limit"));
+    clusterState.put(new RecordKey(STATE, free), ByteString.EMPTY);
+    return free;
   }
 
   private static boolean hasEnded(WarmSetEntry entry) {

@@ -116,6 +116,11 @@ public final class Warmups implements AutoCloseable {
     return one(set.getName());
   }
 
+  /** Stores a set of {@link JobWarmups}, and returns its state or that of the set that it joins. */
+  public Warmup putForJob(WarmSet set) throws OperationException {
+    return one(sets.putForJob(set));
+  }
+
   /** Returns the state of every set, the newest first. */
   public List<Warmup> all() {
     Map<String, List<Warmup>> running = new HashMap<>();
@@ -206,10 +211,12 @@ public final class Warmups implements AutoCloseable {
     return known()
         .filter(entry -> entry.set().getName().equals(name))
         .max(Comparator.comparingLong(entry -> entry.record().getAskedEpochMillis()))
-        .orElseThrow(
-            () ->
-                new OperationException(
-                    OperationException.Kind.NOT_FOUND, "no warm-up is called '" + name + "'"));
+        .orElseThrow(() -> notFound(name));
+  }
+
+  public static OperationException notFound(String name) {
+    return new OperationException(
+        OperationException.Kind.NOT_FOUND, "no warm-up is called '" + name + "'");
   }
 
   /**

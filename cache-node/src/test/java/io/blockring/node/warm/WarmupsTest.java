@@ -239,6 +239,25 @@ class WarmupsTest {
   }
 
   @Test
+  void jobs_share_an_equal_run_and_never_take_the_records_of_operators() throws Exception {
+    for (int i = 0; i < 10; i++) {
+      warmups.putForJob(set("job.w-" + i, "/models/" + i));
+    }
+    assertThat(warmups.putForJob(set("job.w-10", "/models/3")).getSet().getName())
+        .isEqualTo("job.w-3");
+    assertThatThrownBy(() -> warmups.putForJob(set("other.w-0", "/models/3")))
+        .hasMessageContaining("10 warm-ups that a took are not over");
+    for (int i = 0; i < 20; i++) {
+      warmups.put(once("w-" + i), false);
+    }
+
+    warmups.setGoal("job.w-3", Goal.CANCEL);
+    assertThat(warmups.putForJob(set("job.w-10", "/models/3")).getSet().getName())
+        .isEqualTo("job.w-10");
+    assertThat(warmups.all()).hasSize(30);
+  }
+
+  @Test
   void records_of_what_ran_once_are_used_again() throws Exception {
     for (int i = 0; i < 20; i++) {
       warmups.put(once("w-" + i), false);

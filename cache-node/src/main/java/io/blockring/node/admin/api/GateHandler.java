@@ -20,11 +20,7 @@ record GateHandler(Warmups warmups, Namespace namespace, WarmupsHandler.Urls url
   }
 
   private Warmup answer(Call call) throws OperationException {
-    String path = urls.pathOf(call.parameter("path"), call.scope());
-    if (!call.asker().mayRead(path) && !path.endsWith("/")) {
-      path += "/"; // A key for a folder learns nothing of a file with the folder's name.
-    }
-    call.requireMayRead(path);
+    String path = call.readable(urls.pathOf(call.parameter("path"), call.scope()));
     VolumePath.of(namespace, call.asker(), "path", path);
     WarmSet.Builder set =
         WarmSet.newBuilder()
@@ -37,7 +33,6 @@ record GateHandler(Warmups warmups, Namespace namespace, WarmupsHandler.Urls url
     Warmup answer =
         warmups.askGate(
             WarmupsHandler.checked(set), call.wholeNumber("maxAgeMillis"), call.asker().name());
-    // Reasons name buckets and members' addresses.
-    return call.asker().isLimited() ? answer.toBuilder().clearFirstFailures().build() : answer;
+    return WarmupsHandler.shown(call, answer);
   }
 }

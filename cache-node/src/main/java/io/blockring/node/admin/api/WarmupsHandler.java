@@ -6,13 +6,16 @@ import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.Route;
+import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
+import io.blockring.node.warm.JobWarmups;
 import io.blockring.node.warm.Warmups;
 import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.Warmup;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -27,9 +30,9 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
   public List<Route> routes() {
     return List.of(
         new GateHandler(warmups, namespace, urls).route(),
-        Route.of("GET", "warmups", _ -> Map.of("warmups", newest())),
+        Route.of("GET", "warmups", call -> Map.of("warmups", newest(call))),
         Route.of("POST", "warmups", this::post),
-        Route.of("GET", "warmups/{id}", call -> warmups.one(call.variable("id"))),
+        Route.of("GET", "warmups/{id}", this::one),
         Route.of("GET", "warmups/{id}/history", this::history),
         Route.of("POST", "warmups/{id}/pause", call -> setGoal(call, Goal.PAUSE)),
         Route.of("POST", "warmups/{id}/resume", call -> setGoal(call, Goal.RUN)),
@@ -37,28 +40,67 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
         Route.of("DELETE", "warmups/{id}", call -> setGoal(call, Goal.REMOVE)));
   }
 
-  private List<Warmup> newest() {
-    return warmups.all().stream().limit(AdminLimits.MAX_WARMUPS_SHOWN).toList();
+  private List<Warmup> newest(Call call) {
+    return warmups.all().stream()
+        .filter(warmup -> maySee(call, warmup))
+        .limit(AdminLimits.MAX_WARMUPS_SHOWN)
+        .map(warmup -> shown(call, warmup))
+        .toList();
+  }
+
+  private Warmup one(Call call) throws OperationException {
+    return visible(call, warmups.one(call.variable("id")));
   }
 
   private Map<String, List<Warmup>> history(Call call) throws OperationException {
-    return Map.of("runs", warmups.history(call.variable("id")));
+    List<Warmup> runs = new ArrayList<>();
+    for (Warmup run : warmups.history(call.variable("id"))) {
+      runs.add(visible(call, run));
+    }
+    return Map.of("runs", runs);
   }
 
   private Warmup setGoal(Call call, Goal goal) throws OperationException {
-    return warmups.setGoal(call.variable("id"), goal);
+    ApiKey asker = call.asker();
+    if (!asker.mayChange() && !JobWarmups.isOf(asker, one(call).getSet())) {
+      throw new OperationException(
+          OperationException.Kind.FORBIDDEN,
+          "key %s did not start this warm-up; use a key with the role operator"
+              .formatted(asker.name()));
+    }
+    return shown(call, warmups.setGoal(call.variable("id"), goal));
+  }
+
+  private static boolean maySee(Call call, Warmup warmup) {
+    return warmup.getSet().getPathsList().stream().allMatch(call.asker()::mayRead);
+  }
+
+  private static Warmup visible(Call call, Warmup warmup) throws OperationException {
+    if (!maySee(call, warmup)) {
+      throw Warmups.notFound(warmup.getSet().getName());
+    }
+    return shown(call, warmup);
+  }
+
+  /** A key with paths gets no reasons of failures, which name buckets and members' addresses. */
+  static Warmup shown(Call call, Warmup warmup) {
+    return call.asker().isLimited() ? warmup.toBuilder().clearFirstFailures().build() : warmup;
   }
 
   private Reply post(Call call) throws OperationException {
     WarmSet.Builder sent = WarmSet.newBuilder();
     call.read(sent);
     for (int i = 0; i < Math.min(sent.getPathsCount(), WarmSets.MAX_PATHS); i++) {
-      sent.setPaths(i, urls.pathOf(sent.getPaths(i), call.scope()));
+      sent.setPaths(i, call.readable(urls.pathOf(sent.getPaths(i), call.scope())));
       VolumePath.of(namespace, call.asker(), "paths", sent.getPaths(i));
     }
     if (sent.getDryRun() || sent.getVerify()) {
       // A dry run looks only once, and must not replace a stored set of this name.
       sent.clearName().clearKeep().clearSchedule().clearTtlSeconds().clearFreshness();
+    }
+    if (!call.asker().mayChange()) {
+      WarmSet set = checked(JobWarmups.allowed(call.asker(), sent));
+      return new Reply.Json(201, shown(call, warmups.putForJob(set)), List.of());
     }
     boolean isNamed = !sent.getName().isEmpty();
     if (!isNamed) {

@@ -43,7 +43,15 @@ public final class AdminAccess {
           "/api/v1/usage",
           "/api/v1/stat",
           "/api/v1/gate",
+          "/api/v1/warmups",
+          "/api/v1/warmups/{id}",
+          "/api/v1/warmups/{id}/history",
+          "/api/v1/warmups/{id}/cancel",
           "/api/v1/object");
+
+  /** The changes for which a reader's key suffices. Their handlers bound what it may ask for. */
+  private static final Set<String> FOR_READERS =
+      Set.of("/api/v1/warmups", "/api/v1/warmups/{id}/cancel");
 
   private final Supplier<ApiKeys> keys;
   private final boolean areMetricsOpen;
@@ -156,10 +164,12 @@ public final class AdminAccess {
   }
 
   private static void requireAllowed(ApiKey asker, Route route) throws OperationException {
-    if (!route.method().equals("GET") && !asker.mayChange()) {
+    boolean isForReaders = FOR_READERS.contains(route.template());
+    if (!route.method().equals("GET") && !(isForReaders ? asker.mayWarmUp() : asker.mayChange())) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,
-          "key " + asker.name() + " may not do this; use a key with the role operator");
+          "key %s may not do this; use a key with the role %s"
+              .formatted(asker.name(), isForReaders ? "reader" : "operator"));
     }
     if (route.kind() == RequestKind.OBJECTS && !asker.mayGetBytes()) {
       throw new OperationException(

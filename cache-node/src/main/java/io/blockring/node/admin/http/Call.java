@@ -93,6 +93,16 @@ public record Call(
     }
   }
 
+  /**
+   * Returns the path of a file or a folder, if the asker may read all of it. A key for a folder
+   * gets that folder's path, and so learns nothing of a file with the folder's name.
+   */
+  public String readable(String path) throws OperationException {
+    String allowed = asker.mayRead(path) || path.endsWith("/") ? path : path + "/";
+    requireMayRead(allowed);
+    return allowed;
+  }
+
   public ReadScope scope() {
     return new ReadScope(traceId, TrafficClass.READ, deadlineNanos)
         .heldBy(new Permits.Holder(asker.name(), "the admin port"));

@@ -178,7 +178,49 @@ class AdminAccessTest {
     }
     assertRefused(as(monitor, "GET", "/api/v1/object" + file), 403, "forbidden");
     assertRefused(as(monitor, "POST", "/api/v1/nodes/gpu-01/weight"), 403, "forbidden");
+    assertRefused(warm(monitor, "{\"paths\":[\"/models\"]}"), 403, "forbidden");
     assertThat(monitor.mayWrite()).isFalse();
+  }
+
+  @Test
+  void a_job_warms_its_own_paths_once_and_cancels_only_its_own_warm_ups() throws Exception {
+    String own = "{\"paths\":[\"/models/sd\"]%s}";
+    String foreign = nameOf(warm(OPERATOR, "{\"paths\":[\"/models\"]}"));
+    String ofOperator = nameOf(warm(OPERATOR, "{\"paths\":[\"/models/sd/\"]}"));
+    String name = nameOf(warm(LIMITED, own.formatted("")));
+
+    assertThat(as(LIMITED, "GET", "/api/v1/warmups").body())
+        .contains(name, ofOperator)
+        .doesNotContain(foreign);
+    assertRefused(as(LIMITED, "GET", "/api/v1/warmups/" + foreign), 404, "not_found");
+    assertRefused(as(LIMITED, "GET", "/api/v1/warmups/" + foreign + "/history"), 404, "not_found");
+    assertRefused(
+        as(LIMITED, "POST", "/api/v1/warmups/" + ofOperator + "/cancel"), 403, "forbidden");
+    assertRefused(as(READER, "POST", "/api/v1/warmups/" + name + "/cancel"), 403, "forbidden");
+    assertRefused(as(LIMITED, "POST", "/api/v1/warmups/" + name + "/resume"), 403, "forbidden");
+    assertThat(as(LIMITED, "POST", "/api/v1/warmups/" + name + "/cancel").statusCode())
+        .isEqualTo(200);
+    assertRefused(warm(LIMITED, "{\"paths\":[\"/models/sd/../x\"]}"), 403, "forbidden");
+    assertRefused(warm(LIMITED, "{\"paths\":[\"/models/sd\",\"/models\"]}"), 403, "forbidden");
+    for (String more :
+        List.of("'pin':true", "'name':'sd'", "'freshness':'immutable'", "'priority':'high'")) {
+      assertRefused(warm(READER, own.formatted("," + more.replace('\'', '"'))), 403, "forbidden");
+    }
+  }
+
+  private HttpResponse<String> warm(ApiKey asker, String set) throws Exception {
+    return client.send(
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/v1/warmups"))
+            .header("content-type", "application/json")
+            .header("authorization", "Bearer " + asker.token().reveal())
+            .POST(HttpRequest.BodyPublishers.ofString(set))
+            .build(),
+        HttpResponse.BodyHandlers.ofString());
+  }
+
+  private static String nameOf(HttpResponse<String> warmup) throws Exception {
+    assertThat(warmup.statusCode()).as(warmup.body()).isEqualTo(201);
+    return new ObjectMapper().readTree(warmup.body()).at("/set/name").asText();
   }
 
   private boolean isWeightPinned() {
@@ -198,7 +240,6 @@ class AdminAccessTest {
             "/api/v1/list?path=/nowhere",
             "/api/v1/stat?path=/models/sdxl/unet.safetensors",
             "/api/v1/object?path=/models/other.bin",
-            "/api/v1/warmups",
             "/metrics")) {
       assertRefused(as(LIMITED, "GET", path), 403, "forbidden");
     }
