@@ -7,8 +7,11 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.Tier;
+import io.blockring.node.config.security.ApiKey;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +86,31 @@ public final class VolumeTable {
 
   public @Nullable Volume byName(String name) {
     return contents.byName().get(name);
+  }
+
+  /**
+   * Returns the name of the volume that an S3 client means. A volume also answers to the name of a
+   * bucket that it shows whole, so that a job's URLs stay as they are. Of several such volumes a
+   * writable one wins, and none does if they are in different stores.
+   */
+  public String nameOf(String bucket, ApiKey asker) {
+    if (byName(bucket) != null) {
+      return bucket;
+    }
+    Set<String> urls = Set.of("s3://" + bucket, "s3://" + bucket + "/");
+    List<Volume> found =
+        all().stream()
+            .filter(one -> urls.contains(one.settings().authoritativeOrigin().url()))
+            .filter(one -> asker.maySee(one.name()))
+            .toList();
+    long stores =
+        found.stream()
+            .map(one -> one.settings().authoritativeOrigin().endpoint())
+            .distinct()
+            .count();
+    return stores == 1
+        ? Collections.max(found, Comparator.comparing(one -> one.settings().writable())).name()
+        : bucket;
   }
 
   public @Nullable Volume byId(VolumeId id) {

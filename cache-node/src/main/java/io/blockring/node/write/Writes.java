@@ -14,6 +14,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
@@ -98,6 +99,11 @@ public final class Writes {
   public @Nullable Volume volume(String name) {
     Volume volume = volumes.byName(name);
     return volume == null || !volume.location().provider().takesWrites() ? null : volume;
+  }
+
+  /** See {@link VolumeTable#nameOf}. */
+  public String volumeName(String bucket, ApiKey asker) {
+    return volumes.nameOf(bucket, asker);
   }
 
   /** Whether a key or an id has a segment . or .., which stores on file systems would resolve. */

@@ -4,6 +4,7 @@ import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
+import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.s3.BucketDetails;
 import io.blockring.origin.s3.S3Origin;
@@ -19,20 +20,33 @@ public interface Buckets {
    */
   @Nullable BucketDetails details(VolumeInfo volume) throws ReadException;
 
+  /** See {@link VolumeTable#nameOf}. */
+  default String volumeName(String bucket, ApiKey asker) {
+    return bucket;
+  }
+
   /** Returns the buckets of a node's volumes. */
   static Buckets of(VolumeTable volumes) {
-    return info -> {
-      var volume = volumes.byId(info.id());
-      if (volume == null) {
-        throw new ReadException(
-            ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
+    return new Buckets() {
+      @Override
+      public String volumeName(String bucket, ApiKey asker) {
+        return volumes.nameOf(bucket, asker);
       }
-      S3Origin bucket = volume.origin().unwrap(S3Origin.class);
-      OriginException outage = bucket == null ? null : volume.health().totalOutage();
-      if (outage != null) {
-        throw MetadataClient.refusal(info, "", outage);
+
+      @Override
+      public @Nullable BucketDetails details(VolumeInfo info) throws ReadException {
+        var volume = volumes.byId(info.id());
+        if (volume == null) {
+          throw new ReadException(
+              ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
+        }
+        S3Origin bucket = volume.origin().unwrap(S3Origin.class);
+        OriginException outage = bucket == null ? null : volume.health().totalOutage();
+        if (outage != null) {
+          throw MetadataClient.refusal(info, "", outage);
+        }
+        return bucket == null ? null : bucket.details();
       }
-      return bucket == null ? null : bucket.details();
     };
   }
 }

@@ -110,6 +110,13 @@ record S3Request(
     }
   }
 
+  /** Returns this request for the volume that its bucket stands for. */
+  S3Request inVolume(String volume) {
+    return volume.equals(bucket)
+        ? this
+        : new S3Request(method, path, parameters, headers, volume, key);
+  }
+
   /** Whether the body has an object's bytes. Any other body is small and is read whole. */
   boolean isUpload() {
     String source = "x-amz-copy-source";

@@ -59,6 +59,7 @@ final class S3Service {
   private final HostNames hostNames;
   private final ConnectionLimit connections;
   private final Namespace namespace;
+  private final Buckets origins;
   private final DetailHandler detailHandler;
   private final BucketHandler buckets;
   private final ObjectHandler objects;
@@ -77,6 +78,7 @@ final class S3Service {
     this.connections = connections;
     this.keys = settings.keys();
     this.namespace = namespace;
+    this.origins = buckets;
     this.detailHandler = new DetailHandler(namespace, details);
     this.buckets = new BucketHandler(namespace, details, settings.region());
     this.objects = new ObjectHandler(namespace, details);
@@ -86,8 +88,9 @@ final class S3Service {
    * Begins the answer, on the event loop. The loop tries a plain read itself; a thread does the
    * rest. Whether the bytes are here or in the bucket makes no difference to who may have them.
    */
-  void answer(S3Request request, S3Reply reply) throws S3Exception, IOException {
-    ApiKey asker = admit(request, reply.connection());
+  void answer(S3Request sent, S3Reply reply) throws S3Exception, IOException {
+    ApiKey asker = admit(sent, reply.connection());
+    S3Request request = sent.inVolume(origins.volumeName(sent.bucket(), asker));
     reply.askedBy(asker.name());
     if (!request.isPlainRead()) {
       if (writes.takes(request, asker)) {

@@ -420,8 +420,9 @@ final class Write {
       throw S3Exception.argument(
           COPY_SOURCE, source, "A copy source is BUCKET/KEY, optionally with ?versionId=ID");
     }
-    String key = allowed(path[0], path[1]);
-    Volume from = writes.volume(path[0]);
+    String name = writes.volumeName(path[0], writer);
+    String key = allowed(name, path[1]);
+    Volume from = writes.volume(name);
     if (from == null) {
       throw new S3Exception(
           S3Code.NO_SUCH_BUCKET, "No volume of a bucket is called '" + path[0] + "'");

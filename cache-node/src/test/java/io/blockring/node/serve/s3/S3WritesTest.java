@@ -185,6 +185,16 @@ class S3WritesTest {
   }
 
   @Test
+  void a_volume_answers_to_the_name_of_the_bucket_that_it_shows_whole() {
+    put(one, "data", "known", content(5));
+    assertThat(get(two, "bucket", "prod/known")).isEqualTo(content(5));
+    copy(two, "bucket", "prod/known", "known-copy");
+    assertEverywhere("data", "known-copy", content(5));
+    assertRefused("MethodNotAllowed", () -> put(one, "bucket", "other", content(1)));
+    assertRefused("NoSuchBucket", () -> get(two, "other", "prod/known"));
+  }
+
+  @Test
   void parts_beyond_the_share_of_their_key_wait_and_status_names_the_key() throws Exception {
     String id = one.createMultipartUpload(c -> c.bucket("kept").key("ranks")).uploadId();
     CompletableFuture<Boolean> uplink = new CompletableFuture<>();
