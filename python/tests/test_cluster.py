@@ -161,10 +161,26 @@ class ClusterTest(unittest.TestCase):
 
     def test_a_key_may_do_only_what_its_role_and_paths_allow(self):
         path = folder("own")
-        for key in ("monitor", "limited"):
-            self.assertRaises(Denied, cluster(key).warm, path)
+        self.assertRaises(Denied, cluster("monitor").warm, path)
+        self.assertRaises(Denied, cluster("limited").warm, "/data")
+        self.assertTrue(cluster("limited").warm(path).is_warm)
         self.assertEqual(2, cluster("limited").residency(path).total_files)
         self.assertRaises(Denied, cluster("limited").residency, folder("foreign"))
+
+    def test_a_server_knows_its_cluster_and_its_mounts(self):
+        folder("my model")
+        (HOME / "jobs").mkdir()
+        defaults = f"CACHECTL_ADDRESS={NODE}\nCACHECTL_TOKEN={TOKENS['monitor']}\nCACHECTL_CA_FILE={CA}\n"
+        (HOME / "jobs/cachectl.env").write_text(defaults)
+        (HOME / "mounts").write_text(r"9 1 0:7 / /mnt/a\040b rw - fuse.blockring blockring:/data ro")
+        with (
+            mock.patch.dict(os.environ, {"CACHECTL_ETC": str(HOME)}, clear=True),
+            mock.patch("blockring._host.MOUNT_TABLE", HOME / "mounts"),
+        ):
+            for name in ("/mnt/a b/my model", "s3://data/my model", f"file://{HOME}/data/my model"):
+                self.assertEqual(2, Cluster().residency(name).total_files)
+            self.assertRaisesRegex(NotFound, "is in none of", Cluster().residency, "s3://other/x")
+            self.assertRaises(Denied, Cluster(NODE, ca_file=CA).residency, "/data")
 
     def test_a_wrong_or_missing_token_is_denied_without_waiting(self):
         for token in ("wrong" * 8, ""):

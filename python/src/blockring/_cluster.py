@@ -8,22 +8,27 @@ from urllib.parse import quote, urlencode
 
 from ._admin import Admin, Json
 from ._errors import BlockringError, NotFound, NotWarm, Unavailable
+from ._host import in_cluster, server_defaults
 from ._residency import Progress, Residency, residency_of
 
 RUNNING = ("waiting", "paused", "listing", "fetching", "checking")
 
 
 class Cluster:
-    """A cluster's admin API. A path is /VOLUME/KEY, and times are in seconds.
+    """A cluster's admin API. A path is /VOLUME/KEY, a URL or a path in a mount, and times are in seconds.
 
     The arguments default to CACHECTL_ADDRESS (several with commas), CACHECTL_TOKEN and CACHECTL_CA_FILE.
+    Without an address, they default to what `cachectl init` has written for this server.
     """
 
     def __init__(self, address: str | None = None, *, token: str | None = None, ca_file: str | None = None) -> None:
+        variables = {name: value for name, value in os.environ.items() if value}
+        if not (address or "CACHECTL_ADDRESS" in variables):
+            variables = server_defaults() | variables
         self._admin = Admin(
-            address or os.getenv("CACHECTL_ADDRESS") or "127.0.0.1",
-            (os.getenv("CACHECTL_TOKEN", "") if token is None else token).strip(),
-            os.getenv("CACHECTL_CA_FILE", "") if ca_file is None else ca_file,
+            address or variables.get("CACHECTL_ADDRESS", "127.0.0.1"),
+            (variables.get("CACHECTL_TOKEN", "") if token is None else token).strip(),
+            variables.get("CACHECTL_CA_FILE", "") if ca_file is None else ca_file,
         )
 
     def warm(
@@ -32,7 +37,8 @@ class Cluster:
     ) -> Residency:  # fmt: skip
         """Brings the paths into the cache, and waits for that. After the timeout, the cluster goes on by itself."""
         deadline = time.monotonic() + timeout
-        body = {"paths": paths, "include": _patterns(include), "exclude": _patterns(exclude)}
+        names = [self._in_cluster(path, deadline) for path in paths]
+        body = {"paths": names, "include": _patterns(include), "exclude": _patterns(exclude)}
         # The set has no name: a named one keeps its record for ever, and a node reuses the records of the others.
         # If a node takes the request and stays silent, the next node starts a second run, which does no harm.
         run = self._admin.ask("warmups", deadline, body)
@@ -88,10 +94,14 @@ class Cluster:
                 if not _pause(2, deadline):
                     raise failure
 
+    def _in_cluster(self, path: str, deadline: float) -> str:
+        return in_cluster(path, lambda: self._admin.ask("volumes", deadline)["volumes"])
+
     def _check(self, path: str, include: Sequence[str], exclude: Sequence[str], deadline: float) -> Json:
         """Asks the gate until a check has ended that began after this call. A check leaves no record."""
         since = time.monotonic()
-        query = {"path": path, "include": "\n".join(_patterns(include)), "exclude": "\n".join(_patterns(exclude))}
+        query = {"include": "\n".join(_patterns(include)), "exclude": "\n".join(_patterns(exclude))}
+        query["path"] = self._in_cluster(path, deadline)
         while True:
             age = time.monotonic() - since
             query["maxAgeMillis"] = str(int(age * 1000))
