@@ -1,14 +1,18 @@
 #!/usr/bin/env bash
 # Installs the release of target/release on clean Debian machines, by running the code blocks of docs/install.md.
 #   sudo packaging/install-test.sh [one] [several] [trusted] [image]        default: all
+# `several` also runs docs/jobs.md, if JOBS_PYTHON is a conda environment with torch, transformers, pillow, boto3 and ./python,
+# and MODEL is a folder with all-MiniLM-L6-v2. It runs the recipes of docs/operate/clients.md that match the pattern CLIENTS.
 # Each machine is a container with its own systemd, on a network that has no way out.
-# Needs debootstrap, systemd-container, iproute2 and /dev/fuse; `image` needs buildah. CLEAN_ROOT=DIR is where the Debian root is kept.
+# Needs debootstrap, systemd-container, iproute2, minio and /dev/fuse; `image` needs buildah. CLEAN_ROOT=DIR is where the Debian root is kept.
 set -euo pipefail
 self=$(readlink -f "$0")
 cd "${self%/*/*}"
 readonly RELEASE=$PWD/target/release ROOT=${CLEAN_ROOT:-/var/cache/blockring-install-test} DEADLINE_SECONDS=600
 readonly MACHINES=(s3.example single desk gpu-0{1..4} lan-0{1,2})
 readonly INIT='cachectl init --bucket s3://acme-models --endpoint http://s3.example:9000 --path-style --disks /nvme'
+readonly STORE=http://s3.example:9000 SECRET=the-secret-of-the-bucket
+readonly PUT="curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u acme:$SECRET -H x-amz-content-sha256:UNSIGNED-PAYLOAD"
 declare -A container init
 cgroups=()
 
@@ -23,20 +27,32 @@ await() {
   done
 }
 
-# on MACHINE COMMANDS: runs them as a user who may use sudo.
+# on [USER@]MACHINE COMMANDS: the default user may use sudo, and the user alice may not.
 on() {
-  timeout $DEADLINE_SECONDS nsenter -a -t "${init[$1]}" setpriv --reuid=engineer --regid=engineer --init-groups --reset-env \
+  local user=engineer
+  [[ $1 != *@* ]] || user=${1%@*}
+  timeout $DEADLINE_SECONDS nsenter -a -t "${init[${1#*@}]}" setpriv --reuid="$user" --regid="$user" --init-groups --reset-env \
     bash -euo pipefail -c "cd; $2" </dev/null
 }
 
 # check MACHINE CLAIM COMMANDS
 check() { if on "$1" "$3"; then say "ok: $1: $2"; else fail "$1: $2"; fi; }
 
+# block LABEL PAGE
+block() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`/!p}" "$2" | grep '' || fail "$2 has no block '$1'"; }
+
 # follow MACHINE BLOCK [PAGE]
 follow() {
   local commands page=${3:-docs/install.md}
-  commands=$(sed -n "/^\`\`\`sh $2\$/,/^\`\`\`\$/{/^\`/!p}" "$page")
-  check "$1" "block '$2' of $page" "set -x; ${commands:?$page has no block $2}"
+  commands=$(block "sh $2" "$page")
+  check "$1" "block '$2' of $page" "set -x; $commands"
+}
+
+# run_job MACHINE BLOCK...: runs Python blocks of docs/jobs.md as one program.
+run_job() {
+  local program
+  program=$(for label in "${@:2}"; do block "python $label" docs/jobs.md || exit; done)
+  check "$1" "Python blocks '${*:2}' of docs/jobs.md" "echo ${program@Q} >job.py; /opt/python/bin/python job.py"
 }
 
 # Writes what the page expects of every machine: a user, ssh, names, a disk, the release and the bucket's key.
@@ -45,6 +61,8 @@ prepare_site() {
   mkdir -p "$home/.ssh" "$site"/{nvme,etc/sudoers.d}
   cp -p "$ROOT"/etc/{passwd,group,shadow} "$site/etc/"
   useradd --prefix "$site" -M -U -u 1000 -p '*' -s /bin/bash engineer
+  useradd --prefix "$site" -M -U -u 1001 -p '*' -s /bin/bash alice
+  install -d -o 1001 -g 1001 "$site/home/alice"
   echo 'engineer ALL=(ALL) NOPASSWD: ALL' >"$site/etc/sudoers.d/engineer"
   : >"$site/etc/machine-id"
   echo '127.0.0.1 localhost' >"$site/etc/hosts"
@@ -54,7 +72,7 @@ prepare_site() {
   cp "$ROOT/etc/ssh/ssh_host_ed25519_key.pub" "$home/.ssh/authorized_keys"
   sed 's/^/* /' "$home/.ssh/authorized_keys" >"$home/.ssh/known_hosts"
   cp "$RELEASE"/* "$home/"
-  (umask 077 && printf 'acme\nthe-secret-of-the-bucket\n' >"$home/bucket.key")
+  (umask 077 && printf 'acme\n%s\n' $SECRET >"$home/bucket.key")
   head -c 40M /dev/urandom >"$home/unet.bin"
   chown -R 1000:1000 "$home"
   mknod -m 666 "$work/fuse" c 10 229
@@ -82,6 +100,7 @@ boot() {
     for cgroup in "${own[@]}"; do echo 0 >"$cgroup/cgroup.procs"; done
     exec systemd-nspawn --quiet --boot --register=no --keep-unit --console=read-only --link-journal=no --resolv-conf=off \
       -D "$folder/root" -M "$name" --network-namespace-path="/run/netns/$name" --bind="$work/fuse:/dev/fuse" --bind="$folder/nvme:/nvme" \
+      ${JOBS_PYTHON:+"--bind-ro=$JOBS_PYTHON:/opt/python"} \
       --rlimit="RLIMIT_NOFILE=1024:$(ulimit -Hn)"
   ) &>"$folder/console" &
   container[$name]=$!
@@ -113,25 +132,75 @@ clean_up() {
   rm -rf --one-file-system "$work"
 }
 
-# A node's S3 endpoint over a directory stands in for the bucket, and checks signatures.
 start_bucket() {
   boot s3.example
   follow s3.example tarball
-  on s3.example 'sudo install -D -m 644 unet.bin /srv/sd/unet.bin
-    sudo install -m 640 -g blockring /dev/stdin /etc/blockring/keys.yaml <<<"keys: {acme: {accessKeyId: acme, secretAccessKey: $(tail -n 1 bucket.key)}}"
-    sudo tee /etc/blockring/node.yaml >/dev/null <<<"{node: {host: s3.example}, ports: {host: 0.0.0.0, s3: 9000}, cluster: {port: 0},
-      security: {insecure: true, keysFile: /etc/blockring/keys.yaml}, volumes: {acme-models: {origin: {url: \"file:///srv\"}}}}"'
-  check s3.example "the tarball's unit starts" 'sudo systemctl start blockring; cachectl serve --version'
+  check s3.example "the tarball's unit starts" '
+    cachectl init --bucket file:///usr/share/doc; sudo sh blockring-config/servers/localhost/install.sh; cmp /{mnt/models,usr/share/doc}/bash/copyright
+    sudo systemctl stop blockring-mount@models blockring'
+  install "$(command -v minio)" "$work/s3.example/nvme/minio"
+  on s3.example 'sudo systemd-run -E MINIO_ROOT_USER=acme -E MINIO_ROOT_PASSWORD=$(tail -n 1 bucket.key) -E HOME=/root /nvme/minio server /nvme/buckets'
+  await on s3.example "$PUT -X PUT $STORE/acme-models"
+  on s3.example "$PUT -X PUT $STORE/acme-{checkpoints,data}; $PUT -T unet.bin $STORE/acme-models/sd/; $PUT -T unet.bin $STORE/acme-data/"
 }
 
-# check_hit MACHINE S3-URL [CURL-OPTION]
+# check_hit MACHINE S3-URL
 check_hit() {
   check "$1" "$2 refuses a stranger, and gives the key of s3.env the right bytes from the cache" "
-    . blockring-config/s3.env
-    get() { curl -sS ${3-} -D headers -o body $2/models/sd/unet.bin \"\$@\"; }
+    . /etc/blockring/jobs/s3.env
+    get() { curl -sS -D headers -o body $2/models/sd/unet.bin \"\$@\"; }
     get; grep -q '^HTTP/1.1 403' headers
     get --aws-sigv4 aws:amz:us-east-1:s3 -u \$AWS_ACCESS_KEY_ID:\$AWS_SECRET_ACCESS_KEY -H x-amz-content-sha256:UNSIGNED-PAYLOAD
-    cmp body unet.bin; grep -iE '^x-cache: (ssd|memory|peer)' headers"
+    cmp body /mnt/models/sd/unet.bin; grep -iE '^x-cache: (ssd|memory|peer)' headers"
+}
+
+# check_user MACHINE
+check_user() {
+  check "alice@$1" "reads, warms up and saves, but is no operator" "
+    cachectl status; cachectl warmup s3://acme-models/sd --wait; cachectl stat /mnt/models/sd
+    cp /mnt/models/sd/unet.bin /mnt/checkpoints/$1; cachectl cat /checkpoints/$1 | cmp - /mnt/models/sd/unet.bin
+    touch /mnt/models/x && exit 1; cachectl purge /models/sd/unet.bin && exit 1; [ \$? = 77 ]; [ ! -r /etc/blockring/cachectl.env ]"
+  check "$1" "the bucket has what was saved, and root needs no options" "
+    $PUT $STORE/acme-checkpoints/$1 | cmp - unet.bin; sudo cachectl purge /checkpoints/$1
+    mkdir own; sudo cachectl mount /models own; sudo cmp unet.bin own/sd/unet.bin; sudo cachectl umount own"
+}
+
+check_jobs() {
+  [ -n "${JOBS_PYTHON-}" ] && [ -n "${MODEL-}" ] || { say "skipped: docs/jobs.md, because JOBS_PYTHON or MODEL is not set" && return; }
+  cp -rL "$MODEL" "$work/s3.example/nvme/minilm"
+  on s3.example "mkdir -p train/{0..9}
+    /opt/python/bin/python -c 'import PIL.Image as I; [I.effect_noise((160, 160), 64).convert(\"RGB\").save(f\"train/{i % 10}/{i}.jpg\") for i in range(1000)]'
+    { find train -type f -printf 'upload-file=%p\nurl=$STORE/acme-models/%p\n'
+      find /nvme/minilm -type f -printf 'upload-file=%p\nurl=$STORE/acme-models/minilm/%P\n'; } | $PUT -K -"
+  follow alice@gpu-01 warm docs/jobs.md
+  run_job alice@gpu-01 warm model save
+  run_job alice@gpu-02 epochs
+  follow alice@gpu-02 profile docs/jobs.md
+  run_job alice@gpu-02 profile
+  check alice@gpu-03 "another server has the checkpoint, and it is the model" '
+    cachectl stat /mnt/checkpoints/step-9000.pt | grep "100"; /opt/python/bin/python -c "if 1:
+      import torch, transformers
+      saved, model = torch.load(\"/mnt/checkpoints/step-9000.pt\"), transformers.AutoModel.from_pretrained(\"/mnt/models/minilm\")
+      assert all(saved[name].equal(weights) for name, weights in model.state_dict().items())"'
+}
+
+# The clients are programs of this machine. They get a server's network, and only those of its files that alice can read.
+check_clients() {
+  [ -n "${CLIENTS-}" ] || { say "skipped: docs/operate/clients.md, because CLIENTS is not set" && return; }
+  mkdir -p "$work/readable/blockring"
+  on alice@gpu-03 'cd /etc/blockring; tar -c ca.pem jobs' | tar -xC "$work/readable/blockring"
+  ip netns exec gpu-03 sh -ec 'mount -t overlay overlay -o "lowerdir=$0:/etc" /etc; exec "$@"' "$work/readable" \
+    cache-node/src/test/clients/recipes "$CLIENTS" --installed http://192.0.2.1:9000 acme $SECRET || fail "a client's recipe"
+}
+
+check_death() {
+  local proxy
+  proxy=$(block haproxy docs/operate/upgrade.md | sed -E 's/10\.0\.0\.([0-9])/gpu-0\1/; s,default-server.*,& ssl check-ssl ca-file /etc/blockring/ca.pem,')
+  on gpu-01 "echo ${proxy@Q} | sudo tee /etc/haproxy/haproxy.cfg >/dev/null; sudo systemctl restart haproxy
+    sudo systemctl kill -s KILL blockring; sudo systemctl stop blockring"
+  check_hit alice@gpu-01 http://127.0.0.1:7080
+  check alice@gpu-01 "cachectl and the mounts go on without their node" 'cachectl nodes; echo saved >/mnt/checkpoints/late'
+  on gpu-01 'sudo systemctl start blockring'
 }
 
 test_one() {
@@ -141,7 +210,8 @@ test_one() {
     (umask 077; sed 's/secret/guess/' bucket.key >wrong.key)
     $INIT --bucket-key wrong.key && exit 1; [ \$? = 69 ]; [ ! -e blockring-config ]"
   follow single one
-  check_hit single http://127.0.0.1:7070
+  check_hit alice@single http://127.0.0.1:7070
+  check_user single
   check single "man pages, completions and the SBOM are there" '
     zgrep -q members /usr/share/man/man1/cachectl-init.1.gz; grep -q pkg:maven/io.netty /opt/blockring/sbom.cdx.json
     bash -c ". /usr/share/bash-completion/completions/cachectl; complete -p cachectl"; [ -z "$(dpkg --verify blockring)" ]'
@@ -157,8 +227,8 @@ test_one() {
     sudo dpkg -i blockring_*_$(dpkg --print-architecture).deb; [ -d /proc/$node ]
     sudo systemctl stop blockring; [ $(systemctl show -P Result blockring) = success ]; sudo systemctl start blockring'
   check_hit single http://127.0.0.1:7070
-  check single "a mount of /etc/fstab works, and lets other users in when asked" '
-    [ ! -r /mnt/models/sd/unet.bin ]; sudo mkdir /mnt/sd
+  check single "a mount of /etc/fstab works" '
+    sudo mkdir /mnt/sd
     echo "blockring:/models/sd /mnt/sd fuse.blockring _netdev,nofail,allow_other 0 0" | sudo tee -a /etc/fstab
     sudo systemctl daemon-reload; sudo systemctl start mnt-sd.mount; sudo mount -a
     cmp unet.bin /mnt/sd/unet.bin; sudo umount /mnt/sd'
@@ -185,16 +255,22 @@ test_several() {
   follow desk deb
   follow desk several
   await on desk 'cachectl status | grep "4 of 4 alive"'
-  check gpu-04 "the mount has the right bytes" 'sudo cmp unet.bin /mnt/models/sd/unet.bin'
-  check_hit desk https://gpu-03:7070 '--cacert blockring-config/ca.pem'
+  check gpu-04 "the mount has the right bytes" 'cmp unet.bin /mnt/models/sd/unet.bin'
+  check_hit alice@gpu-01 https://gpu-03:7070
+  check_user gpu-01
+  follow desk bucket
+  check gpu-04 "the second bucket is mounted" 'cmp unet.bin /mnt/data/unet.bin'
+  check_jobs
+  check_clients
+  check_death
   check desk "metrics.token gets metrics" '
     curl -fsS --cacert blockring-config/ca.pem --oauth2-bearer $(cat blockring-config/metrics.token) https://gpu-02:7073/metrics | grep -c ^blockring_'
   on gpu-04 'ln -s blockring_*_$(dpkg --print-architecture).deb blockring.deb'
   follow gpu-04 upgrade docs/operate/upgrade.md
   await on gpu-04 'sudo journalctl -u blockring-mount@models | grep took.over'
-  check gpu-04 "MOUNT_OPTIONS lets other users in" '
-    echo MOUNT_OPTIONS=--allow-other | sudo tee /etc/blockring/mount-models.env
-    sudo systemctl restart blockring-mount@models; cmp unet.bin /mnt/models/sd/unet.bin'
+  check gpu-04 "MOUNT_OPTIONS keeps other users out" '
+    echo MOUNT_OPTIONS= | sudo tee /etc/blockring/mount-models.env
+    sudo systemctl restart blockring-mount@models; [ ! -r /mnt/models/sd/unet.bin ]'
   await on desk 'cachectl status | grep "4 of 4 alive"'
   power_off desk gpu-0{1..4}
 }
@@ -207,7 +283,7 @@ test_trusted() {
     $INIT --bucket-key bucket.key --trusted-network --members lan-01,lan-02 >printed
     eval \"\$(grep '^  tar' printed)\""
   await on lan-01 'cachectl status | grep "2 of 2 alive"'
-  check lan-01 "the mount has the right bytes" 'sudo cmp unet.bin /mnt/models/sd/unet.bin'
+  check lan-01 "the mount has the right bytes" 'cmp unet.bin /mnt/models/sd/unet.bin'
   check_hit lan-01 http://lan-02:7070
   power_off lan-0{1,2}
 }
@@ -238,10 +314,10 @@ if [ -z "${IS_ISOLATED-}" ]; then
   ((EUID == 0)) || fail "this test needs root"
   [ -f "$RELEASE/SHA256SUMS" ] || fail "there is no release: run packaging/release.sh $(uname -m)"
   for part; do declare -F "test_$part" >/dev/null || fail "'$part' is none of: one several trusted image"; done
-  hash debootstrap systemd-nspawn ip
+  hash debootstrap systemd-nspawn ip minio
   [[ $* != *image* ]] || hash buildah
   [ -f "$ROOT/etc/ssh/ssh_host_ed25519_key" ] ||
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,curl,openssh-server,openssh-client,sudo bookworm "$ROOT"
+    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,curl,openssh-server,openssh-client,sudo,ca-certificates,haproxy bookworm "$ROOT"
   IS_ISOLATED=1 exec unshare --net --mount "$self" "$@"
 fi
 umask 022

@@ -36,7 +36,7 @@ spec:
   tolerations: [{key: nvidia.com/gpu, operator: Exists}]
   initContainers:
     - name: gate
-      image: registry.example/blockring:0.3.0-SNAPSHOT
+      image: registry.example/blockring:0.3.0
       args: [gate, /models/sd, "--address=https://blockring.blockring.svc:7073", --ca-file=/etc/blockring/ca.pem]
       env:
         - {name: CACHECTL_TOKEN, valueFrom: {secretKeyRef: {name: blockring-reader, key: token}}}
@@ -46,12 +46,12 @@ spec:
   containers:
     # Your own program goes here.
     - name: reader
-      image: registry.example/blockring:0.3.0-SNAPSHOT
+      image: registry.example/blockring:0.3.0
       command: [sleep, infinity]
       env:
         - {name: AWS_ENDPOINT_URL_S3, value: "https://blockring.blockring.svc:7070"}
         - {name: AWS_CA_BUNDLE, value: /etc/blockring/ca.pem}
-        - {name: AWS_ACCESS_KEY_ID, value: reader}
+        - {name: AWS_ACCESS_KEY_ID, value: job}
         - {name: AWS_SECRET_ACCESS_KEY, valueFrom: {secretKeyRef: {name: blockring-reader, key: secretAccessKey}}}
       volumeMounts:
         - {name: ca, mountPath: /etc/blockring}

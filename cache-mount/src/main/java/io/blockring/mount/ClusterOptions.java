@@ -10,12 +10,15 @@ import io.blockring.client.credentials.ContextFile;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.peer.PeerSettings;
 import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +40,7 @@ final class ClusterOptions {
       split = ",",
       description = {
         "Control address of a node; several with commas. One that answers is enough, the others",
-        "are learnt. Default: CACHECTL_NODE, the context's hosts, else 127.0.0.1:7072."
+        "are learnt. Default: CACHECTL_NODE, the context's hosts, those of /etc/blockring/mount.env with its credentials, else 127.0.0.1:7072."
       })
   private List<String> nodes = List.of();
 
@@ -105,7 +108,8 @@ final class ClusterOptions {
   }
 
   /**
-   * Takes what the command line lacks from the environment, then from the context.
+   * Takes what the command line lacks from the environment, then from the context, then from the
+   * server's defaults.
    *
    * @return the added values as options, so that later daemons do not depend on the context of
    *     their time
@@ -124,11 +128,43 @@ final class ClusterOptions {
         }
       }
     }
+    if (nodes.isEmpty() && hosts.isEmpty() && tokenFile == null && mtlsCa == null) {
+      added.addAll(takeServerDefaults(environment));
+    }
     if (nodes.isEmpty()) {
       nodes = List.of((hosts.isEmpty() ? "127.0.0.1" : hosts).split(","));
       added.add("--node=" + String.join(",", nodes));
     }
     return added;
+  }
+
+  /** Takes the options that {@code cachectl init} has written for this server, and returns them. */
+  private List<String> takeServerDefaults(Map<String, String> environment) throws MountFailure {
+    Path file = Path.of(environment.getOrDefault("CACHECTL_ETC", "/etc/blockring"), "mount.env");
+    Properties defaults = new Properties();
+    try {
+      defaults.load(new StringReader(Files.isReadable(file) ? Files.readString(file) : ""));
+    } catch (IOException e) {
+      throw new MountFailure(MountFailure.CONFIG, file + " cannot be read: " + e.getMessage(), e);
+    }
+    List<String> options =
+        Stream.of(defaults.getProperty("MOUNT_CONNECTION", "").split(" +"))
+            .filter(word -> word.contains("="))
+            .toList();
+    for (String option : options) {
+      String value = option.substring(option.indexOf('=') + 1);
+      switch (option.substring(0, option.indexOf('='))) {
+        case "--node" -> nodes = List.of(value.split(","));
+        case "--token-file" -> tokenFile = Path.of(value);
+        case "--mtls-ca" -> mtlsCa = Path.of(value);
+        case "--mtls-certificate" -> mtlsCertificate = Path.of(value);
+        case "--mtls-key" -> mtlsKey = Path.of(value);
+        default -> {} // It is for the unit, which passes on the whole line.
+      }
+    }
+    return options.stream()
+        .filter(option -> option.matches("--(node|token-file|mtls-\\w+)=.*"))
+        .toList();
   }
 
   private ContextFile.@Nullable Context context(Map<String, String> environment)

@@ -127,9 +127,24 @@ class MountOptionsTest {
         .hasMessageContaining("no context is called 'no'");
   }
 
+  @Test
+  void a_server_gives_its_nodes_and_credentials_unless_options_name_any(@TempDir Path home)
+      throws Exception {
+    String connection = "--node=a,b --mtls-ca=/ca --mtls-certificate=/c --mtls-key=/k";
+    Files.writeString(
+        home.resolve("mount.env"),
+        "MOUNT_CONNECTION=" + connection + "\nMOUNT_OPTIONS=--allow-other\n");
+    assertThat(filledIn(home, "--zone=z")).isEqualTo(connection);
+    assertThat(filledIn(home, "--node=x")).isEmpty();
+    assertThat(filledIn(home, "--token-file=t")).isEqualTo("--node=127.0.0.1");
+  }
+
   private static String filledIn(Path home, String option) throws MountFailure {
     return String.join(
-        " ", parse("/m", "/mnt", option).cluster.fillIn(Map.of("XDG_CONFIG_HOME", "" + home)));
+        " ",
+        parse("/m", "/mnt", option)
+            .cluster
+            .fillIn(Map.of("XDG_CONFIG_HOME", "" + home, "CACHECTL_ETC", "" + home)));
   }
 
   @Test

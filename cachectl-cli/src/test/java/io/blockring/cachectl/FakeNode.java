@@ -1,5 +1,6 @@
 package io.blockring.cachectl;
 
+import com.sun.net.httpserver.Filter;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -55,9 +56,18 @@ final class FakeNode implements AutoCloseable {
   /** {@code METHOD target body}, in the order of arrival. */
   final List<String> requests = Collections.synchronizedList(new ArrayList<>());
 
+  /** The header {@code authorization} of each request; null where it had none. */
+  final List<String> authorizations = Collections.synchronizedList(new ArrayList<>());
+
   FakeNode() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/", this::answer);
+    server
+        .createContext("/", this::answer)
+        .getFilters()
+        .add(
+            Filter.beforeHandler(
+                "notes the token",
+                asked -> authorizations.add(asked.getRequestHeaders().getFirst("authorization"))));
     server.start();
   }
 

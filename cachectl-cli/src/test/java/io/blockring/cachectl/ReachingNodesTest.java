@@ -158,6 +158,21 @@ class ReachingNodesTest {
   }
 
   @Test
+  void a_server_knows_its_cluster_and_gives_its_token_to_no_other() throws IOException {
+    try (FakeNode node = new FakeNode()) {
+      cli.variables.put("CACHECTL_ETC", directory.toString());
+      String defaults = "CACHECTL_ADDRESS=" + node.address() + "\nCACHECTL_TOKEN=";
+      Files.createDirectory(directory.resolve("jobs"));
+      Files.writeString(directory.resolve("jobs/cachectl.env"), defaults + "of-jobs");
+      assertThat(cli.run("nodes").code()).isZero();
+      Files.writeString(directory.resolve("cachectl.env"), defaults + "of-root");
+      assertThat(cli.run("nodes").code()).isZero();
+      assertThat(cli.run("nodes", "--address", node.address()).code()).isZero();
+      assertThat(node.authorizations).containsExactly("Bearer of-jobs", "Bearer of-root", null);
+    }
+  }
+
+  @Test
   void contexts_that_are_not_there_are_told_with_those_that_are() {
     assertThat(cli.run("context", "set", "prod", "gpu-01").code()).isZero();
     Cli.Run run = cli.run("nodes", "--context", "prd");

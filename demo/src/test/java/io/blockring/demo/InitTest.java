@@ -8,15 +8,21 @@ import io.blockring.cachectl.command.Cachectl;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.DeclaredVolume;
+import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.config.security.ApiKeys;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +70,7 @@ class InitTest {
             "node.yaml",
             "keys.yaml",
             "mount.env",
+            "cachectl.env",
             "ca.pem",
             "node.pem",
             "node-key.pem",
@@ -77,7 +84,7 @@ class InitTest {
   @Test
   void answers_replace_flags_and_one_machine_has_keys_on_loopback() throws Exception {
     Path key = SecretFile.create(work.resolve("key"), "id\nsecret\n");
-    typed = "s3://acme/it's\nhttp://minio:9000\n\neu-1\n" + key + "\n\n\n";
+    typed = "s3://acme/it's\nhttp://minio:9000\n\neu-1\n" + key + "\n\n\n\n";
     assertThat(init("")).isZero();
     NodeSettings node = settings("localhost");
     assertThat(node.ports().host()).isEqualTo("127.0.0.1");
@@ -120,6 +127,36 @@ class InitTest {
   }
 
   @Test
+  void all_users_get_a_key_that_writes_only_where_it_was_asked_for() throws Exception {
+    assertThat(init("--bucket s3://acme --members a")).isZero();
+    assertThat(init("--bucket s3://acme --writable s3://acme/out --members a,b,c,d,e")).isZero();
+
+    assertThat(keyOfJobs("a").role()).isEqualTo(RoleName.READER);
+    assertThat(keyOfJobs("d").role()).isEqualTo(RoleName.WRITER);
+    assertThat(settings("d").volumes())
+        .extractingByKeys("models", "checkpoints")
+        .extracting("writable")
+        .containsExactly(false, true);
+    assertThat(file("d", "../jobs/cachectl.env"))
+        .content()
+        .contains("ADDRESS=https://127.0.0.1,https://e,https://a,https://b\n");
+    String operator = SecretFile.read(work.resolve("operator.token")).strip();
+    assertThat(file("d", "cachectl.env")).content().contains(operator);
+    assertThat(file("d", "../jobs").toFile().listFiles())
+        .hasSize(3)
+        .allSatisfy(one -> assertThat(one).content().doesNotContain(operator));
+  }
+
+  private ApiKey keyOfJobs(String server) throws Exception {
+    Properties variables = new Properties();
+    variables.load(new StringReader(Files.readString(file(server, "../jobs/cachectl.env"))));
+    return Objects.requireNonNull(
+        ApiKeys.open(file(server, "keys.yaml"))
+            .get()
+            .ofToken(variables.getProperty("CACHECTL_TOKEN")));
+  }
+
+  @Test
   void wrong_values_and_an_unreadable_bucket_leave_no_file() {
     for (String wrong :
         List.of(
@@ -128,6 +165,9 @@ class InitTest {
             "--disks /dev/sda",
             "--disks /a';x",
             "--disks /a:101%",
+            "--writable gs://other",
+            "--writable s3://acme/out --volume checkpoints",
+            "--writable s3://acme/out --kubernetes ml",
             "--volume A")) {
       assertThat(init("--bucket s3://acme " + wrong)).as(wrong).isEqualTo(64);
     }

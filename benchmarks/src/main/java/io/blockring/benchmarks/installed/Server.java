@@ -108,10 +108,9 @@ final class Server implements AutoCloseable {
 
   /** Returns the command that GETs an object from the S3 port, with the key of {@code init}. */
   String get(String key) throws IOException {
-    String secret =
-        Files.readString(config.resolve("s3.env")).split("SECRET_ACCESS_KEY=|\n", -1)[2];
+    String secret = Files.readString(config.resolve("job.token")).strip();
     return curl(7070, "/models/" + key)
-        + " --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD -u reader:"
+        + " --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD -u job:"
         + secret;
   }
 
@@ -143,7 +142,7 @@ final class Server implements AutoCloseable {
     return mountWith(javaOptions, "");
   }
 
-  /** Makes the volume writable and adds a writer's key, as docs/operate/save.md says. */
+  /** Makes the volume that was read writable, and adds a writer's key. */
   void allowWrites() throws IOException {
     Files.writeString(
         etc().resolve("node.yaml"), "    writable: true\n", StandardOpenOption.APPEND);
@@ -162,11 +161,10 @@ final class Server implements AutoCloseable {
 
   private Mount mountWith(String javaOptions, String options)
       throws IOException, InterruptedException {
-    String connection = Files.readString(etc().resolve("mount.env")).strip().split("=", 2)[1];
     return mount(
         "blockring",
-        "env BLOCKRING_JAVA_OPTIONS='%s' %s mount --foreground %s %s /models DIRECTORY"
-            .formatted(javaOptions, launcher, connection, options));
+        "env BLOCKRING_JAVA_OPTIONS='%s' %s mount --foreground %s /models DIRECTORY"
+            .formatted(javaOptions, launcher, options));
   }
 
   /**

@@ -2,6 +2,7 @@ package io.blockring.cachectl.admin;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -83,6 +84,9 @@ public final class AdminClient {
                   .formatted(address, reasonOf(e)));
         }
         tried.append("\n  ").append(address).append(": ").append(reasonOf(e));
+        if (e instanceof EOFException && !address.isTls()) {
+          tried.append("; a node with TLS needs https:// in its address");
+        }
       }
     }
     throw new CommandFailure(

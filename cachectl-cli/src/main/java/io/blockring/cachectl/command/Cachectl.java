@@ -40,7 +40,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "In the source tree, ./cachectl demo starts a sample cluster. Each has its own --help.",
       "A PATH is /VOLUME/KEY, a URL such as s3://BUCKET/KEY, or a path in a mount of the same cluster.",
       "Which cluster: --address, else --context, else CACHECTL_ADDRESS, else CACHECTL_CONTEXT,",
-      "else the current context of ~/.config/blockring/config.yaml, else 127.0.0.1:7073."
+      "else the current context of ~/.config/blockring/config.yaml, else the one that cachectl init has",
+      "written to /etc/blockring (or CACHECTL_ETC), else 127.0.0.1:7073."
     })
 public final class Cachectl {
   /** The commands, in the order in which help lists them. */

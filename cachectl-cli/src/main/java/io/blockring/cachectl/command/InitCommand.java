@@ -7,6 +7,7 @@ import io.blockring.cachectl.init.BucketCheck;
 import io.blockring.cachectl.init.ChartFiles;
 import io.blockring.cachectl.init.InitDirectory;
 import io.blockring.cachectl.init.Installation;
+import io.blockring.cachectl.init.SystemdFiles;
 import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Option;
     footer = {
       "  cachectl init",
       "  cachectl init --bucket s3://acme-models --disks /nvme --members gpu-01,gpu-02,gpu-03",
+      "  cachectl init --bucket s3://acme-models --writable s3://acme-models/checkpoints",
       "  cachectl init --hub 'sentence-transformers/*,Qwen/*' --disks /nvme"
     })
 final class InitCommand implements Callable<Integer> {
@@ -92,6 +94,13 @@ final class InitCommand implements Callable<Integer> {
   private String hub = "";
 
   @Option(
+      names = "--writable",
+      paramLabel = "URL",
+      description =
+          "Let all users of the servers save to this bucket or folder, as /checkpoints. It is in the store of --bucket, and has its key.")
+  private String writable = "";
+
+  @Option(
       names = "--disks",
       paramLabel = "DIR[:BUDGET],...",
       description =
@@ -145,6 +154,11 @@ final class InitCommand implements Callable<Integer> {
           ExitCode.USAGE,
           "--kubernetes and --members exclude each other: the chart selects its servers by label");
     }
+    if (!namespace.isEmpty() && !writable.isEmpty()) {
+      throw new CommandFailure(
+          ExitCode.USAGE,
+          "--kubernetes and --writable exclude each other: docs/operate/kubernetes.md says how to let pods write");
+    }
     try {
       if (!namespace.isEmpty()) {
         members = new ChartFiles(namespace).service();
@@ -159,6 +173,7 @@ final class InitCommand implements Callable<Integer> {
                   : new Installation.Bucket(
                       volume, bucket, endpoint, region, isPathStyle, readKey(), readAuthority()),
               hub,
+              writable,
               split(disks).stream().map(Installation.Disk::parse).toList(),
               split(members),
               isNetworkTrusted);
@@ -182,6 +197,9 @@ final class InitCommand implements Callable<Integer> {
       keyFile = ask(keyFile, "File with access key id and secret on two lines [instance role]:");
     } else if (bucket.matches(CLOUD_URL)) {
       keyFile = ask(keyFile, "File with the key [each server's own identity]:");
+    }
+    if (bucket.matches(CLOUD_URL) && namespace.isEmpty()) {
+      writable = ask(writable, "URL of a bucket or folder to which all users may save [none]:");
     }
     disks = ask(disks, "Directories of the SSDs, with commas [10GiB in /var/lib/blockring]:");
     members = ask(members, "Servers, with commas [only this machine]:");
@@ -265,10 +283,8 @@ final class InitCommand implements Callable<Integer> {
               namespace.isEmpty() ? "/etc/blockring/node.env" : "the chart's node.env");
     }
     for (String server : servers) {
-      directory.write(server, expiry);
-    }
-    if (!namespace.isEmpty()) {
-      new ChartFiles(namespace).write(directory);
+      directory.write(
+          server, expiry, namespace.isEmpty() ? new SystemdFiles() : new ChartFiles(namespace));
     }
     if (invocation.isJson()) {
       invocation
@@ -292,7 +308,7 @@ final class InitCommand implements Callable<Integer> {
     if (!installation.members().isEmpty()) {
       out.println("Open the TCP ports 5701, 7071 and 7072 between the servers.");
     }
-    out.println("\nStart the nodes, where the package is installed:");
+    out.println("\nStart the nodes and their mounts, where the package is installed:");
     for (String server : servers) {
       String folder = forShell(directory.folder(server));
       if (installation.members().isEmpty()) {
@@ -303,34 +319,23 @@ final class InitCommand implements Callable<Integer> {
             folder, server);
       }
     }
-    out.println("\nLook at the cluster:");
-    String target = "127.0.0.1";
-    if (installation.isEncrypted()) {
-      target =
-          "https://"
-              + String.join(" https://", installation.members())
-              + " --ca-file "
-              + forShell(root.resolve("ca.pem").toAbsolutePath());
-    } else if (!installation.members().isEmpty()) {
-      out.printf("  ssh -fNL 17073:127.0.0.1:7073 %s  # protects the token%n", servers.getFirst());
-      target = "127.0.0.1:17073";
+    out.printf(
+        "%nEvery user of a server can then run, as docs/jobs.md shows:%n  cachectl status%n");
+    for (String name : installation.volumeNames()) {
+      boolean isWritable = !writable.isEmpty() && name.equals(Installation.WRITABLE_VOLUME);
+      out.printf("  ls /mnt/%s%s%n", name, isWritable ? "  # and save there" : "");
     }
-    out.printf(
-        "  cachectl context set blockring %s --token-file %s%n",
-        target, forShell(root.resolve("operator.token").toAbsolutePath()));
-    out.println("  cachectl --context blockring status");
-    out.printf(
-        "%nRead on a server, with the S3 key in %s or from a mount:%n", root.resolve("s3.env"));
-    out.printf(
-        "  sudo systemctl enable --now blockring-mount@%1$s  # /mnt/%1$s%n",
-        bucket.isEmpty() ? "hub" : volume);
-    if (!hub.isEmpty()) {
+    out.println("With sudo, cachectl is an operator there.");
+    if (installation.isEncrypted()) {
+      out.printf(
+          "%nBe an operator on this machine:%n  cachectl context set blockring https://%s --ca-file %s --token-file %s%n",
+          String.join(" https://", installation.members()),
+          forShell(root.resolve("ca.pem").toAbsolutePath()),
+          forShell(root.resolve("operator.token").toAbsolutePath()));
+    }
+    if (installation.members().size() > 1) {
       out.println(
-          "\nLoad models by their names on a server, or from port 7074 of any (docs/operate/hub.md):");
-      out.println(
-          installation.isEncrypted()
-              ? "  export HF_ENDPOINT=https://127.0.0.1:7074 SSL_CERT_FILE=/etc/blockring/ca.pem REQUESTS_CA_BUNDLE=/etc/blockring/ca.pem"
-              : "  export HF_ENDPOINT=http://127.0.0.1:7074");
+          "\nMounts go on when their server's node dies. S3 tools do so behind a proxy: docs/operate/upgrade.md#a-proxy-for-s3-readers");
     }
   }
 

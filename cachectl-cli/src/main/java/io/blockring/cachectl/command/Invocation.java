@@ -192,21 +192,31 @@ public final class Invocation {
     return new AdminClient(parsed, answer, login());
   }
 
-  /** An option wins over the environment, and the environment over the context. */
+  /** An option wins over the environment, and that over the context or the server's defaults. */
   private Login login() throws CommandFailure {
-    String ca = caFile.isEmpty() ? environment.variable("CACHECTL_CA_FILE") : caFile;
+    String named = chosenContext();
+    ContextFile.Context chosen = named.isEmpty() ? null : contexts().context(named);
+    String ca = caFile.isEmpty() ? variable("CACHECTL_CA_FILE") : caFile;
+    ca = ca.isEmpty() && chosen != null ? chosen.caFile() : ca;
+    String token = variable("CACHECTL_TOKEN").strip();
     if (!tokenFile.isEmpty()) {
       return Login.ofFiles(tokenFile, ca);
     }
-    if (!environment.variable("CACHECTL_TOKEN").isEmpty()) {
-      return new Login(environment.variable("CACHECTL_TOKEN").strip(), ca);
-    }
-    String named = chosenContext();
-    if (named.isEmpty()) {
-      return new Login("", ca);
-    }
-    ContextFile.Context context = contexts().context(named);
-    return Login.ofFiles(context.tokenFile(), ca.isEmpty() ? context.caFile() : ca);
+    return token.isEmpty() && chosen != null
+        ? Login.ofFiles(chosen.tokenFile(), ca)
+        : new Login(token, ca);
+  }
+
+  /** The server's defaults count only while nothing names a cluster, so no other gets its token. */
+  private String variable(String name) throws CommandFailure {
+    String value = environment.variable(name);
+    boolean isClusterNamed =
+        !addresses.isEmpty()
+            || !environment.variable("CACHECTL_ADDRESS").isEmpty()
+            || !chosenContext().isEmpty();
+    return value.isEmpty() && !isClusterNamed
+        ? ServerDefaults.read(environment).getProperty(name, "")
+        : value;
   }
 
   /** Returns a context that keeps {@code --token-file} and {@code --ca-file}. */
@@ -232,7 +242,7 @@ public final class Invocation {
     if (!name.isEmpty()) {
       return contexts().context(name).addresses();
     }
-    String variable = environment.variable("CACHECTL_ADDRESS");
+    String variable = variable("CACHECTL_ADDRESS");
     String otherwise = variable.isEmpty() ? "127.0.0.1" : variable;
     return addresses.isEmpty() ? Arrays.asList(otherwise.split(",")) : addresses;
   }

@@ -10,7 +10,7 @@ import java.util.List;
  * What the Helm chart needs, for a release with the name {@code blockring}. All pods share the
  * credentials of one server, whose name is that of the chart's Service.
  */
-public record ChartFiles(String namespace) {
+public record ChartFiles(String namespace) implements InitDirectory.Launch {
   private static final String NEXT_STEPS =
       """
 
@@ -36,20 +36,17 @@ public record ChartFiles(String namespace) {
     return "blockring." + namespace + ".svc";
   }
 
-  /** Turns the folder that {@link InitDirectory#write} has written into values and two Secrets. */
-  public void write(InitDirectory directory) throws IOException {
-    Path folder = directory.folder(service());
-    for (String forSystemd : List.of("install.sh", "etc/node.yaml", "etc/mount.env")) {
-      Files.delete(folder.resolve(forSystemd));
-    }
+  /** Writes the values, and completes two Secrets. */
+  @Override
+  public void write(InitDirectory directory, String server, Path folder) throws IOException {
     SecretFile.create(folder.resolve("values.yaml"), values(directory.installation()));
     // Pods get some of these as variables, so none ends with a line break.
-    SecretFile.create(folder.resolve("etc/operator.token"), read(directory, "operator.token"));
-    SecretFile.create(folder.resolve("etc/metrics.token"), read(directory, "metrics.token"));
-    SecretFile.create(folder.resolve("reader/token"), read(directory, "metrics.token"));
+    SecretFile.create(folder.resolve("etc/operator.token"), directory.secretOf("operator"));
+    SecretFile.create(folder.resolve("etc/metrics.token"), directory.secretOf("metrics"));
+    SecretFile.create(folder.resolve("reader/token"), directory.secretOf("metrics"));
     SecretFile.create(
         folder.resolve("reader/secretAccessKey"),
-        read(directory, "s3.env").replaceFirst("(?s).*AWS_SECRET_ACCESS_KEY=(\\S+).*", "$1"));
+        directory.secretOf(directory.installation().jobKey()));
     if (directory.installation().isEncrypted()) {
       Files.copy(folder.resolve("etc/ca.pem"), folder.resolve("reader/ca.pem"));
     }
@@ -77,11 +74,7 @@ public record ChartFiles(String namespace) {
             : "settings:\n"
                 + (bucket.credentials(Installation.ETC)
                         + "volumes:\n"
-                        + bucket.settings(Installation.ETC))
+                        + bucket.settings(bucket.volume(), bucket.url(), Installation.ETC))
                     .indent(2));
-  }
-
-  private static String read(InitDirectory directory, String name) throws IOException {
-    return Files.readString(directory.root().resolve(name)).strip();
   }
 }

@@ -14,41 +14,19 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * A cluster's credentials, with a folder {@code servers/HOST} for each server. No file is ever
- * replaced, so a later run adds servers to the same cluster.
+ * A cluster's credentials, with a folder {@code servers/HOST} for each server. A later run only
+ * adds servers and keys to the same cluster.
  */
 public record InitDirectory(Path root, Installation installation) {
   private static final Duration AUTHORITY_OUTLIVES = Duration.ofDays(3650);
-  private static final String KEYS =
-      """
-      keys:
-        operator: {role: operator, token: '%s'}
-        reader: {accessKeyId: reader, secretAccessKey: '%s'}
-        metrics: {role: monitor, token: '%s'}
-      """;
-  private static final String INSTALL =
-      """
-      #!/bin/sh
-      # Installs this folder's files on this server, and starts or restarts its node. Run it as root.
-      set -eu
-      cd "$(dirname "$0")"
-      install -m 0640 -g blockring etc/* /etc/blockring/
-      [ ! -f etc/ca.pem ] || chmod 0644 /etc/blockring/ca.pem
-      disks='%s'
-      for disk in $disks; do
-        [ -d "${disk%%/*}/" ] || { echo "${disk%%/*} does not exist: mount the disk first" >&2; exit 66; }
-        install -d -m 0700 -o blockring -g blockring "$disk"
-      done
-      install -D -m 0644 /dev/stdin /etc/systemd/system/blockring.service.d/disks.conf <<END
-      [Unit]
-      RequiresMountsFor=$disks
-      [Service]
-      ReadWritePaths=$disks
-      END
-      systemctl daemon-reload
-      systemctl enable blockring
-      systemctl restart blockring || { journalctl -u blockring -n 20 --no-pager >&2; exit 69; }
-      """;
+
+  /** Adds to a server's folder what starts its programs: systemd or the Helm chart. */
+  public interface Launch {
+    /**
+     * @param folder has the server's credentials in {@code etc}
+     */
+    void write(InitDirectory directory, String server, Path folder) throws IOException;
+  }
 
   /** Returns the folder to copy to a server. */
   public Path folder(String server) {
@@ -66,51 +44,49 @@ public record InitDirectory(Path root, Installation installation) {
   }
 
   /** Writes a new server's folder, whose certificates and reader's token expire at that time. */
-  public void write(String server, Instant expiry) throws IOException {
-    if (!Files.exists(root.resolve("keys.yaml"))) {
-      writeKeys();
-    }
+  public void write(String server, Instant expiry, Launch launch) throws IOException {
+    addKey("operator", "role: operator, token: '%s'");
+    addKey("metrics", "role: monitor, token: '%s'");
+    String job = installation.jobKey();
+    String role = installation.writable().isEmpty() ? "reader" : "writer";
+    addKey(
+        job,
+        "role: " + role + ", accessKeyId: " + job + ", secretAccessKey: '%1$s', token: '%1$s'");
     // The folder gets its name when it is complete.
     Path draft = Files.createTempDirectory(root, "unfinished-");
     Path etc = SecretFile.createDirectories(draft.resolve("etc"));
-    String credentials =
-        installation.isEncrypted()
-            ? issueCertificates(server, etc, expiry)
-            : issueTokens(server, etc, expiry);
-    String nodes =
-        installation.members().isEmpty() ? "127.0.0.1" : String.join(",", installation.members());
-    SecretFile.create(
-        etc.resolve("mount.env"), "MOUNT_CONNECTION=--node=" + nodes + " " + credentials + "\n");
-    SecretFile.create(etc.resolve("node.yaml"), installation.settings(server));
+    if (installation.isEncrypted()) {
+      issueCertificates(server, etc, expiry);
+    } else {
+      issueTokens(server, etc, expiry);
+    }
     copy("keys.yaml", etc);
     installation.writeBucketFiles(etc);
-    List<String> disks = installation.disks().stream().map(Installation.Disk::path).toList();
-    SecretFile.create(draft.resolve("install.sh"), INSTALL.formatted(String.join(" ", disks)));
+    launch.write(this, server, draft);
     SecretFile.createDirectories(root.resolve("servers"));
     Files.move(draft, folder(server));
   }
 
-  private void writeKeys() throws IOException {
-    String operator = secret();
-    String reader = secret();
-    String metrics = secret();
-    SecretFile.create(root.resolve("operator.token"), operator + "\n");
-    SecretFile.create(root.resolve("metrics.token"), metrics + "\n");
-    SecretFile.create(
-        root.resolve("s3.env"),
-        "export AWS_ACCESS_KEY_ID=reader\nexport AWS_SECRET_ACCESS_KEY="
-            + reader
-            + "\n"
-            + (installation.isEncrypted()
-                ? "export AWS_ENDPOINT_URL_S3=https://127.0.0.1:7070\nexport AWS_CA_BUNDLE="
-                    + Installation.ETC
-                    + "/ca.pem\n"
-                : "export AWS_ENDPOINT_URL_S3=http://127.0.0.1:7070\n"));
-    SecretFile.create(root.resolve("keys.yaml"), KEYS.formatted(operator, reader, metrics));
+  /** Returns the secret of a key that {@link #write} has made. */
+  String secretOf(String key) throws IOException {
+    return Files.readString(root.resolve(key + ".token")).strip();
   }
 
-  /** Returns the options with which a mount uses its certificate. */
-  private String issueCertificates(String server, Path etc, Instant expiry) throws IOException {
+  /** Makes a key once. Its file stays, so a key that was deleted from the keys does not return. */
+  private void addKey(String name, String fields) throws IOException {
+    Path keys = root.resolve("keys.yaml");
+    if (!Files.exists(keys)) {
+      SecretFile.create(keys, "keys:\n");
+    }
+    if (!Files.exists(root.resolve(name + ".token"))) {
+      String secret = secret();
+      String entry = "  %s: {%s}\n".formatted(name, fields.formatted(secret));
+      Files.writeString(keys, Files.readString(keys).stripTrailing() + "\n" + entry);
+      SecretFile.create(root.resolve(name + ".token"), secret + "\n");
+    }
+  }
+
+  private void issueCertificates(String server, Path etc, Instant expiry) throws IOException {
     CertificateAuthority authority = new CertificateAuthority(root);
     if (!Files.exists(authority.certificate("ca"))) {
       authority.init(expiry.plus(AUTHORITY_OUTLIVES));
@@ -120,19 +96,15 @@ public record InitDirectory(Path root, Installation installation) {
     Files.move(authority.key(server), etc.resolve("node-key.pem"));
     Files.move(authority.issue(Role.READER, server, List.of(), expiry), etc.resolve("reader.pem"));
     Files.move(authority.key(server), etc.resolve("reader-key.pem"));
-    return "--mtls-ca=%1$s/ca.pem --mtls-certificate=%1$s/reader.pem --mtls-key=%1$s/reader-key.pem"
-        .formatted(Installation.ETC);
   }
 
-  /** Returns the option with which a mount uses its token. */
-  private String issueTokens(String server, Path etc, Instant expiry) throws IOException {
+  private void issueTokens(String server, Path etc, Instant expiry) throws IOException {
     TokenAuthority authority = new TokenAuthority(root);
     if (!Files.exists(root.resolve("member.token"))) {
       authority.init();
     }
     copy("member.token", etc);
     Files.move(authority.issueReader(server, expiry), etc.resolve("reader.token"));
-    return "--token-file=" + Installation.ETC + "/reader.token";
   }
 
   private void copy(String name, Path etc) throws IOException {

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,16 +16,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bucket null for a cluster that serves only the Hub
  * @param hub the repositories of the volume {@code /hub}, with commas; empty for no such volume
+ * @param writable the URL of the volume {@code /checkpoints}, in the bucket's store; empty for none
  * @param members DNS names or IPv4 addresses; empty for one machine that listens on loopback
  * @param disks the same on every server; empty for a node's default
  */
 public record Installation(
     @Nullable Bucket bucket,
     String hub,
+    String writable,
     List<Disk> disks,
     List<String> members,
     boolean isNetworkTrusted) {
   static final String ETC = "/etc/blockring";
+  public static final String WRITABLE_VOLUME = "checkpoints";
 
   public Installation {
     require(
@@ -32,6 +36,23 @@ public record Installation(
     if (bucket != null && !hub.isEmpty()) {
       require(
           "--volume", bucket.volume(), "(?!hub$).*", "another name, because --hub takes this one");
+    }
+    if (!writable.isEmpty()) {
+      if (bucket == null) {
+        throw new IllegalArgumentException(
+            "--writable needs --bucket, whose store and key it uses");
+      }
+      String scheme = bucket.url().substring(0, bucket.url().indexOf(':'));
+      require(
+          "--writable",
+          writable,
+          "(?=s3:|az:|gs:)" + scheme + "://.+",
+          "a bucket or a folder in the store of --bucket, which is S3, Azure or Google, as in s3://acme-models/checkpoints");
+      require(
+          "--volume",
+          bucket.volume(),
+          "(?!" + WRITABLE_VOLUME + "$).*",
+          "another name, because --writable takes this one");
     }
     for (String member : members) {
       require(
@@ -69,11 +90,9 @@ public record Installation(
       require("--endpoint", endpoint, "(https?://.+)?", "a URL such as https://minio:9000");
     }
 
-    /**
-     * Returns this volume's settings for a node that finds its {@link #files} in this directory.
-     */
-    String settings(String directory) {
-      return "  %s:\n    origin:\n      url: %s\n".formatted(quoted(volume), quoted(url))
+    /** Returns a volume in this store, for a node that has the {@link #files} in this directory. */
+    String settings(String name, String location, String directory) {
+      return "  %s:\n    origin:\n      url: %s\n".formatted(quoted(name), quoted(location))
           + (endpoint.isEmpty() ? "" : "      endpoint: " + quoted(endpoint) + "\n")
           + (region.isEmpty() ? "" : "      region: " + quoted(region) + "\n")
           + (isPathStyle ? "      pathStyle: true\n" : "")
@@ -128,6 +147,21 @@ public record Installation(
     return members.isEmpty() ? List.of("localhost") : members;
   }
 
+  /** The names of the volumes. */
+  public List<String> volumeNames() {
+    return Stream.of(
+            bucket == null ? "" : bucket.volume(),
+            writable.isEmpty() ? "" : WRITABLE_VOLUME,
+            hub.isEmpty() ? "" : "hub")
+        .filter(name -> !name.isEmpty())
+        .toList();
+  }
+
+  /** The name of the key that all users of the servers get. It is also its access key id. */
+  String jobKey() {
+    return writable.isEmpty() ? "job" : "saver";
+  }
+
   /** Whether all ports speak TLS. Otherwise nodes and mounts have tokens. */
   public boolean isEncrypted() {
     return !members.isEmpty() && !isNetworkTrusted;
@@ -162,7 +196,11 @@ public record Installation(
   String volumes(String keyDirectory) {
     return (bucket == null ? "" : bucket.credentials(keyDirectory))
         + "volumes:\n"
-        + (bucket == null ? "" : bucket.settings(keyDirectory))
+        + (bucket == null ? "" : bucket.settings(bucket.volume(), bucket.url(), keyDirectory))
+        + (bucket == null || writable.isEmpty()
+            ? ""
+            : bucket.settings(WRITABLE_VOLUME, writable, keyDirectory)
+                + "    writable: true\n    cacheOnWrite: true\n")
         + (hub.isEmpty()
             ? ""
             : "  hub:\n    origin:\n      url: hf://\n      repositories: " + quoted(hub) + "\n");
