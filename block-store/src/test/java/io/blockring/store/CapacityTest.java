@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A full disk under churn holds its budget / 1.1 and never takes more than its budget, as {@code
- * du} counts. Prints the table of docs/design/on-disk-format.md; other budgets: {@code
+ * du} counts. Prints the figures behind docs/design/goals.md; other budgets: {@code
  * -Dstore.capacity.mebibytes=1024}.
  */
 class CapacityTest {

@@ -4,8 +4,8 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 
 /**
- * The words and the arithmetic of the block port, shared by both sides. The whole wire is described
- * in {@code docs/design/block-port.md}.
+ * The words and the arithmetic of the block port, shared by both sides. The layout of requests and
+ * replies is in {@code docs/design/block-port.md}.
  */
 public final class BlockWire {
   /**
