@@ -159,9 +159,9 @@ check_user() {
   check "alice@$1" "reads, warms up and saves, but is no operator" "
     cachectl status; cachectl warmup s3://acme-models/sd --wait; cachectl stat /mnt/models/sd
     cp /mnt/models/sd/unet.bin /mnt/checkpoints/$1; cachectl cat /checkpoints/$1 | cmp - /mnt/models/sd/unet.bin
-    touch /mnt/models/x && exit 1; cachectl purge /models/sd/unet.bin && exit 1; [ \$? = 77 ]; [ ! -r /etc/blockring/cachectl.env ]"
+    touch /mnt/models/x && exit 1; cachectl purge --yes /models/sd/unet.bin && exit 1; [ \$? = 77 ]; [ ! -r /etc/blockring/cachectl.env ]"
   check "$1" "the bucket has what was saved, and root needs no options" "
-    $PUT $STORE/acme-checkpoints/$1 | cmp - unet.bin; sudo cachectl purge /checkpoints/$1
+    $PUT $STORE/acme-checkpoints/$1 | cmp - unet.bin; sudo cachectl purge --yes /checkpoints/$1
     mkdir own; sudo cachectl mount /models own; sudo cmp unet.bin own/sd/unet.bin; sudo cachectl umount own"
 }
 
