@@ -212,7 +212,7 @@ class DoctorTest {
 
   @Test
   void the_page_explains_every_code() throws IOException {
-    String page = Files.readString(Path.of("../docs/operate/doctor.md"));
+    String page = Files.readString(Path.of("../docs/operate/diagnose.md"));
     for (Diagnosis diagnosis : Diagnosis.values()) {
       assertThat(page).contains("`" + diagnosis.of("", "").getCode() + "`");
     }
