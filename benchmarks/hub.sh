@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The time until a job has a real model: from the Hub itself, through a node of a release, and from its mount.
-#   RELEASE=/opt/blockring HUB_CLIENTS_VENV=/tmp/clients benchmarks/hub.sh [MODEL]      docs/operate/hub.md makes that environment
+#   RELEASE=/opt/blockring HUB_CLIENTS_VENV=/tmp/clients benchmarks/hub.sh [MODEL]      that environment has sentence-transformers and hf_xet
 # A job starts with an empty cache of its own, asks for the model's weights, configuration and tokenizer, and reads every byte.
 # The time leaves out Python's start. A warm row is the median of five jobs. Needs root, /dev/fuse, and the ports 7070 to 7074.
 launcher=${RELEASE:+$(readlink -f -- "$RELEASE/bin/cachectl")}

@@ -195,7 +195,7 @@ check_clients() {
 
 check_death() {
   local proxy
-  proxy=$(block haproxy docs/operate/upgrade.md | sed -E 's/10\.0\.0\.([0-9])/gpu-0\1/; s,default-server.*,& ssl check-ssl ca-file /etc/blockring/ca.pem,')
+  proxy=$(block haproxy docs/operate/upgrade.md)
   on gpu-01 "echo ${proxy@Q} | sudo tee /etc/haproxy/haproxy.cfg >/dev/null; sudo systemctl restart haproxy
     sudo systemctl kill -s KILL blockring; sudo systemctl stop blockring"
   check_hit alice@gpu-01 http://127.0.0.1:7080

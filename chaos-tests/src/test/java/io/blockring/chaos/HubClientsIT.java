@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The Hub's own clients, with their default settings, load from endpoints and mounts. The recipes
- * are those of docs/operate/hub.md, which also says how to make the environment for them.
+ * are those of docs/operate/hub.md.
  */
 @Tag("long")
 @Timeout(1_800)
@@ -47,7 +47,9 @@ class HubClientsIT {
   @TempDir private Path home;
 
   private static String clients() {
-    assumeTrue(CLIENTS != null, "HUB_CLIENTS_VENV names no environment; see docs/operate/hub.md");
+    assumeTrue(
+        CLIENTS != null,
+        "HUB_CLIENTS_VENV names no Python environment with sentence-transformers, datasets and hf_xet");
     return Objects.requireNonNull(CLIENTS);
   }
 

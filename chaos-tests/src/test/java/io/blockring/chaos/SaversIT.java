@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * PyTorch, safetensors, transformers, TensorBoard, cp, rsync and tar save through mounts, unchanged
- * and without root. docs/operate/save.md says how to make the environment for them.
+ * and without root. So all users must be able to read the Python of SAVERS_VENV.
  */
 @Tag("long")
 @Timeout(1_800)
@@ -32,7 +32,9 @@ class SaversIT {
   @Test
   void a_third_mount_loads_each_save_at_once_and_without_a_byte_from_the_bucket() throws Exception {
     String environment = System.getenv("SAVERS_VENV");
-    assumeTrue(environment != null, "SAVERS_VENV names no environment; see docs/operate/save.md");
+    assumeTrue(
+        environment != null,
+        "SAVERS_VENV names no Python environment with torch, transformers and tensorboard");
     MountedDirectory.assumePermitted();
     Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxr-xr-x"));
     Path script = home.resolve("savers.py");

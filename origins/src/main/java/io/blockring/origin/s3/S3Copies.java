@@ -177,7 +177,7 @@ final class S3Copies implements Copies {
                 s3.abortMultipartUpload(
                     abort -> abort.bucket(name).key(prefix + key).uploadId(id)));
       } catch (OriginException e) {
-        // A lifecycle rule of the bucket takes them away; docs/operate/mirror.md says so.
+        // A lifecycle rule of the bucket takes them away; docs/operate/origins.md says so.
         System.getLogger(S3Copies.class.getName())
             .log(System.Logger.Level.DEBUG, "parts stay behind", e);
       }

@@ -115,7 +115,7 @@ public final class OriginProbe {
     ObjectMetadata object = origin.head(entry.name(), deadlineNanos);
     Identity identity = object.identity();
     if (identity == null) {
-      return "'%s' can be read. It has no ETag, so it is not cached while it is new (docs/operate/buckets.md)"
+      return "'%s' can be read. It has no ETag, so it is not cached while it is new (docs/operate/origins.md)"
           .formatted(entry.name());
     }
     int length = (int) Math.min(RANGE_BYTES, object.size());

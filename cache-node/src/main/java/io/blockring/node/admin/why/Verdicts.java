@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides where each reader's time went, from the samples of all nodes. A pure function: it has no
- * clock and asks nobody. docs/operate/slow-reads.md states the thresholds.
+ * clock and asks nobody. docs/operate/diagnose.md states the thresholds.
  */
 final class Verdicts {
   // A fast reader gets this rate, and needs this time for each read of a block on top.

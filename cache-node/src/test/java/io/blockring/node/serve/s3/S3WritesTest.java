@@ -66,7 +66,7 @@ import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * docs/operate/writes.md, with two nodes, a real S3 server and the AWS SDK. All volumes are
+ * docs/operate/save.md, with two nodes, a real S3 server and the AWS SDK. All volumes are
  * immutable, so only a write's mark makes a node ask the bucket again.
  */
 @Timeout(180)
