@@ -28,6 +28,8 @@ public final class SystemdFiles implements InitDirectory.Launch {
       cd "$(dirname "$0")"
       disks='%s'
       volumes='%s'
+      # The start of this mount waits for more than half of the nodes, which may not be installed yet.
+      late='%s'
       install -m 0640 -g blockring etc/* /etc/blockring/
       mkdir -p /etc/blockring/jobs
       install -m 0644 jobs/* /etc/blockring/jobs/
@@ -52,7 +54,8 @@ public final class SystemdFiles implements InitDirectory.Launch {
       systemctl enable blockring
       systemctl restart blockring || { journalctl -u blockring -n 20 --no-pager >&2; exit 69; }
       for volume in $volumes; do
-        systemctl enable --now "blockring-mount@$volume" || { journalctl -u "blockring-mount@$volume" -n 20 --no-pager >&2; exit 69; }
+        [ "$volume" = "$late" ] && start='--now --no-block' || start=--now
+        systemctl enable $start "blockring-mount@$volume" || { journalctl -u "blockring-mount@$volume" -n 20 --no-pager >&2; exit 69; }
       done
       """;
 
@@ -81,7 +84,10 @@ public final class SystemdFiles implements InitDirectory.Launch {
     files.put(
         "install.sh",
         INSTALL.formatted(
-            String.join(" ", disks), String.join(" ", installation.volumeNames()), makeStaging));
+            String.join(" ", disks),
+            String.join(" ", installation.volumeNames()),
+            server.equals(installation.servers().getLast()) ? "" : Installation.WRITABLE_VOLUME,
+            makeStaging));
     for (var file : files.entrySet()) {
       SecretFile.create(folder.resolve(file.getKey()), file.getValue());
     }
