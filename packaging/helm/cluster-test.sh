@@ -2,14 +2,14 @@
 # Runs docs/operate/kubernetes.md with the release of target/release, on a real Kubernetes of three servers.
 #   sudo packaging/helm/cluster-test.sh [STEP…]        default: all STEPS below; the step `hold` keeps the cluster up
 # Everything runs in namespaces and cgroups of its own, on a network that has no way out. dnsmasq stands in for CoreDNS.
-# Needs the TOOLS below: conda-forge has kubernetes, kubernetes-helm and etcd, and Debian has the rest.
+# Needs the TOOLS below: conda-forge has kubernetes, kubernetes-helm, etcd and minio-server, and Debian has the rest.
 # kube-router, if it is there, enforces the NetworkPolicy. The machine needs cgroup v1.
 # CNI_PATH=DIR has the CNI plugins. CLEAN_ROOT=DIR is where the image's Debian root is kept.
 set -euo pipefail
 self=$(readlink -f "${BASH_SOURCE[0]}")
 readonly TREE=${self%/*/*/*} ROOT=${CLEAN_ROOT:-/var/cache/blockring-cluster-test} DEADLINE_SECONDS=600
-readonly TOOLS=(etcd kube{adm,ctl,let} kube-{apiserver,controller-manager,scheduler,proxy} helm containerd runc iptables dnsmasq buildah debootstrap jq)
-readonly STEPS=(install read inline probe rights restarts upgrade leave uninstall host_network)
+readonly TOOLS=(etcd kube{adm,ctl,let} kube-{apiserver,controller-manager,scheduler,proxy} helm containerd runc iptables dnsmasq buildah debootstrap jq minio)
+readonly STEPS=(install read inline probe rights restarts handover upgrade leave uninstall host_network)
 readonly CONTROL=192.0.2.100 IMAGE=registry.example/blockring
 VERSION=$(sed -n 's/^appVersion: //p' "$TREE/packaging/helm/Chart.yaml")
 
@@ -319,7 +319,7 @@ step_restarts() {
   keep_reading file "$READ_OPEN_FILE"
   k delete "$(pod csi "$server")"
   await "the plugin is back" 'k wait --for condition=Ready "$(pod csi "$server")"'
-  k exec "$(pod mount "$server")" -- bash -c 'kill -KILL $(grep -lx java /proc/[0-9]*/comm | cut -d/ -f3)'
+  k exec "$(pod mount "$server")" -- bash -c 'kill -KILL $(grep -lsx "PPid:.$(</tmp/pid)" /proc/[0-9]*/status | cut -d/ -f3)'
   stop_reading "an open file survives the plugin's pod and the mount's daemon"
   k delete "$(pod mount "$server")"
   await "the running pod reads from a new mount pod" "is_model 'cat /model/unet.bin'"
@@ -328,6 +328,88 @@ step_restarts() {
   kill -KILL $(grep -lszx "HOSTNAME=$(basename "$(pod mount "$server")")" /proc/[0-9]*/environ | cut -d/ -f3) || true
   await "the kubelet has restarted the killed mount" 'k logs --previous "$(pod mount "$server")"'
   await "the running pod reads from that mount" "is_model 'cat /model/unet.bin'"
+}
+
+# MinIO has the writable volume, because the other bucket takes no writes.
+let_pods_write() {
+  local config=blockring-config/servers/blockring.blockring.svc
+  mkdir -p minio/checkpoints
+  MINIO_ROOT_USER=acme MINIO_ROOT_PASSWORD=the-secret-of-the-bucket minio server --address $CONTROL:9001 minio &>minio.log &
+  head -c 25 /dev/urandom | base32 >$config/etc/writer.token
+  echo "  saver: {role: writer, token: $(<$config/etc/writer.token)}" >>$config/etc/keys.yaml
+  k create secret generic blockring --from-file $config/etc --dry-run=client -o yaml | k replace -f -
+  helm -n blockring get values blockring -o json | jq '{settings: {volumes: {checkpoints:
+    (.settings.volumes.models * {writable: true, origin: {url: "s3://checkpoints", endpoint: "http://s3.example:9001"}})}}}' >writes.json
+  upgrade -f writes.json --set mount.writable.enabled=true,mount.resources.requests.cpu=50m
+  k rollout status ds/blockring-node --timeout ${DEADLINE_SECONDS}s >/dev/null
+}
+
+# A pod beside the reader, with a writable CSI volume, and with the read-only mount as a hostPath.
+start_writer() {
+  kubectl apply -f - <<END
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: out}
+spec:
+  accessModes: [ReadWriteMany]
+  capacity: {storage: 1Gi}
+  csi: {driver: csi.blockring.io, volumeHandle: out, volumeAttributes: {path: /checkpoints, writable: "true"}}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: out}
+spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}, storageClassName: "", volumeName: out}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: writer}
+spec:
+  nodeName: $(readers_server)
+  terminationGracePeriodSeconds: 1
+  containers:
+    - name: main
+      image: $IMAGE:$VERSION
+      command: [sleep, infinity]
+      volumeMounts: [{name: out, mountPath: /out}, {name: model, mountPath: /model}]
+  volumes:
+    - {name: out, persistentVolumeClaim: {claimName: out}}
+    - {name: model, hostPath: {path: /mnt/blockring/files/models/sd}}
+END
+  await "a pod has a writable volume" 'kubectl wait --for condition=Ready pod/writer'
+}
+
+# replace_mounts COMMAND…
+replace_mounts() {
+  local before
+  before=$(k get pod -o name -l app.kubernetes.io/component=mount --field-selector status.phase=Running)
+  "$@"
+  k rollout status ds/blockring-mount --timeout ${DEADLINE_SECONDS}s >/dev/null
+  await "the old mount pods have gone" '[ -z "$(k get --ignore-not-found $before)" ]'
+}
+
+# Copies the model with both files open all the time, and slowly until /tmp/stop exists.
+readonly SLOW_COPY='open IN, "/model/unet.bin" or die $!; open OUT, ">/out/copy" or die $!; $| = 1; print "started\n";
+  while (sysread(IN, $_, 16384) // die $!) { syswrite(OUT, $_) == length or die $!; -e "/tmp/stop" or sleep 1 }
+  close OUT or die $!'
+
+step_handover() {
+  local copy
+  keep_reading file "$READ_OPEN_FILE"
+  replace_mounts let_pods_write
+  start_writer
+  kubectl exec writer -- perl -e "$SLOW_COPY" >copy.log &
+  copy=$!
+  await "a program writes" 'grep started copy.log'
+  upgrade --set 'mount.options={--kernel-read-ahead=1MiB}'
+  await "a pod that cannot take over says why" "k logs -l app.kubernetes.io/component=mount -c mount | grep 'under open files'"
+  replace_mounts upgrade --set 'mount.options={--timeout=40s}'
+  stop_reading "a CSI volume's open file survives two new mount pods and a refused one"
+  kubectl exec writer -- touch /tmp/stop
+  check "open files of a hostPath and of a writable volume survive too" "wait $copy"
+  check "the bucket has the right bytes" "curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u acme:the-secret-of-the-bucket \
+    -H x-amz-content-sha256:UNSIGNED-PAYLOAD $CONTROL:9001/checkpoints/copy | cmp - bucket/sd/unet.bin"
+  kubectl delete pod writer
+  replace_mounts upgrade --set mount.writable.enabled=false
 }
 
 step_upgrade() {

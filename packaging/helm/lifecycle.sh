@@ -65,12 +65,15 @@ case $1 in
     exec cachectl serve /etc/chart/node.yaml --node.id="$(node_id)" --node.zone="$zone"
     ;;
   mount)
+    # The supervisor will have this id. The readiness probe reads it.
+    echo $$ >"${TMPDIR:-/tmp}/pid"
     zone=$(zone)
     # Pods of any user read through bind mounts. On the server, the parent keeps other users out.
     # The group 0 gets nothing: some system accounts have it, and so do most containers that do not run as root.
     (umask 077 && mkdir -p "$(dirname "$2")")
-    chmod 0700 "$(dirname "$2")"
-    if [ "$HOST_GROUP" != 0 ]; then
+    if [ "$HOST_GROUP" = 0 ]; then
+      chmod 0700 "$(dirname "$2")"
+    else
       chgrp "$HOST_GROUP" "$(dirname "$2")"
       chmod 0750 "$(dirname "$2")"
     fi

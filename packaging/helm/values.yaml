@@ -107,9 +107,10 @@ mount:
     stagingDir: /var/lib/blockring-staging
     # More options of `cachectl mount`. The options above and fileCache are only for the read-only mount.
     options: []
-  # A new pod breaks the open files of its server. So an upgrade waits until you delete the old pod.
-  updateStrategy: OnDelete
-  # For each mount.
+  # RollingUpdate: a new pod starts beside the old one, and takes its open files over. That needs Linux 6.9.
+  # OnDelete: an upgrade waits until you delete the old pod, which breaks the open files of its server.
+  updateStrategy: RollingUpdate
+  # For each mount. During an upgrade, a server needs room for two pods.
   resources:
     requests: {cpu: 250m, memory: 1Gi}
 

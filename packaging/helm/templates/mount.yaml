@@ -15,7 +15,12 @@ apiVersion: apps/v1
 kind: DaemonSet
 metadata: {{- include "blockring.metadata" (list . "mount") | nindent 2 }}
 spec:
-  updateStrategy: {type: {{ .Values.mount.updateStrategy }}}
+  updateStrategy:
+    type: {{ .Values.mount.updateStrategy }}
+    {{- if eq .Values.mount.updateStrategy "RollingUpdate" }}
+    # The old pod ends only when the new one holds its mounts.
+    rollingUpdate: {maxSurge: 10%, maxUnavailable: 0}
+    {{- end }}
   selector:
     matchLabels: {{- include "blockring.labels" (list . "mount") | nindent 6 }}
   template:
@@ -25,10 +30,9 @@ spec:
       {{- include "blockring.pod" . | nindent 6 }}
       {{- include "blockring.network" . | nindent 6 }}
       serviceAccountName: {{ .Release.Name }}-mount
-      {{- if $writable.enabled }}
-      # The mount must tell a pod's writer from its child, whose close would otherwise commit half a file.
+      # A new pod copies /dev/fuse from the old pod's process.
+      # A writable mount must also tell a pod's writer from its child, whose close would otherwise commit half a file.
       hostPID: true
-      {{- end }}
       containers:
         {{- range $name, $directory := $mounts }}
         {{- $isWritable := eq $name "writable-mount" }}
@@ -39,6 +43,7 @@ spec:
           args:
             - --node={{ include "blockring.host" $ }}
             - --wait=10m
+            - --handover-dir=/run/handover/{{ $name }}
             {{- range $option, $file := $credentials }}
             - --{{ $option }}=/etc/blockring/{{ $file }}
             {{- end }}
@@ -62,8 +67,14 @@ spec:
           # There is no liveness probe: the supervisor restarts the daemon, and open files survive that.
           readinessProbe:
             exec:
-              command: [sh, -c, "stat -f -c %T {{ $directory }} | grep -q fuse"]
+              # The old pod's daemon answers too, so the probe first asks whether this container holds the mount.
+              command:
+                - sh
+                - -c
+                - read -r pid </tmp/pid && test -e /run/handover/{{ $name }}/*/holder.$pid && stat -f -c %T {{ $directory }} | grep -q fuse
             timeoutSeconds: 5
+            # An upgrade ends an old pod that is not ready at once, without a handover.
+            failureThreshold: 12
           securityContext: {privileged: true, runAsUser: 0, runAsGroup: 0}
           resources: {{ toJson $.Values.mount.resources }}
           volumeMounts:
@@ -72,6 +83,7 @@ spec:
             - {name: {{ if $isWritable }}writable-{{ end }}tmp, mountPath: /tmp}
             # The server's node sends its blocks without encryption through a socket there.
             - {name: run, mountPath: /run/blockring, readOnly: true}
+            - {name: handover, mountPath: /run/handover}
             - {name: host, mountPath: {{ $.Values.mount.hostPath }}, mountPropagation: Bidirectional}
             # The mount sets the kernel's read-ahead there. A pod's own /sys can be read-only.
             - {name: bdi, mountPath: /sys/devices/virtual/bdi}
@@ -95,6 +107,7 @@ spec:
               {{- end }}
         - {name: tmp, emptyDir: {}}
         - {name: run, hostPath: {path: /run/blockring.{{ include "blockring.uniqueName" . }}, type: DirectoryOrCreate}}
+        - {name: handover, hostPath: {path: /run/blockring.{{ include "blockring.uniqueName" . }}.mounts, type: DirectoryOrCreate}}
         - {name: host, hostPath: {path: {{ .Values.mount.hostPath }}, type: DirectoryOrCreate}}
         - {name: bdi, hostPath: {path: /sys/devices/virtual/bdi, type: Directory}}
         {{- if $writable.enabled }}

@@ -14,7 +14,7 @@ final class FileCacheOptions {
       paramLabel = "DIRECTORY",
       description =
           "Keep the files that programs read, whole, in this directory on a local SSD. Each mount needs its own.")
-  private @Nullable Path directory;
+  @Nullable Path directory;
 
   @Option(
       names = "--file-cache-size",

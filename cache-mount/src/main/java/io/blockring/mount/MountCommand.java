@@ -1,6 +1,7 @@
 package io.blockring.mount;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -49,24 +50,43 @@ final class MountCommand implements Callable<Integer> {
     List<String> forDaemons = new ArrayList<>(options.cluster.fillIn(System.getenv()));
     forDaemons.addAll(arguments.subList(1, arguments.size()));
     Target target = Target.of(options.target);
+    Path shared = options.handoverDirectory;
+    MountState.Holder holder =
+        shared == null ? null : MountState.findHolder(shared.toAbsolutePath());
+    if (holder != null) {
+      checkTakeover(holder.state());
+      holder.state().requireOptions(options.fixed());
+      // The running mount must not be left to a daemon that the cluster does not let in.
+      options.cluster.awaitCluster(null, System.out::println).close();
+      new Supervisor(forDaemons, target, holder.state()).join(holder.process());
+    }
     if (target.clear()) {
       System.out.println("a dead mount at " + target + " was taken away");
     }
     if (options.isUnsupervised) {
       new Daemon(options, null).mount(target);
-    } else if (options.isForeground) {
-      new Supervisor(forDaemons, target).runInForeground();
-    } else {
-      new Supervisor(forDaemons, target).startInBackground(options.log);
+      return;
     }
+    Path parent = shared != null ? shared.toAbsolutePath() : Supervisor.writableOrTemporary("/run");
+    Supervisor supervisor =
+        new Supervisor(forDaemons, target, MountState.create(parent, options.fixed()));
+    if (options.isForeground) {
+      supervisor.runInForeground();
+    } else {
+      supervisor.startInBackground(options.log);
+    }
+  }
+
+  private void checkTakeover(MountState state) throws MountFailure, IOException {
+    state.load();
+    options.cluster.credentials();
+    options.staging.token();
   }
 
   private void runAsDaemon(MountState state)
       throws MountFailure, IOException, InterruptedException {
     if (options.isCheckingTakeover) {
-      state.load();
-      options.cluster.credentials();
-      options.staging.token();
+      checkTakeover(state);
     } else if (state.isResumable()) {
       new Daemon(options, state).takeOver();
     } else {

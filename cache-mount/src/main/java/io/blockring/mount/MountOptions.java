@@ -71,6 +71,14 @@ final class MountOptions {
   boolean isForeground;
 
   @Option(
+      names = "--handover-dir",
+      paramLabel = "DIRECTORY",
+      description =
+          "With --foreground: keep the state of one mount here. A second command with this directory"
+              + " holds the mount too, and serves its open files when the first one ends.")
+  @Nullable Path handoverDirectory;
+
+  @Option(
       names = "--log",
       paramLabel = "FILE",
       description =
@@ -151,7 +159,26 @@ final class MountOptions {
         staging.isWritable && (bits & 0666) == 0666 && userId == null);
   }
 
+  /**
+   * Returns what all daemons of one mount must agree on, because the kernel or the open files
+   * depend on it. Other versions compare this text.
+   */
+  String fixed() throws IOException {
+    return "%s %s allow-other=%s permissions=%s kernel-read-ahead=%s file-cache=%s staging=%s"
+        .formatted(
+            path,
+            target,
+            allowsOthers,
+            !ownership().isCaller(),
+            kernelReadAhead.bytes(),
+            fileCache.directory != null,
+            staging.isWritable ? Objects.toString(staging.directory, "default") : "none");
+  }
+
   void check() throws MountFailure {
+    if (handoverDirectory != null && (!isForeground || isUnsupervised)) {
+      throw wrong("--handover-dir needs --foreground, and does not work with --no-restart");
+    }
     fileCache.check(target);
     staging.check(target);
     if (!path.startsWith("/") || path.contains("//")) {

@@ -3,14 +3,19 @@ package io.blockring.mount;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
+import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What one daemon of a mount leaves to the next. The directory lives as long as the supervisor,
- * which reads the files {@code resumable}, {@code serving} and {@code device}. Nothing is synced:
- * written bytes survive a kill, and a reboot ends the mount too.
+ * What one daemon of a mount leaves to the next. The directory lives as long as a supervisor, which
+ * reads the files {@code resumable}, {@code serving} and {@code device}, and writes {@code
+ * holder.PID}. Nothing is synced: written bytes survive a kill, and a reboot ends the mount too.
  */
 record MountState(Path directory) {
   /** Raise it when any file in the directory changes its layout, the inode table included. */
@@ -26,6 +31,52 @@ record MountState(Path directory) {
    * @param features the flags agreed with the kernel, which cannot be asked for again
    */
   record Mounted(Path target, String device, long features) {}
+
+  /** A living supervisor. */
+  record Holder(MountState state, long process) {}
+
+  /**
+   * @param fixedOptions see {@link MountOptions#fixed}
+   */
+  static MountState create(Path parent, String fixedOptions) throws IOException {
+    MountState state =
+        new MountState(
+            Files.createTempDirectory(Files.createDirectories(parent), "blockring-mount-"));
+    state.write("options", fixedOptions);
+    return state;
+  }
+
+  /** Finds a supervisor with a state in this directory; null when this process sees none. */
+  static @Nullable Holder findHolder(Path parent) throws IOException {
+    try (Stream<Path> files =
+        Files.find(
+            Files.createDirectories(parent),
+            2,
+            (file, _) -> file.toString().matches(".*/holder\\.\\d+"))) {
+      for (Path file : files.toList()) {
+        String process = file.toString().replaceFirst(".*\\.", "");
+        Path lock = Path.of("/proc", process, "fd/4");
+        // A killed supervisor leaves its file, and another program may have its id by now.
+        if (Files.exists(lock)
+            && Files.isSameFile(lock, file.resolveSibling("lock"))
+            && Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS)
+                .equals(ThisProcess.userId())) {
+          return new Holder(
+              new MountState(Objects.requireNonNull(file.getParent())), Long.parseLong(process));
+        }
+      }
+      return null;
+    }
+  }
+
+  void requireOptions(String fixedOptions) throws IOException, MountFailure {
+    if (!read("options").equals(fixedOptions)) {
+      throw new MountFailure(
+          MountFailure.CONFLICT,
+          "the running mount has '%s', which cannot become '%s' under open files: end that mount first"
+              .formatted(read("options"), fixedOptions));
+    }
+  }
 
   /** Whether there is a mount that a new daemon can take over. */
   boolean isResumable() {

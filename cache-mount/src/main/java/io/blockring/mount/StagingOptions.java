@@ -34,7 +34,7 @@ final class StagingOptions {
         "Keep files here while they are written, and after a failed commit. Each mount needs its own.",
         "Default: a directory in /var/lib/blockring-staging that is named after the mount."
       })
-  private @Nullable Path directory;
+  @Nullable Path directory;
 
   @Option(
       names = "--write-token-file",

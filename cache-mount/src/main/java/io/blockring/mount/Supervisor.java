@@ -13,6 +13,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param options the options of {@code cachectl mount}, which each daemon gets
  */
-record Supervisor(List<String> options, Target target) {
+record Supervisor(List<String> options, Target target, MountState state) {
   /** The daemon prints this line once the mount answers. Earlier lines are for the user. */
   static final String READY = "ready";
 
@@ -40,6 +41,13 @@ record Supervisor(List<String> options, Target target) {
   /** This process becomes the supervisor, so that no idle JVM stays. */
   void runInForeground() throws IOException {
     ThisProcess.replaceWith(command(List.of()));
+  }
+
+  /** The same for a mount that runs already, and whose descriptor that process holds. */
+  void join(long holder) throws IOException {
+    List<String> command = command(List.of());
+    ThisProcess.copyDescriptor(holder, DESCRIPTOR);
+    ThisProcess.replaceWith(command);
   }
 
   /** Prints one line and returns when the mount answers. */
@@ -106,14 +114,14 @@ record Supervisor(List<String> options, Target target) {
   }
 
   private List<String> command(List<String> moreOptions) throws IOException {
-    Path state = Files.createTempDirectory(writableOrTemporary("/run"), "blockring-mount-");
-    Path script = state.resolve(SCRIPT);
+    Path script = state.directory().resolve(SCRIPT);
     try (InputStream text = Supervisor.class.getResourceAsStream(SCRIPT)) {
-      Files.copy(Objects.requireNonNull(text), script);
+      // This makes a new file, so a running supervisor keeps its own script.
+      Files.copy(Objects.requireNonNull(text), script, StandardCopyOption.REPLACE_EXISTING);
     }
     List<String> command = new ArrayList<>(List.of("/bin/sh", "" + script, "" + target));
     command.addAll(program());
-    command.addAll(List.of("mount", "--state=" + state));
+    command.addAll(List.of("mount", "--state=" + state.directory()));
     command.addAll(moreOptions);
     command.addAll(options);
     return command;
@@ -153,7 +161,7 @@ record Supervisor(List<String> options, Target target) {
         .resolve("blockring-mount" + target.toString().replace('/', '-') + ".log");
   }
 
-  private static Path writableOrTemporary(String folder) {
+  static Path writableOrTemporary(String folder) {
     return Path.of(
         Files.isWritable(Path.of(folder)) ? folder : System.getProperty("java.io.tmpdir"));
   }

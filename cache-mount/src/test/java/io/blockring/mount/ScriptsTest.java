@@ -47,6 +47,37 @@ class ScriptsTest {
   }
 
   @Test
+  void a_second_supervisor_waits_for_its_turn_and_only_the_last_one_ends_the_mount()
+      throws Exception {
+    String daemon =
+        """
+        trap 'echo unmounted >>calls; exit' TERM
+        touch state/resumable "runs-$1"
+        while :; do /bin/sleep 0.1; done
+        """;
+    prepareSupervisor();
+    program("daemon", daemon);
+    String script =
+        """
+        cd "$0"
+        trap 'kill $old $new 2>/dev/null' EXIT
+        await() { timeout 60 sh -c "until [ -e $1 ]; do /bin/sleep 0.1; done"; }
+        sh "$0/state/supervisor.sh" /nowhere "$0/daemon" old & old=$!
+        await runs-old
+        sh "$0/state/supervisor.sh" /nowhere "$0/daemon" new & new=$!
+        await state/holder.$new
+        echo stopping >>calls
+        kill $old; wait $old
+        await runs-new
+        kill $new; wait $new
+        trap - EXIT
+        """;
+    assertThat(run("sh", "-ec", script, "" + folder)).isZero();
+    assertThat(calls()).containsExactly("old", "stopping", "new", "unmounted");
+    assertThat(folder.resolve("state")).doesNotExist();
+  }
+
+  @Test
   void fstab_options_become_options_of_the_command() throws Exception {
     program("cachectl", "");
     String helper =
@@ -65,11 +96,15 @@ class ScriptsTest {
   }
 
   private int supervise(String daemon) throws Exception {
+    return run("sh", "" + prepareSupervisor(), "/nowhere", "" + program("daemon", daemon));
+  }
+
+  private Path prepareSupervisor() throws IOException {
     assumeTrue(Files.isWritable(Path.of("/dev/fuse")), "the supervisor opens /dev/fuse");
     Path script = Files.createDirectory(folder.resolve("state")).resolve("supervisor.sh");
     Files.copy(Path.of("src/main/resources/io/blockring/mount/supervisor.sh"), script);
     executable("sleep", "");
-    return run("sh", "" + script, "/nowhere", "" + program("daemon", daemon));
+    return script;
   }
 
   /** A program that notes each call. */

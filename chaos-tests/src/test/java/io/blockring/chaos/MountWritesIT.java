@@ -40,6 +40,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -219,6 +220,32 @@ class MountWritesIT {
 
     assertLarge(there.path("handed-over"));
     await("no upload is open", () -> stage.bucket().openUploads() == 0);
+  }
+
+  @Test
+  @Tag("long")
+  @Timeout(600)
+  void open_files_outlive_the_pod_of_their_mount() throws Exception {
+    assumeTrue(here.outlivesDaemon(), "a handover needs Linux 6.9");
+    Files.copy(LARGE.open(), here.path("read-by-a-job"));
+    LocalNode node = stage.node(1);
+    List<String> command =
+        new ArrayList<>(List.of("unshare", "--mount", "--pid", "--mount-proc", "--kill-child"));
+    command.addAll(List.of("python3", "src/test/resources/mount_pods.py"));
+    command.add("" + Files.createDirectory(home.resolve("server")));
+    command.add("" + Files.write(home.resolve("expected"), LARGE.open().readAllBytes()));
+    command.addAll(MountedDirectory.javaCommand());
+    command.addAll(
+        List.of(
+            "mount",
+            "/models/team",
+            "--node=" + node.host().bound() + ":" + node.ports().control()));
+
+    Ended ended = MountedDirectory.run(Duration.ofMinutes(9), command.toArray(String[]::new));
+
+    System.out.println(ended.output());
+    assertThat(ended.status()).as(ended.output()).isZero();
+    assertLarge(there.path("written-by-a-job"));
   }
 
   private static OriginFault count(OriginRequest request, AtomicInteger parts) {

@@ -114,12 +114,11 @@ class HelmChartIT {
   @Test
   void only_a_second_mount_writes_and_the_host_group_does_not_reach_it() throws Exception {
     assumeInstalled("helm");
-    assertThat(run(0, TEMPLATE)).doesNotContain("--writable", "writer.token", "staging", "hostPID");
+    assertThat(run(0, TEMPLATE)).doesNotContain("--writable", "writer.token", "staging");
     Map<String, String> containers = new HashMap<>();
     String values =
         "--set mount.writable.enabled=true,mount.hostGroup=7,mount.options={--mode=0440}";
     String rendered = run(0, TEMPLATE + values);
-    assertThat(rendered).containsOnlyOnce("hostPID: true");
     for (Object document : new Yaml().loadAll(rendered)) {
       JsonNode object = new ObjectMapper().valueToTree(document);
       object
@@ -139,6 +138,17 @@ class HelmChartIT {
             "--staging-dir=/var/lib/blockring-staging/blockring.cache.staging")
         .doesNotContain("--mode=0440", "file-cache");
     assertThat(containers.get("csi")).contains("--writable-mount=/mnt/blockring/writable/files");
+  }
+
+  @Test
+  void a_new_mount_pod_starts_beside_the_old_one_unless_the_operator_deletes_pods()
+      throws Exception {
+    assumeInstalled("helm");
+    assertThat(run(0, TEMPLATE + "--set mount.writable.enabled=true"))
+        .contains("maxSurge: 10%, maxUnavailable: 0", "hostPID: true")
+        .containsOnlyOnce("--handover-dir=/run/handover/mount")
+        .containsOnlyOnce("--handover-dir=/run/handover/writable-mount");
+    assertThat(run(0, TEMPLATE + "--set mount.updateStrategy=OnDelete")).doesNotContain("maxSurge");
   }
 
   @Test

@@ -29,6 +29,10 @@ final class Libc {
   static final int MS_BIND = 4096;
   static final int MNT_DETACH = 2;
 
+  // The numbers are the same on all processors. glibc has these functions only from version 2.36.
+  private static final long PIDFD_OPEN = 434;
+  private static final long PIDFD_GETFD = 438;
+
   private static final int STATFS_BYTES = 256;
   private static final int IOVEC_BYTES = 16;
 
@@ -41,6 +45,9 @@ final class Libc {
       variadic("open", 2, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
   private static final MethodHandle IOCTL =
       variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
+  private static final MethodHandle SYSCALL =
+      variadic("syscall", 1, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
+  private static final MethodHandle DUP2 = call("dup2", JAVA_INT, JAVA_INT, JAVA_INT);
   private static final MethodHandle CLOSE = call("close", JAVA_INT, JAVA_INT);
   private static final MethodHandle READ = call("read", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
   private static final MethodHandle WRITEV = call("writev", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
@@ -64,6 +71,18 @@ final class Libc {
 
   static void close(int fd) throws SystemCallException {
     run("close", (_, state) -> (int) CLOSE.invokeExact(state, fd));
+  }
+
+  /** Gives this process another one's descriptor, under the same number. It outlasts an exec. */
+  static void copyDescriptor(long process, int fd) throws SystemCallException {
+    long handle = syscall("pidfd_open", PIDFD_OPEN, process, 0);
+    int copy = (int) syscall("pidfd_getfd", PIDFD_GETFD, handle, fd);
+    run("dup2", (_, state) -> (int) DUP2.invokeExact(state, copy, fd));
+  }
+
+  private static long syscall(String name, long number, long first, long second)
+      throws SystemCallException {
+    return run(name, (_, state) -> (long) SYSCALL.invokeExact(state, number, first, second, 0L));
   }
 
   /** An ioctl whose argument is a structure of 32-bit numbers. */

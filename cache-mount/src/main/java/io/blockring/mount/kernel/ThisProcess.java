@@ -19,6 +19,14 @@ public final class ThisProcess {
     return (Integer) Files.getAttribute(SELF, "unix:gid");
   }
 
+  /**
+   * Copies a descriptor of another process for {@link #replaceWith}, which must follow at once: the
+   * JVM loses the file that it had under this number.
+   */
+  public static void copyDescriptor(long process, int descriptor) throws SystemCallException {
+    Libc.copyDescriptor(process, descriptor);
+  }
+
   /** Runs another program under this process's id; returns only by throwing. */
   public static void replaceWith(List<String> command) throws SystemCallException {
     Libc.execv(command);
