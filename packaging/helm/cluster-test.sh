@@ -394,22 +394,22 @@ readonly SLOW_COPY='open IN, "/model/unet.bin" or die $!; open OUT, ">/out/copy"
 
 step_handover() {
   local copy
-  keep_reading file "$READ_OPEN_FILE"
   replace_mounts let_pods_write
   start_writer
+  keep_reading file "$READ_OPEN_FILE"
   kubectl exec writer -- perl -e "$SLOW_COPY" >copy.log &
   copy=$!
   await "a program writes" 'grep started copy.log'
   upgrade --set 'mount.options={--kernel-read-ahead=1MiB}'
   await "a pod that cannot take over says why" "k logs -l app.kubernetes.io/component=mount -c mount | grep 'under open files'"
   replace_mounts upgrade --set 'mount.options={--timeout=40s}'
-  stop_reading "a CSI volume's open file survives two new mount pods and a refused one"
   kubectl exec writer -- touch /tmp/stop
-  check "open files of a hostPath and of a writable volume survive too" "wait $copy"
+  check "open files of a hostPath and of a writable volume survive a new mount pod" "wait $copy"
   check "the bucket has the right bytes" "curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u acme:the-secret-of-the-bucket \
     -H x-amz-content-sha256:UNSIGNED-PAYLOAD $CONTROL:9001/checkpoints/copy | cmp - bucket/sd/unet.bin"
   kubectl delete pod writer
   replace_mounts upgrade --set mount.writable.enabled=false
+  stop_reading "a CSI volume's open file survives two new mount pods and a refused one"
 }
 
 step_upgrade() {

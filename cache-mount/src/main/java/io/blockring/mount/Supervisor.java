@@ -46,7 +46,10 @@ record Supervisor(List<String> options, Target target, MountState state) {
   /** The same for a mount that runs already, and whose descriptor that process holds. */
   void join(long holder) throws IOException {
     List<String> command = command(List.of());
-    ThisProcess.copyDescriptor(holder, DESCRIPTOR);
+    int copy = ThisProcess.copyDescriptor(holder, DESCRIPTOR);
+    // The JVM reads its own classes from that number, and sh cannot name a descriptor above 9.
+    command.addAll(
+        0, List.of("/bin/bash", "-c", "exec \"$0\" \"$@\" " + DESCRIPTOR + "<&" + copy + "-"));
     ThisProcess.replaceWith(command);
   }
 

@@ -47,7 +47,7 @@ final class Libc {
       variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
   private static final MethodHandle SYSCALL =
       variadic("syscall", 1, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
-  private static final MethodHandle DUP2 = call("dup2", JAVA_INT, JAVA_INT, JAVA_INT);
+  private static final MethodHandle DUP = call("dup", JAVA_INT, JAVA_INT);
   private static final MethodHandle CLOSE = call("close", JAVA_INT, JAVA_INT);
   private static final MethodHandle READ = call("read", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
   private static final MethodHandle WRITEV = call("writev", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
@@ -73,11 +73,11 @@ final class Libc {
     run("close", (_, state) -> (int) CLOSE.invokeExact(state, fd));
   }
 
-  /** Gives this process another one's descriptor, under the same number. It outlasts an exec. */
-  static void copyDescriptor(long process, int fd) throws SystemCallException {
+  static int copyDescriptor(long process, int fd) throws SystemCallException {
     long handle = syscall("pidfd_open", PIDFD_OPEN, process, 0);
     int copy = (int) syscall("pidfd_getfd", PIDFD_GETFD, handle, fd);
-    run("dup2", (_, state) -> (int) DUP2.invokeExact(state, copy, fd));
+    // An exec closes that copy, but not its duplicate.
+    return (int) run("dup", (_, state) -> (int) DUP.invokeExact(state, copy));
   }
 
   private static long syscall(String name, long number, long first, long second)

@@ -19,12 +19,9 @@ public final class ThisProcess {
     return (Integer) Files.getAttribute(SELF, "unix:gid");
   }
 
-  /**
-   * Copies a descriptor of another process for {@link #replaceWith}, which must follow at once: the
-   * JVM loses the file that it had under this number.
-   */
-  public static void copyDescriptor(long process, int descriptor) throws SystemCallException {
-    Libc.copyDescriptor(process, descriptor);
+  /** Copies a descriptor of another process. The copy outlasts {@link #replaceWith}. */
+  public static int copyDescriptor(long process, int descriptor) throws SystemCallException {
+    return Libc.copyDescriptor(process, descriptor);
   }
 
   /** Runs another program under this process's id; returns only by throwing. */
