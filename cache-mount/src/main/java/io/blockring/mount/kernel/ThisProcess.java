@@ -19,6 +19,11 @@ public final class ThisProcess {
     return (Integer) Files.getAttribute(SELF, "unix:gid");
   }
 
+  /** Copies a descriptor of another process. The copy outlasts {@link #replaceWith}. */
+  public static int copyDescriptor(long process, int descriptor) throws SystemCallException {
+    return Libc.copyDescriptor(process, descriptor);
+  }
+
   /** Runs another program under this process's id; returns only by throwing. */
   public static void replaceWith(List<String> command) throws SystemCallException {
     Libc.execv(command);
