@@ -511,7 +511,7 @@ class MountIT {
     try (MountedDirectory impatient =
         MountedDirectory.mount("/models", directory("impatient"), stage.node(1), "--timeout=2s")) {
       Path path = impatient.path(UNREAD.path());
-      stage.bucket().proxy().breakWith(_ -> new OriginFault.Refuse(500, "InternalError"));
+      stage.bucket().proxy().breakExceptProbes(new OriginFault.Refuse(500, "InternalError"));
       assertThatThrownBy(() -> Files.readAllBytes(path)).hasMessageContaining("Input/output error");
       Await.until(
           "status names the mount",

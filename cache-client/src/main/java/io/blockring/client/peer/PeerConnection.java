@@ -14,6 +14,7 @@ import java.nio.channels.ByteChannel;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -399,7 +400,8 @@ final class PeerConnection implements Watchdog.Watched {
     if (e instanceof ClosedByInterruptException) {
       return new PeerFault(PeerFault.Kind.GIVEN_UP, "interrupted while " + doing + " " + peer);
     }
-    String message = doing + " " + peer + " failed: " + e;
+    String why = Objects.requireNonNullElse(e.getMessage(), "the connection closed");
+    String message = doing + " " + peer + " failed: " + why;
     return isStale() ? new PeerFault(PeerFault.Kind.STALE, message) : PeerFault.broken(message);
   }
 

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +44,10 @@ public final class BucketHealth {
   private static final long SLOW_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final long POLL_MILLIS = 50;
+
+  /** The key and the range in a probe's error. They say nothing about the outage. */
+  private static final Pattern PROBED =
+      Pattern.compile(Pattern.quote(Origin.PROBE_KEY) + "( bytes 0\\+1)?");
 
   /** Why the bucket cannot be used. */
   public enum Cause {
@@ -385,7 +390,7 @@ public final class BucketHealth {
             now.cause().text,
             duration(now).toSeconds(),
             effect.formatted(Durations.format(staleIfError)),
-            now.error());
+            PROBED.matcher(now.error()).replaceFirst(""));
   }
 
   /** The time that the bucket has to answer a probe. */

@@ -154,6 +154,14 @@ class BucketHealthTest {
     assertThat(ask()).isEqualTo(CURRENT);
   }
 
+  @Test
+  void an_outage_names_the_bucket_and_not_the_probe() {
+    failWith(new OriginException(Kind.UNAVAILABLE, "GET s3://b/.blockring-probe bytes 0+1: 500"));
+    probeAgain();
+    assertThat(health.describe(Objects.requireNonNull(health.outage())))
+        .endsWith("GET s3://b/: 500");
+  }
+
   private void fail(Cause cause) {
     failWith(
         switch (cause) {

@@ -12,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +97,8 @@ record DirectoryRoot(Path path, boolean followsUpwardLinks) {
         switch (kind) {
           case NOT_FOUND -> "does not exist";
           case DENIED -> "may not be read by this user";
-          default -> e.getClass().getSimpleName() + ": " + e.getMessage();
+          default ->
+              "cannot be read: " + Objects.requireNonNullElse(e.getMessage(), "it was closed");
         };
     return new OriginException(kind, path + ": " + subject + " " + why, e);
   }

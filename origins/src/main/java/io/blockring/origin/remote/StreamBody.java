@@ -193,10 +193,7 @@ final class StreamBody implements Origin.Body {
       return known;
     }
     fail(Kind.UNAVAILABLE);
-    String why =
-        whyDropped != null
-            ? whyDropped
-            : cause.getClass().getSimpleName() + ": " + cause.getMessage();
+    String why = whyDropped != null ? whyDropped : HostNetwork.whyNoAnswer(cause);
     return new OriginException(
         Kind.UNAVAILABLE,
         "%s: broke off after %d of %d bytes: %s".formatted(what, delivered, length(), why),

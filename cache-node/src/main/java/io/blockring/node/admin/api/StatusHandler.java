@@ -195,6 +195,11 @@ public final class StatusHandler {
     boolean isOfNode = code.startsWith("disk_") || code.startsWith("node_");
     return switch (effect.getCode()) {
       case "reads_failing" -> isOfBucket && cause.getNodesList().contains(effect.getSubject());
+      case "mount_failing" ->
+          isOfBucket && effect.getMessage().contains(" /" + cause.getSubject() + "/");
+      case "mirror_failing" ->
+          (isOfBucket || code.equals("own_bucket_down"))
+              && cause.getSubject().equals(effect.getSubject());
       case "warm_set_incomplete" -> isOfBucket || isOfNode;
       case "warm_set_does_not_fit" -> code.startsWith("disk_");
       case Problems.NODE_SLOW ->

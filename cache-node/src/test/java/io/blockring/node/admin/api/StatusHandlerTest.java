@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** From what the nodes report to the lines of the status. */
 class StatusHandlerTest {
@@ -41,6 +43,36 @@ class StatusHandlerTest {
 
     report("b", "reads_failing", "b");
     assertThat(lines()).containsExactly("READERS_AFFECTED bucket_unreachable models [a, b]");
+  }
+
+  @Test
+  void an_outage_explains_the_mounts_and_the_mirror_of_its_volume_only() {
+    report("a", "bucket_unreachable", "models");
+    report("a", "mirror_failing", "models");
+    report("a", "mirror_failing", "data");
+    byNode.put(
+        "b",
+        Stats.newBuilder()
+            .addProblems(Problems.degraded("mount_failing", "10.0.0.1", "its mount of /models/sd/"))
+            .addProblems(
+                Problems.degraded("mount_failing", "10.0.0.2", "its mount of /data/models/"))
+            .build());
+    assertThat(lines())
+        .containsExactly(
+            "DEGRADED bucket_unreachable models [a]",
+            "DEGRADED mirror_failing data [a]",
+            "DEGRADED mount_failing 10.0.0.2 [b]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'failed: java.io.IOException: java.net.SocketException: Broken pipe', 'failed: Broken pipe'",
+    "'java.nio.file.NoSuchFileException: /nvme/a', 'no such file: /nvme/a'",
+    "'(java.nio.channels.ClosedChannelException)', '(closed channel)'",
+    "'/src/a.b.MyException: 500 InternalError: no', '/src/a.b.MyException: 500 InternalError: no'"
+  })
+  void a_problem_names_no_exception(String given, String shown) {
+    assertThat(Problems.degraded("reads_failing", "a", given).getMessage()).isEqualTo(shown);
   }
 
   @Test
