@@ -11,4 +11,15 @@
   <name>Blockring: admin-ui</name>
   <description>The web console: files as the browser gets them, nothing to build.</description>
 
+  <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <!-- The console links to these pages, and a cluster may have no way to the internet. -->
+      <resource>
+        <directory>../docs/operate</directory>
+        <targetPath>io/blockring/ui</targetPath>
+        <includes><include>outage.md</include><include>runbook.md</include><include>warmup.md</include></includes>
+      </resource>
+    </resources>
+  </build>
 </project>

@@ -4,14 +4,26 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Names the files of the web console. */
 public final class ConsoleFiles {
-  private static final String HTML = "text/html; charset=utf-8";
-  private static final String CSS = "text/css; charset=utf-8";
-  private static final String JS = "text/javascript; charset=utf-8";
-  private static final String SVG = "image/svg+xml";
+  private static final String NAMES =
+      """
+      index.html style.css icon.svg actions.js api.js browse.js chart.js diagnose.js dialog.js
+      dom.js format.js main.js mirrors.js node.js nodes.js overview.js problems.js warmups.js
+      outage.md runbook.md warmup.md
+      """;
+
+  private static final Map<String, String> TYPES =
+      Map.of(
+          "html", "text/html; charset=utf-8",
+          "css", "text/css; charset=utf-8",
+          "js", "text/javascript; charset=utf-8",
+          "md", "text/plain; charset=utf-8",
+          "svg", "image/svg+xml");
 
   private ConsoleFiles() {}
 
@@ -36,29 +48,8 @@ public final class ConsoleFiles {
 
   /** All of them; {@code index.html} comes first. */
   public static List<File> all() {
-    Stream<File> scripts =
-        Stream.of(
-                "actions",
-                "api",
-                "browse",
-                "chart",
-                "diagnose",
-                "dialog",
-                "dom",
-                "format",
-                "main",
-                "mirrors",
-                "node",
-                "nodes",
-                "overview",
-                "warmups")
-            .map(name -> new File(name + ".js", JS));
-    return Stream.concat(
-            Stream.of(
-                new File("index.html", HTML),
-                new File("style.css", CSS),
-                new File("icon.svg", SVG)),
-            scripts)
+    return Stream.of(NAMES.split("\\s+"))
+        .map(name -> new File(name, Objects.requireNonNull(TYPES.get(name.split("\\.")[1]))))
         .toList();
   }
 }

@@ -16,7 +16,8 @@ const paragraph = words => h('p', { text: words });
 async function forecast(change, id) {
   const plan = await get('ring/plan?' + query(change));
   const own = plan.members.find(member => member.id === id);
-  const fullest = plan.members.reduce((a, b) => (b.fillPercentAfter > a.fillPercentAfter ? b : a));
+  const fullest = plan.members.reduce((a, b) => ((b.fillPercentAfter ?? -1) > (a.fillPercentAfter ?? -1) ? b : a));
+  const silent = plan.members.filter(member => !member.stats && member.ownedPercentAfter > member.ownedPercent).map(member => member.id);
   const facts = h('dl', { class: 'facts' });
   showFacts(facts, {
     ...(own && { 'Share of the ring': share(own.ownedPercent) + ' → ' + share(own.ownedPercentAfter) }),
@@ -25,8 +26,13 @@ async function forecast(change, id) {
     'Evicted to make room': bytes(plan.bytesToEvict),
     'Fullest node afterwards': fullest.id + ', ' + percent(fullest.fillPercentAfter),
   });
-  if (!plan.refusal) return [facts];
-  return [facts, h('p', { class: 'problem', text: plan.refusal }), checkbox('force', 'I accept this loss', { required: true })];
+  const waits = h('p', {
+    class: 'problem',
+    text: silent.length && (change.drain || change.weight)
+      ? 'Some blocks would go to a node that is down: ' + names(silent) + '. They wait until you start or remove that node.' : '',
+  });
+  if (!plan.refusal) return [waits, facts];
+  return [waits, facts, h('p', { class: 'problem', text: plan.refusal }), checkbox('force', 'I accept this loss', { required: true })];
 }
 
 const forecastOfWeight = (node, weight) => forecast({ weight: node.id + '=' + weight }, node.id);

@@ -8,9 +8,9 @@ const HEIGHT = 200;
 
 // A round number of at least this, and the distance of the lines below it. Base 1024 for bytes.
 function scale(most, isBytes) {
-  let unit = 1;
+  let unit = isBytes ? 1024 : 1; // Steps below one byte would all have the same label.
   if (isBytes) while (most / unit >= 1024) unit *= 1024;
-  const least = most / unit || 1;
+  const least = Math.max(1, most / unit);
   for (const magnitude of [0.001, 0.01, 0.1, 1, 10, 100, 1000]) {
     for (const step of [1, 2, 2.5, 5]) {
       const lines = Math.ceil(least / (step * magnitude));
@@ -32,7 +32,7 @@ export function timeChart({ label, series, format, isBytes, top, isStacked }) {
     series.map((one, i) => h('span', { class: 'legend-item ' + one.tier },
       h('span', { class: 'swatch' }), h('span', { text: one.name }), readouts[i])),
     when);
-  const empty = h('p', { class: 'chart-empty', text: 'Nothing was read in this time.' });
+  const empty = h('p', { class: 'chart-empty' });
   const box = h('div', { class: 'chart-box' }, root, empty);
   const element = h('figure', { class: 'chart-figure' }, legend, box);
   let points = [];
@@ -143,7 +143,8 @@ export function timeChart({ label, series, format, isBytes, top, isStacked }) {
 
   return {
     element,
-    update(newPoints) {
+    update(newPoints, whyEmpty) {
+      text(empty, whyEmpty);
       points = newPoints;
       draw();
     },

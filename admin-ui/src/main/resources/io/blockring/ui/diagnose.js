@@ -1,16 +1,13 @@
 // What `cachectl why` and `cachectl doctor` say. Both ask every node, so they run only on request.
 
 import { get, post, query } from './api.js';
-import { h, pill } from './dom.js';
+import { h, pill, withCommands } from './dom.js';
 import { counted, duration, names } from './format.js';
 
 const TONES = { failure: 'bad', warning: 'warn' };
 const DOCTOR_DEADLINE = 120000;
 
 const hint = words => h('p', { class: 'hint', text: words });
-
-// A node puts commands between backticks.
-const withCommands = words => words.split('`').map((part, at) => (at % 2 ? h('code', { class: 'mono', text: part }) : part));
 
 async function explain(path) {
   const report = await get('reads?' + query(path ? { path } : {}));

@@ -76,6 +76,9 @@ export function meter(label) {
   };
 }
 
+// Commands stand between backticks.
+export const withCommands = words => words.split('`').map((part, at) => (at % 2 ? h('code', { class: 'mono', text: part }) : part));
+
 // A state in a word. Tones are ok, info, warn and bad; any other is grey.
 export const pill = (label, tone) => h('span', { class: 'pill', text: label, 'data-tone': tone });
 

@@ -9,7 +9,7 @@ import { mirrors } from './mirrors.js';
 import { node } from './node.js';
 import { answers, assessed, nodes } from './nodes.js';
 import { overview } from './overview.js';
-import { warmups } from './warmups.js';
+import { merged, warmups } from './warmups.js';
 
 const HOUR = 3600e3;
 const HEALTH = { ok: ['healthy', 'ok'], degraded: ['degraded', 'warn'], readers_affected: ['readers affected', 'bad'] };
@@ -44,7 +44,7 @@ async function readHistory() {
 function onDocuments(documents) {
   state.status = documents.status;
   state.nodes = assessed(documents.nodes.nodes, documents.status.problems);
-  state.warmups = documents.warmups.warmups;
+  state.warmups = merged(documents.warmups.warmups);
   keepPoints(documents.history);
   draw();
 }
@@ -63,8 +63,9 @@ function draw() {
   requestAnimationFrame(() => {
     isDue = false;
     if (!state.status) return;
-    text(element('cluster'), state.status.cluster);
-    document.title = state.status.cluster + ' · Blockring';
+    const name = state.status.cluster.toLowerCase() === 'blockring' ? '' : state.status.cluster;
+    text(element('cluster'), name);
+    document.title = (name && name + ' · ') + 'Blockring';
     showPill(element('health'), ...health());
     shown.update(state);
   });

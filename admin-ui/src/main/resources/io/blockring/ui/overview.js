@@ -1,10 +1,11 @@
 // How the cluster does: hit rate, bytes by tier, fill, what the buckets were spared, what is wrong.
 
+import { repeated } from './api.js';
 import { h, keyed, meter, pill, showPill, text } from './dom.js';
-import { bytes, count, counted, duration, filled, names, percent, rate, words } from './format.js';
+import { bytes, clock, count, duration, filled, names, percent, rate, words } from './format.js';
 import { timeChart } from './chart.js';
-import { startRepair } from './actions.js';
 import { answers, nodeLink, showFill, versions } from './nodes.js';
+import { causeRow, causes } from './problems.js';
 
 const TIERS = [
   { name: 'memory', tier: 'tier-memory', field: 'memoryBytes' },
@@ -21,6 +22,8 @@ const RANGES = [
 // The hit rate is shown over this, for reading ahead asks the bucket before the reader gets the bytes.
 const SMOOTHING = 30000;
 const SHOWN_NODES = 8;
+const SHOWN_READERS = 6;
+const READERS_EVERY = 4000;
 const SHOWN_RANGE = 'blockring-range';
 
 const delivered = point => point.deliveredBytes;
@@ -44,20 +47,36 @@ function tile(title, id) {
   };
 }
 
-function problemRow({ subject, code }, getNodes) {
-  const badge = pill();
-  const message = h('span', { class: 'problem-message' });
-  let name = subject;
-  if (code.startsWith('warm_set_')) name = h('a', { href: '#/warmups', text: subject });
-  else if (getNodes().some(node => node.id === subject)) name = nodeLink(subject);
-  const repair = code === 'repair_held' ? h('button', { type: 'button', text: 'Repair…', onclick: () => startRepair(getNodes()) }) : null;
+function readerRow({ client }) {
+  const [badge, speed, path] = [pill(), h('span'), h('span', { class: 'sub mono' })];
   return {
-    element: h('li', {}, badge, h('div', {}, h('span', { class: 'problem-subject' }, name), ' ', message), repair),
+    element: h('li', {}, h('span', {}, client + ' ', badge), speed, path),
     update(now) {
-      const isNoticed = now.severity === 'readers_affected';
-      showPill(badge, words(code), isNoticed ? 'bad' : 'warn');
-      const others = now.nodes.filter(node => node !== subject);
-      text(message, now.message + (others.length ? '; seen by ' + names(others) : '') + (isNoticed ? '; readers are affected' : ''));
+      showPill(badge, words(now.cause), 'warn');
+      badge.hidden = now.cause === 'not_slow' || now.cause === 'slow_reader'; // Nothing holds these up.
+      text(speed, rate(1000 * now.bytes / Math.max(1, now.millis)));
+      text(path, now.path);
+    },
+  };
+}
+
+// What `cachectl top` knows. Every node must be asked, so this is done less often than the rest.
+function readers() {
+  const [list, note] = [h('ul', { class: 'readers' }), h('p', { class: 'hint', text: 'Asking all nodes …' })];
+  let askedAt = 0;
+
+  function show(all, whyNone) {
+    keyed(list, all.slice(0, SHOWN_READERS), reader => reader.client, readerRow);
+    text(note, all.length > SHOWN_READERS ? 'These are the slowest readers. cachectl top shows more.' : all.length ? '' : whyNone);
+  }
+
+  const refresh = repeated('reads', report => show(report.readers, 'No node has seen a reader in the last 10 s.'), problem => show([], problem.message));
+  return {
+    element: h('section', { class: 'card', id: 'readers' }, h('h2', { text: 'Who reads now' }), list, note),
+    update() {
+      if (Date.now() - askedAt < READERS_EVERY) return;
+      askedAt = Date.now();
+      refresh();
     },
   };
 }
@@ -105,22 +124,23 @@ export function overview() {
   const tierChart = timeChart({
     label: 'Bytes to readers per second by the tier they came from', series: TIERS, isStacked: true, isBytes: true, format: rate,
   });
-  const problems = h('ul', { class: 'problems' });
-  const problemCount = h('h2');
-  const problemCard = h('section', { class: 'card problem-card', hidden: true }, problemCount, problems);
+  const problems = h('ul', { class: 'tasks problems', 'aria-label': 'Problems' });
+  const reading = readers();
   const allNodes = h('a', { href: '#/nodes' });
   const fills = h('ul', { class: 'fills' });
   const partial = h('span', { class: 'partial', role: 'status' });
 
   const element = h('div', { class: 'overview' },
     h('div', { class: 'view-head' }, h('h1', { text: 'Overview' }), partial, ranges),
-    problemCard,
+    problems,
     h('div', { class: 'tiles' }, hit.element, failed.element, waits.element, read.element, saved.element, fill.element, nodes.element),
     h('div', { class: 'columns' },
       h('div', { class: 'column' },
         h('section', { class: 'card' }, h('h2', { text: 'Bytes to readers, by the tier they came from' }), tierChart.element),
         h('section', { class: 'card' }, h('h2', { text: 'Hit rate' }), hitChart.element)),
-      h('section', { class: 'card' }, h('h2', { text: 'Nodes' }), fills, allNodes)));
+      h('div', { class: 'column' },
+        h('section', { class: 'card' }, h('h2', { text: 'Nodes' }), fills, allNodes),
+        reading.element)));
 
   function bins(points, newest) {
     const end = Math.floor(newest / range.bin) * range.bin;
@@ -144,18 +164,21 @@ export function overview() {
     const newest = points.length ? points.at(-1).epochMillis : Date.now();
     const shown = points.filter(point => point.epochMillis > newest - range.minutes * 60000);
     const cluster = status.clusterStats;
-    const inTime = 'in ' + range.name;
-    hit.update(percent(hitRate(shown)), inTime + ' · since start ' + percent(hitRate([cluster])));
+    const begin = shown.length ? shown[0].epochMillis - state.stepMillis : newest;
+    const isYoung = newest - begin < (range.minutes - 1) * 60000;
+    const inTime = isYoung ? 'since ' + clock(begin) : 'in ' + range.name;
+    const sinceStart = figure => (isYoung ? '' : ' · since start ' + figure);
+    const isFailing = status.health === 'readers_affected' || status.problems.some(one => one.code.startsWith('bucket_'));
+    hit.update(percent(hitRate(shown)), inTime + (isFailing ? ' · reads that fail do not count' : sinceStart(percent(hitRate([cluster])))));
     const failures = total(shown, point => point.failedReads);
     failed.update(count(failures), inTime + ' · ' + count(total(shown, point => point.mountErrors)) + ' in mounts');
     failed.element.classList.toggle('tile-warn', failures > 0);
-    hit.element.classList.toggle('tile-warn', status.health === 'readers_affected');
     waits.update(count(total(shown, point => point.originNameWaits)), inTime + ' · ' + duration(total(shown, point => point.originNameWaitMillis)) + ' in all');
     const step = state.stepMillis / 1000;
     const latest = shown.slice(-2);
     read.update(rate(latest.length ? total(latest, delivered) / (latest.length * step) : 0), bytes(total(shown, delivered)) + ' ' + inTime);
     const spared = total(shown, delivered) - total(shown, point => point.originBytesForReaders);
-    saved.update(bytes(Math.max(0, spared)), inTime + ' · since start ' + bytes(Math.max(0, cluster.deliveredBytes - cluster.originBytesForReaders)));
+    saved.update(bytes(Math.max(0, spared)), inTime + sinceStart(bytes(Math.max(0, cluster.deliveredBytes - cluster.originBytesForReaders))));
     fill.update(bytes(cluster.storeUsedBytes), 'of ' + bytes(cluster.storeCapacityBytes) + ' · ' + bytes(Math.max(0, cluster.storeCapacityBytes - cluster.storeUsedBytes)) + ' left');
     fillBar.update(filled(cluster), percent(filled(cluster)));
     const silent = state.nodes.filter(node => !answers(node)).map(node => node.id);
@@ -165,11 +188,11 @@ export function overview() {
     text(partial, missing.length ? 'Partial: without ' + names(missing) : '');
     partial.title = status.unanswered.map(one => one.node + ': ' + one.reason).join('\n');
     const byTime = bins(points, newest);
-    tierChart.update(byTime.map(bin => ({ at: bin.at, values: bin.tiers })));
-    hitChart.update(byTime.map(bin => ({ at: bin.at, values: bin.hit })));
-    problemCard.hidden = status.problems.length === 0;
-    text(problemCount, counted(status.problems.length, 'problem'));
-    keyed(problems, status.problems, one => one.code + ' ' + one.subject, one => problemRow(one, () => last.nodes));
+    const whyEmpty = 'No read is on record ' + inTime + '. A node forgets its figures when it restarts.';
+    tierChart.update(byTime.map(bin => ({ at: bin.at, values: bin.tiers })), whyEmpty);
+    hitChart.update(byTime.map(bin => ({ at: bin.at, values: bin.hit })), whyEmpty);
+    keyed(problems, causes(status.problems), cause => cause.code, cause => causeRow(cause, () => last.nodes));
+    reading.update();
     keyed(fills, state.nodes.slice(0, SHOWN_NODES), node => node.id, fillRow);
     text(allNodes, 'All ' + state.nodes.length + ' nodes');
     allNodes.hidden = state.nodes.length <= SHOWN_NODES;

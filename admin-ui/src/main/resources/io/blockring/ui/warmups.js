@@ -12,8 +12,29 @@ const RECENT = 3600e3;
 export const isRunning = warmup => RUNNING.has(warmup.state);
 
 const isLasting = ({ set }) => set.keep || set.pin || set.schedule !== '' || Boolean(set.freshness);
-const isCurrent = warmup => isRunning(warmup) || isLasting(warmup) || Date.now() - warmup.startedEpochMillis - warmup.elapsedMillis < RECENT;
+const isRecent = warmup => Date.now() - warmup.startedEpochMillis - warmup.elapsedMillis < RECENT;
+const isCurrent = warmup => isRunning(warmup) || (!warmup.set.dryRun && (isLasting(warmup) || isRecent(warmup)));
 const address = set => 'warmups/' + encodeURIComponent(set.name);
+
+// Equal for the repeats of a warm-up. A lasting one that somebody has named stands alone.
+function purpose(warmup) {
+  const { name, paths, include, exclude, keep, pin, schedule, freshness, dryRun, verify } = warmup.set;
+  if (isLasting(warmup) && !/^w-[0-9a-f]+$/.test(name)) return name;
+  return JSON.stringify([paths.map(path => path.replace(/\/$/, '')).sort(), include, exclude, keep, pin, schedule, freshness, dryRun, verify]);
+}
+
+// One entry for all repeats: the one that runs, or else the newest. A typo has left nothing that needs a card.
+export const merged = newestFirst => [...Map.groupBy(newestFirst, purpose).values()]
+  .map(repeats => ({ ...(repeats.find(isRunning) || repeats[0]), repeats }))
+  .filter(warmup => warmup.state !== 'not_found' || isLasting(warmup));
+
+// A card stands for all repeats. Otherwise an older one would come back, or keep its pins.
+const removeAll = ({ repeats }) => Promise.all(repeats.map(({ set }) => remove(address(set))));
+
+function tell(warmup, verb) {
+  const told = isRunning(warmup) ? warmup.repeats.filter(isRunning) : [warmup];
+  return Promise.all(told.map(({ set }) => post(address(set) + '/' + verb, {})));
+}
 
 // Throws for a path without objects, so that a typo never becomes a warm-up.
 async function contents(path) {
@@ -52,7 +73,7 @@ export function startWarmup(suggestedPath, onStarted) {
 const report = (request, outcome) => request.then(() => toast(outcome), problem => toast(problem.message, 'bad'));
 
 function pauseOrRun(warmup) {
-  const send = (verb, outcome) => () => report(post(address(warmup.set) + '/' + verb, {}), outcome);
+  const send = (verb, outcome) => () => report(tell(warmup, verb), outcome);
   if (warmup.state === 'paused') return ['Resume', send('resume', 'The warm-up goes on')];
   if (isRunning(warmup)) return ['Pause', send('pause', 'The warm-up is paused')];
   return ['Run again', send('resume', 'The warm-up runs again')];
@@ -69,13 +90,13 @@ function cancelOrRemove(warmup) {
     submit,
   })];
   if (isRunning(warmup)) {
-    return asking('Cancel', 'The nodes fetch no more. The blocks that have arrived stay.', () => post(address(set) + '/cancel', {}));
+    return asking('Cancel', 'The nodes fetch no more. The blocks that have arrived stay.', () => tell(warmup, 'cancel'));
   }
   if (warmup.bytes.resident || isLasting(warmup)) {
     const consequence = 'The cluster stops checking these paths, and releases their pins. ' + bytes(warmup.bytes.resident) + ' stay until their room is needed.';
-    return asking('Remove', consequence, () => remove(address(set)));
+    return asking('Remove', consequence, () => removeAll(warmup));
   }
-  return ['Remove', () => report(remove(address(set)), 'The warm-up is removed')];
+  return ['Remove', () => report(removeAll(warmup), 'The warm-up is removed')];
 }
 
 function summary(now) {
@@ -94,9 +115,9 @@ function summary(now) {
   return parts.filter(Boolean).join(' · ');
 }
 
-const origin = ({ set, node, startedEpochMillis }) => [
+const origin = ({ set, node, startedEpochMillis, repeats }) => [
   set.name, set.keep && 'kept', set.pin && 'pinned', set.freshness && 'freshness ' + set.freshness, set.schedule && 'at ' + set.schedule, set.dryRun && 'dry run', set.verify && 'verification',
-  node && 'on ' + node, 'started ' + ago(startedEpochMillis),
+  node && 'on ' + node, 'started ' + ago(startedEpochMillis), repeats.length > 1 && repeats.length + ' runs',
 ].filter(Boolean).join(' · ');
 
 export function card({ set }) {
@@ -112,7 +133,7 @@ export function card({ set }) {
       h('div', { class: 'task-head' }, badge, title, where, actions), bar.element, facts, more),
     update(now) {
       const isEmpty = now.state === 'not_found';
-      const tone = isRunning(now) ? 'info' : isEmpty && isLasting(now) ? 'warn' : TONES[now.state];
+      const tone = isRunning(now) ? 'info' : isEmpty ? 'warn' : TONES[now.state];
       showPill(badge, words(now.state), tone);
       text(title, names(now.set.paths));
       text(where, origin(now));

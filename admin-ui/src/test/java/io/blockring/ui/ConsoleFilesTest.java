@@ -12,11 +12,13 @@ import org.junit.jupiter.api.Test;
 
 class ConsoleFilesTest {
   private static final Path FOLDER = Path.of("src/main/resources/io/blockring/ui");
+  private static final List<ConsoleFiles.File> OWN =
+      ConsoleFiles.all().stream().filter(file -> !file.name().endsWith(".md")).toList();
 
   @Test
   void names_every_file_of_its_folder_and_no_other() throws Exception {
     try (Stream<Path> folder = Files.list(FOLDER)) {
-      assertThat(ConsoleFiles.all())
+      assertThat(OWN)
           .extracting(ConsoleFiles.File::name)
           .containsExactlyInAnyOrderElementsOf(
               folder.map(path -> path.getFileName().toString()).toList());
@@ -27,7 +29,7 @@ class ConsoleFilesTest {
   @Test
   void no_file_needs_anything_that_the_policy_forbids() {
     Pattern external = Pattern.compile("(src|href|from|url\\()\\s*=?\\s*[\"'(]?(https?:)?//");
-    for (ConsoleFiles.File file : ConsoleFiles.all()) {
+    for (ConsoleFiles.File file : OWN) {
       String text = new String(file.bytes(), StandardCharsets.UTF_8);
       assertThat(external.matcher(text).find()).as(file.name() + " asks another host").isFalse();
       for (String forbidden :

@@ -179,6 +179,17 @@ class ConsoleIT {
     assertThat(page.locator(".chart .area.tier-peer").getAttribute("d")).contains("L");
     awaitText(page.locator("#failed-reads"), "a count", text -> text.matches("\\d+"));
     awaitText(page.locator("#name-waits"), "a count", text -> text.matches("\\d+"));
+    Await.until(
+        "the reader is named",
+        WITHIN,
+        () -> {
+          String readers = page.locator("#readers").textContent();
+          if (readers.contains("/models/" + file.path())) {
+            return null;
+          }
+          read(stage.node(2), file);
+          return readers;
+        });
     picture(page, "overview");
     page.context().close();
   }
@@ -301,7 +312,7 @@ class ConsoleIT {
 
   @Test
   @Order(AFTER_READS)
-  void a_typo_starts_no_warmup_and_one_of_the_command_line_is_removed() throws Exception {
+  void a_typo_leaves_no_card_and_repeats_share_one_that_removes_them_all() throws Exception {
     Page page = open(1, "warmups");
     press(page, "Start a warm-up…");
     page.locator("[name=path]").fill("/models/s"); // Names begin so, but nothing is below it.
@@ -309,10 +320,15 @@ class ConsoleIT {
     assertThat(page.locator("dialog button[type=submit]").isDisabled()).isTrue();
     page.keyboard().press("Escape");
 
-    CachectlRun.at(stage.node(1), "warmup", "--name", "typo", "/models/s");
-    Locator card = page.locator("[data-warmup=typo]");
-    awaitText(card.locator(".pill:not([data-tone])"), "not found");
-    card.getByText("Remove", new Locator.GetByTextOptions().setExact(true)).press("Enter");
+    CachectlRun.at(stage.node(1), "warmup", "--wait", "--name", "typo", "/models/s");
+    CachectlRun.at(stage.node(1), "warmup", "--wait", "/models/sd/text_encoder");
+    CachectlRun.at(stage.node(1), "warmup", "--wait", "/models/sd/text_encoder/");
+    Locator card = page.locator(".warmup:has-text('text_encoder')");
+    awaitText(card, "2 runs");
+    assertThat(card.count()).isOne();
+    assertThat(page.locator("[data-warmup=typo]").count()).isZero();
+    card.locator("button:text-is('Remove…')").press("Enter");
+    confirm(page);
     page.waitForCondition(() -> card.count() == 0);
     page.context().close();
   }
@@ -391,6 +407,39 @@ class ConsoleIT {
     closeRouted(page);
   }
 
+  @Test
+  void an_outage_of_several_volumes_is_one_row_with_a_next_step() throws Exception {
+    Page page = browser.page(1000, 800, ColorScheme.LIGHT);
+    ObjectNode status = (ObjectNode) new ObjectMapper().readTree(ask(page, "status"));
+    ArrayNode problems = status.put("cluster", "blockring").putArray("problems");
+    for (String volume : List.of("models", "data", "mirrored")) {
+      problems
+          .addObject()
+          .put("code", volume.equals("mirrored") ? "own_bucket_down" : "bucket_unreachable")
+          .put("subject", volume)
+          .put("message", "Connection refused")
+          .putArray("nodes");
+    }
+    Route.FulfillOptions answer = new Route.FulfillOptions().setBody(status.toString());
+    Route.FulfillOptions restarted =
+        new Route.FulfillOptions().setBody("{\"stepMillis\": 5000, \"points\": []}");
+    page.route("**/api/v1/status", route -> route.fulfill(answer));
+    page.route("**/api/v1/history*", route -> route.fulfill(restarted));
+
+    show(page, 1, "overview");
+    awaitText(page.locator(".cause"), "The bucket does not answer");
+    assertThat(page.locator(".cause").innerText()).contains("Check the").doesNotContain("refused");
+    assertThat(page.locator(".problem-subject").count()).isEqualTo(3);
+    assertThat(page.locator(".brand").innerText().strip()).isEqualTo("Blockring");
+    awaitText(page.locator(".chart-empty"), "No read is on record since");
+    awaitText(page.locator(".chart text"), "B/s");
+    assertThat(page.locator(".chart text:has-text('B/s')").allTextContents())
+        .doesNotHaveDuplicates();
+    String more = (String) page.locator(".cause p a").evaluate("link => link.href");
+    assertThat(page.request().get(more).text()).contains("staleIfError");
+    closeRouted(page);
+  }
+
   /** Playwright fails if a routed poll arrives while the page closes. */
   private static void closeRouted(Page page) {
     page.navigate("about:blank");
@@ -461,6 +510,11 @@ class ConsoleIT {
     // The dead node's page says in its console that nobody answers.
     assertThat(browser.takeComplaints()).allMatch(text -> text.contains("net::ERR_"));
     ofTheDead.context().close();
+
+    show(page, 2, "node/node-1");
+    press(page, "Drain…");
+    awaitText(page.locator(".preview .problem"), "a node that is down: node-3");
+    page.keyboard().press("Escape");
 
     show(page, 2, "node/node-3");
     press(page, "Remove…");

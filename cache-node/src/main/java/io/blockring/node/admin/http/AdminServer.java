@@ -163,8 +163,13 @@ public final class AdminServer implements AutoCloseable {
     static List<Route> routes() {
       List<Route> routes = new ArrayList<>();
       for (ConsoleFiles.File file : ConsoleFiles.all()) {
-        String text = new String(file.bytes(), StandardCharsets.UTF_8);
-        Reply page = new Reply.Text(200, file.contentType(), text, HEADERS);
+        Supplier<Reply> page =
+            () ->
+                new Reply.Text(
+                    200,
+                    file.contentType(),
+                    new String(file.bytes(), StandardCharsets.UTF_8),
+                    HEADERS);
         routes.add(route("/ui/" + file.name(), page));
         if (file.name().equals("index.html")) {
           routes.add(route("/ui/", page));
@@ -172,13 +177,13 @@ public final class AdminServer implements AutoCloseable {
       }
       Reply there =
           new Reply.Text(302, "text/plain", "", List.of(new Reply.Header("location", "/ui/")));
-      routes.add(route("/", there));
-      routes.add(route("/ui", there));
+      routes.add(route("/", () -> there));
+      routes.add(route("/ui", () -> there));
       return routes;
     }
 
-    private static Route route(String path, Reply reply) {
-      return new Route("GET", path, Set.of(), RequestKind.REQUESTS, call -> reply);
+    private static Route route(String path, Supplier<Reply> reply) {
+      return new Route("GET", path, Set.of(), RequestKind.REQUESTS, _ -> reply.get());
     }
   }
 }
