@@ -29,9 +29,18 @@
 #   MVNW_VERBOSE - true: enable verbose log; debug: trace the mvnw script; others: silence the output
 # ----------------------------------------------------------------------------
 
-# Blockring's addition to the wrapper: Maven runs on a JDK 25.
+# Blockring's additions to the wrapper: Maven runs on a JDK 25.
 . "$(dirname "$0")/.mvn/jdk.sh"
 find_jdk
+# `verify` ends with the list of what it skipped, also after a failure.
+case "${BLOCKRING_BUILD_START-}: $* " in ":"*" verify "*)
+  start=$(date +%s)
+  BLOCKRING_BUILD_START=$start sh "$0" "$@"
+  status=$?
+  "$jdk/bin/java" -XX:TieredStopAtLevel=1 "$(dirname "$0")/.ci/Reports.java" "$(dirname "$0")" "$start"
+  exit $status
+  ;;
+esac
 export JAVA_HOME="$jdk" MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS-}"
 
 set -euf

@@ -8,13 +8,8 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,11 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Toxiproxy implements AutoCloseable {
   /** Why there is none, for the message of what must then be skipped. */
-  static final String MISSING =
-      "no Toxiproxy: set TOXIPROXY_SERVER, put toxiproxy-server on the PATH, or"
-          + " go install github.com/Shopify/toxiproxy/v2/cmd/server@v2.5.0";
+  static final String MISSING = "Toxiproxy could neither be downloaded nor built";
 
-  private static final String PROGRAM = "toxiproxy-server";
   private static final Duration UP = Duration.ofSeconds(20);
 
   /** Taking a toxic away waits for what it still holds back. */
@@ -45,39 +37,12 @@ final class Toxiproxy implements AutoCloseable {
     this.http = http;
   }
 
-  /** Where the server's program is, or null. */
+  /** Where the server's program is, or null. The script fetches it once. */
   static @Nullable Path program() throws IOException, InterruptedException {
-    List<Path> candidates = new ArrayList<>();
-    String named = System.getenv("TOXIPROXY_SERVER");
-    if (named != null && !named.isBlank()) {
-      candidates.add(Path.of(named));
-    }
-    for (String folder : System.getenv("PATH").split(":", -1)) {
-      candidates.add(Path.of(folder, PROGRAM));
-    }
-    String go = System.getenv().getOrDefault("GOPATH", System.getProperty("user.home") + "/go");
-    candidates.add(Path.of(go, "bin", PROGRAM));
-    candidates.add(Path.of(go, "bin", "server"));
-    for (Path candidate : candidates) {
-      if (Files.isExecutable(candidate) && isToxiproxy(candidate)) {
-        return candidate;
-      }
-    }
-    return null;
-  }
-
-  /** Another program may be called {@code server} too. */
-  private static boolean isToxiproxy(Path program) throws IOException, InterruptedException {
-    Process version =
-        new ProcessBuilder(program.toString(), "-version").redirectErrorStream(true).start();
-    version.getOutputStream().close();
-    boolean isEnded = version.waitFor(ANSWER.toMillis(), TimeUnit.MILLISECONDS);
-    if (!isEnded) {
-      version.destroyForcibly();
-      return false;
-    }
-    String said = new String(version.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    return said.contains("toxiproxy");
+    Process script = new ProcessBuilder("../.ci/toxiproxy").start();
+    script.errorReader().lines().forEach(System.out::println);
+    String path = script.inputReader().readLine();
+    return script.waitFor() == 0 ? Path.of(path) : null;
   }
 
   /** Returns when it answers. */
