@@ -87,6 +87,8 @@
     <!-- Of JVMs that run tests. Much new code and little of it hot: the second compiler, threads of a collector and the bytecode verifier would only cost.
          With less room for classes and compiled code, their growth starts full collections. -->
     <test.jvm.flags>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -Xmx1g -XX:MaxDirectMemorySize=1g --add-opens=java.base/java.lang=ALL-UNNAMED ${blockring.jvm.flags} @{coverage.agent}</test.jvm.flags>
+    <!-- Only the profile `long` runs the tests with this tag. -->
+    <excludedGroups>long</excludedGroups>
     <!-- The profile `reports` fills this in. -->
     <coverage.agent/>
   </properties>
@@ -254,8 +256,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- Many tests wait for time-outs and members: three processes share the classes. -->
-            <forkCount>3</forkCount>
+            <!-- Many tests wait for time-outs and members, but each further process loads all classes again. -->
+            <forkCount>2</forkCount>
             <!-- The same order on every file system. -->
             <runOrder>alphabetical</runOrder>
             <argLine>${test.jvm.flags}</argLine>
@@ -269,7 +271,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <forkCount>3</forkCount>
+            <forkCount>2</forkCount>
             <runOrder>alphabetical</runOrder>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -306,6 +308,31 @@
       <id>quick</id>
       <activation><property><name>quick</name></property></activation>
       <properties><maven.test.skip>true</maven.test.skip></properties>
+    </profile>
+    <profile>
+      <!-- -Dlong runs every test, and Error Prone reads the tests. Some tests take more inputs with this property. -->
+      <id>long</id>
+      <activation><property><name>long</name></property></activation>
+      <properties><excludedGroups/></properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- Tests get only the errors, because the warnings double the time of compiling. A test may read a field without its lock. -->
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xplugin:ErrorProne ${errorprone.flags} -XepDisableAllWarnings -Xep:GuardedBy:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>checks</id>
@@ -349,15 +376,6 @@
                       <!-- It asks for Guava's Splitter, and our code does not use Guava. -->
                       -Xep:StringSplitter:OFF
                     </arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-              <execution>
-                <!-- Tests get only the errors, because the warnings double the time of compiling. A test may read a field without its lock. -->
-                <id>default-testCompile</id>
-                <configuration>
-                  <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne ${errorprone.flags} -XepDisableAllWarnings -Xep:GuardedBy:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

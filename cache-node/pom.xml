@@ -43,8 +43,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- One more than elsewhere: PortAttacksTest and then ClusterGroupTest each wait for half a minute. -->
-          <forkCount>4</forkCount>
+          <!-- One more than elsewhere, because no other module is built meanwhile. -->
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
       <!-- Starts without Maven: java -jar target/cache-node.jar, whose manifest names the jars in target/lib. -->

@@ -11,11 +11,6 @@
   <name>Blockring: chaos-tests</name>
   <description>Whole-cluster tests with real processes.</description>
 
-  <properties>
-    <!-- `verify` leaves out the scenarios with this tag. chaos-tests/run plays them. -->
-    <excludedGroups>long</excludedGroups>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.blockring</groupId><artifactId>demo</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>cache-mount</artifactId><scope>test</scope></dependency>

@@ -11,11 +11,6 @@
   <name>Blockring: origins</name>
   <description>Where the bytes come from: one interface, its retries and limits, and a provider for each kind of origin.</description>
 
-  <properties>
-    <!-- `verify` leaves out the tests with this tag. origins/test-emulators runs them. -->
-    <excludedGroups>long</excludedGroups>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.blockring</groupId><artifactId>cache-client</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

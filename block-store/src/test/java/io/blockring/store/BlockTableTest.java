@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -235,6 +236,7 @@ class BlockTableTest {
   }
 
   @Test
+  @Tag("long")
   void no_sequence_of_sizes_makes_a_table_outgrow_its_memory() {
     int memoryBytes = 8 << 20;
     int extents = 1_500_000;
@@ -275,6 +277,7 @@ class BlockTableTest {
   }
 
   @Test
+  @Tag("long")
   void no_extent_is_given_to_a_new_block_while_a_racing_reader_holds_it() throws Exception {
     BlockTable table = table(6);
     AtomicLongArray writes = new AtomicLongArray(ExtentTable.maxExtents(6, 1 << 24));

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ class CapacityTest {
   }
 
   @Test
+  @Tag("long")
   void ssd_bytes_are_at_most_a_tenth_above_cached_bytes_whatever_the_object_size()
       throws IOException {
     long[] sizes = {1024 * MIB, 11 * MIB / 10, 10_000, 52 * MIB / 10, 100_000};

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class DamageTest {
   private static final int KEYS = 40;
-  private static final int ROUNDS = 40;
+  private static final int ROUNDS = Boolean.getBoolean("long") ? 40 : 10;
 
   @TempDir Path directory;
 

@@ -17,6 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -109,6 +110,7 @@ class FaultyDiskIT {
   }
 
   @Test
+  @Tag("long")
   void failing_disk_is_left_alone_and_back_when_it_reads_again() throws Exception {
     // Each trial reads the intact front and resets the count of failures, and each block fails only
     // once. So three slow failures must fit between two trials, also on a busy machine.
@@ -137,6 +139,7 @@ class FaultyDiskIT {
   }
 
   @Test
+  @Tag("long")
   void vanished_disk_costs_its_own_blocks_only_and_has_them_when_it_is_mounted_again()
       throws Exception {
     try (SsdBlockStore store = open()) {

@@ -22,7 +22,7 @@ class FingerprintMapTest {
     }
     FingerprintMap map = new FingerprintMap(reference -> fingerprints[reference]);
     Map<Long, Integer> model = new HashMap<>();
-    for (int step = 0; step < 60_000; step++) {
+    for (int step = 0; step < (Boolean.getBoolean("long") ? 60_000 : 10_000); step++) {
       int reference = 1 + random.nextInt(fingerprints.length - 1);
       long fingerprint = fingerprints[reference];
       assertFinds(map, fingerprint, model.getOrDefault(fingerprint, 0));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(180)
 class KilledWriterIT {
-  private static final int KILLS = 6;
+  private static final int KILLS = Boolean.getBoolean("long") ? 6 : 2;
   private static final int EXTENTS = 40;
 
   @TempDir Path directory;

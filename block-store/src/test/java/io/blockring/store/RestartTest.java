@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ class RestartTest {
   }
 
   @Test
+  @Tag("long")
   void large_blocks_that_fit_the_memory_survive_every_start_and_leave_room_for_small_ones()
       throws IOException {
     int blocks = 190_000;

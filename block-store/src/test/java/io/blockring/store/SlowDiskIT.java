@@ -22,6 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,6 +85,7 @@ class SlowDiskIT {
   }
 
   @Test
+  @Tag("long")
   void disk_that_takes_long_for_each_read_is_left_alone_until_it_is_quick() throws Exception {
     leavesAlone(() -> disk.limit("read_iops", 2), () -> disk.limit("read_iops", 0));
   }
@@ -114,6 +116,7 @@ class SlowDiskIT {
   }
 
   @Test
+  @Tag("long")
   void disk_with_many_readers_stays_in_use() throws Exception {
     // A long deadline: the build machine's own disk may really be slow.
     try (SsdBlockStore store = open(SOON)) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class StoreModelTest {
   private static final int KEYS = 120;
-  private static final int STEPS = 300;
+  private static final int STEPS = Boolean.getBoolean("long") ? 300 : 100;
   private static final int EXTENTS = 6;
 
   private record Held(BlockKey key, BlockLease lease) {}

@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ class HostilePeersTest {
   @AutoClose final MemberClient peer = new MemberClient(PeerCredentials.none());
 
   @Test
+  @Tag("long")
   void bad_records_and_a_flood_harm_nobody_before_or_after_a_restart() throws Exception {
     try (TestedNode node = new TestedNode(folder)) {
       List<Record> bad =

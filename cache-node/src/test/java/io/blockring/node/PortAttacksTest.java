@@ -38,6 +38,7 @@ import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -279,6 +280,7 @@ class PortAttacksTest {
   }
 
   @Test
+  @Tag("long")
   void a_caller_that_asks_and_never_reads_is_dropped() throws Exception {
     for (int port : List.of(admin, s3)) {
       Socket socket = connect(ATTACKER, port);

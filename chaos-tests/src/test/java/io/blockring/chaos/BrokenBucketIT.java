@@ -3,6 +3,7 @@ package io.blockring.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +25,7 @@ class BrokenBucketIT {
   }
 
   @Test
+  @Tag("long")
   void bodies_that_end_early(Stage stage) throws Exception {
     Toxic short300 = Toxic.closeAfter(300_000).ofConnections(0.3);
     Outcome outcome =
@@ -32,6 +34,7 @@ class BrokenBucketIT {
   }
 
   @Test
+  @Tag("long")
   void a_bucket_that_only_resets(Stage stage) throws Exception {
     Toxic resets = Toxic.reset(Duration.ZERO);
     Outcome outcome = play(stage, "BucketGone", "bucket: TCP reset of all connections", resets);

@@ -22,12 +22,14 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each thing that goes wrong is reported with a message that names it and its numbers. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 class ClearErrorsIT {
   private static final SampleFile FILE = SampleFile.ofBytes("file.bin", 5_000_000, 3);
   private static final SampleFile OTHER = SampleFile.ofBytes("other.bin", 100_000, 3);

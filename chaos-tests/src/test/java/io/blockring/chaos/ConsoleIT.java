@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -341,6 +342,7 @@ class ConsoleIT {
 
   @Test
   @Order(AFTER_READS + 1)
+  @Tag("long")
   void a_node_is_taken_out_and_put_back_with_the_keyboard() throws Exception {
     Page page = open(1, "node/node-2");
     awaitText(page.locator("tr[data-disk]"), "of 2.00 GiB");
@@ -399,6 +401,7 @@ class ConsoleIT {
   }
 
   @Test
+  @Tag("long")
   void fits_a_telephone_and_a_wide_screen_in_the_dark_as_well() {
     for (int width : List.of(390, 1000, 1600)) {
       Page page = browser.page(width, 900, ColorScheme.DARK);
@@ -444,6 +447,7 @@ class ConsoleIT {
 
   @Test
   @Order(Integer.MAX_VALUE)
+  @Tag("long")
   void a_killed_node_is_away_and_the_others_consoles_go_on() throws Exception {
     Page ofTheDead = open(3, "overview");
     Page page = open(1, "nodes");

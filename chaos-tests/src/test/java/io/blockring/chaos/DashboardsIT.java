@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * how long alerts wait (1 s). That they wait is shown by {@code promtool test rules}.
  */
 @Order(2)
+@Tag("long")
 class DashboardsIT {
   private static final double SCALE = 0.05;
   private static final Duration WITHIN = Duration.ofMinutes(3);

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A volume that is declared is read through every node within seconds, changes and goes without a
  * restart, and is there again after one.
  */
+@Tag("long")
 class DeclareIT {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration STOP = Duration.ofSeconds(60);

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,7 @@ class DemoIT {
   }
 
   @Test
+  @Tag("long")
   void reads_all_of_a_directory_through_every_tier(@TempDir Path data) throws IOException {
     new SampleFiles(9, 0.001).writeTo(data);
     assertThat(demo("--full", "--dir=" + data))

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>Each round reads a volume of its own, with blocks of another size, so that all of it is cold.
  * The last round kills all nodes at once.
  */
+@Tag("long")
 class FillsKilledIT {
   private static final double SCALE = 0.025;
   private static final List<String> BLOCKS = List.of("1MiB", "4MiB");

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * a reader: the block is counted, dropped and fetched again.
  */
 @OnSharedStage
+@Tag("long")
 class FlippedBitsIT {
   private static final int EVERY_BYTES = 512 * 1024;
   private static final int PAGE = 4096;

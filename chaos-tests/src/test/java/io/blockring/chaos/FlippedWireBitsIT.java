@@ -7,6 +7,7 @@ import io.blockring.demo.LocalNode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
  * elsewhere: no wrong byte, no error.
  */
 @OnSharedStage
+@Tag("long")
 class FlippedWireBitsIT {
   private static final String NAME = "FlippedWireBits";
   private static final String INJECTED =

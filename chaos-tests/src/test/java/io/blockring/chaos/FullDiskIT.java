@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.demo.SampleFiles;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A full disk costs no reader a byte or an error: what cannot be kept is read through, and
  * reported.
  */
+@Tag("long")
 class FullDiskIT {
   private static final double SCALE = 0.2;
   private static final int THREADS = 6;

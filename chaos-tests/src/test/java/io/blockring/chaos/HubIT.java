@@ -228,6 +228,7 @@ class HubIT {
 
   @Test
   @Order(6)
+  @Tag("long")
   void a_rate_limit_is_obeyed_and_an_expired_address_is_resolved_again() throws Exception {
     File file = File.random(40 << 20, 3);
     hub.commit("acme/limited", Visibility.PUBLIC, Map.of("file", file));
@@ -259,6 +260,7 @@ class HubIT {
 
   @Test
   @Order(8)
+  @Tag("long")
   void a_file_that_does_not_match_is_named_and_not_served_until_it_is_purged() throws Exception {
     File file = File.random(2 << 20, 4);
     hub.commit("acme/damaged", Visibility.PUBLIC, Map.of("file", file, "config.json", CONFIG));
@@ -282,6 +284,7 @@ class HubIT {
 
   @Test
   @Order(9)
+  @Tag("long")
   void two_commits_share_their_pins_until_both_are_removed() throws Exception {
     for (String name : List.of("old", "new")) {
       hub.commit("acme/" + name, Visibility.PUBLIC, Map.of("weights", WEIGHTS));
@@ -307,6 +310,7 @@ class HubIT {
 
   @Test
   @Order(10)
+  @Tag("long")
   void with_the_hub_down_and_all_nodes_restarted_what_was_loaded_loads() throws Exception {
     if (TRANSFORMERS != null) {
       assertThat(cachectl("warmup", "hf://acme/bert", "--wait").code()).isZero();
@@ -327,6 +331,7 @@ class HubIT {
 
   @Test
   @Order(11)
+  @Tag("long")
   void transformers_loads_from_a_mount_and_an_endpoint_after_nothing_but_a_warm_up()
       throws Exception {
     assumeTrue(TRANSFORMERS != null, "TRANSFORMERS_VENV names no transformers; .ci/run makes one");

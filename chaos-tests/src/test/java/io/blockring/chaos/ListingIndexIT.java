@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What an event names is known within seconds, also by a node that was away.
  */
 @Timeout(600)
+@Tag("long")
 class ListingIndexIT {
   private static final Duration READY = Duration.ofSeconds(120);
   private static final String SECRET = "a secret of those who send events";

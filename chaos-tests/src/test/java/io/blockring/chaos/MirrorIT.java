@@ -23,6 +23,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -124,6 +125,7 @@ class MirrorIT {
 
   @Test
   @Order(3)
+  @Tag("long")
   void an_object_overwritten_at_the_source_is_never_mixed_and_copied_again() throws Exception {
     OverwriteHistory history = new OverwriteHistory(LIVE);
     ReentrantLock overwriting = new ReentrantLock(true);
@@ -174,6 +176,7 @@ class MirrorIT {
 
   @Test
   @Order(4)
+  @Tag("long")
   void a_dead_own_bucket_costs_one_short_wait_and_the_source_serves() throws Exception {
     setBypass(true);
     stage.own().proxy().breakWith(_ -> new OriginFault.Hang());

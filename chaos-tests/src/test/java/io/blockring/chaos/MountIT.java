@@ -32,6 +32,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,8 +45,10 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class MountIT {
   private static final int AFTER_THE_OTHERS = Order.DEFAULT + 1;
-  private static final SampleFiles SAMPLES = new SampleFiles(5, 0.02);
-  private static final SampleFile BIG = SampleFile.ofBytes("big.bin", (72L << 20) + 4_321, 6);
+  private static final boolean IS_LONG = Boolean.getBoolean("long");
+  private static final SampleFiles SAMPLES = new SampleFiles(5, IS_LONG ? 0.02 : 0.002);
+  private static final SampleFile BIG =
+      SampleFile.ofBytes("big.bin", ((IS_LONG ? 72L : 12L) << 20) + 4_321, 6);
   private static final SampleFile LIVE = SampleFile.ofBytes("live.bin", (6 << 20) + 77, 7);
   private static final SampleFile WEIGHTS = SampleFile.ofBytes("sd/weights.bin", (9 << 20) + 5, 9);
   private static final SampleFile UNREAD = SampleFile.ofBytes("never/read.bin", 1 << 20, 10);
@@ -225,6 +228,7 @@ class MountIT {
   }
 
   @Test
+  @Tag("long")
   void csi_sanity_passes() throws Exception {
     String program = System.getenv().getOrDefault("CSI_SANITY", "");
     assumeTrue(!program.isEmpty(), "CSI_SANITY does not name the program csi-sanity; see .ci/run");
@@ -345,6 +349,7 @@ class MountIT {
 
   @Test
   @Order(AFTER_THE_OTHERS)
+  @Tag("long")
   void reading_goes_on_without_an_error_when_the_local_node_is_killed() throws Exception {
     LocalNode local = stage.node(1);
     try {
@@ -374,6 +379,7 @@ class MountIT {
 
   @Test
   @Order(AFTER_THE_OTHERS + 1)
+  @Tag("long")
   void a_mount_waits_for_its_node_replaces_a_dead_mount_and_lets_only_root_in() throws Exception {
     // The test before has just started the node again.
     MountedDirectory mount = secondMount();
@@ -384,6 +390,7 @@ class MountIT {
 
   @Test
   @Order(AFTER_THE_OTHERS + 2)
+  @Tag("long")
   void the_kernel_reads_a_complete_copy_without_the_daemon_and_a_bad_disk_is_a_miss()
       throws Exception {
     assumeTrue(
@@ -405,6 +412,7 @@ class MountIT {
 
   @Test
   @Order(AFTER_THE_OTHERS + 3)
+  @Tag("long")
   void kills_and_loads_do_no_harm_to_local_copies() throws Exception {
     MountedDirectory mount = secondMount();
     assumeTrue(mount.outlivesDaemon(), "a takeover needs Linux 6.9");
@@ -414,6 +422,7 @@ class MountIT {
 
   @Test
   @Order(AFTER_THE_OTHERS + 4)
+  @Tag("long")
   void umount_says_no_while_a_file_is_open() throws Exception {
     MountedDirectory mount = secondMount();
     String directory = mount.path("").toString();
@@ -439,6 +448,7 @@ class MountIT {
   }
 
   @Test
+  @Tag("long")
   void readers_and_a_pod_go_on_when_the_daemon_is_killed_or_upgraded() throws Exception {
     assumeTrue(mounted.outlivesDaemon(), "a takeover needs Linux 6.9");
     // An upgrade is a kill too.
@@ -491,6 +501,7 @@ class MountIT {
   }
 
   @Test
+  @Tag("long")
   void a_new_daemon_finds_a_cached_file_by_its_name_while_the_bucket_is_away() throws Exception {
     SampleFile file = SAMPLES.file("sd/text_encoder/model.safetensors");
     Path path = mounted.path(file.path());
@@ -507,6 +518,7 @@ class MountIT {
   }
 
   @Test
+  @Tag("long")
   void an_error_that_a_program_gets_shows_in_status() throws Exception {
     try (MountedDirectory impatient =
         MountedDirectory.mount("/models", directory("impatient"), stage.node(1), "--timeout=2s")) {
@@ -527,6 +539,7 @@ class MountIT {
   }
 
   @Test
+  @Tag("long")
   void what_stands_in_the_way_of_mounting_is_said_in_one_line() throws Exception {
     ErrorsPage errors = ErrorsPage.read();
     Path directory = directory("never");

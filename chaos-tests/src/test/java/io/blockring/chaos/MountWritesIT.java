@@ -40,6 +40,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -166,6 +167,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void a_pod_writes_only_to_a_persistent_volume_that_asks_for_it() throws Exception {
     String path = "/models/team/csi";
     Files.createDirectory(here.path("csi"));
@@ -203,6 +205,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void parts_leave_while_a_file_is_written_and_it_outlives_the_daemon() throws Exception {
     assumeTrue(here.outlivesDaemon(), "a restart of the daemon needs Linux 6.9");
     AtomicInteger parts = new AtomicInteger();
@@ -227,6 +230,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void the_loser_of_a_conflict_keeps_its_bytes_until_a_command_retries_them() throws Exception {
     check("of_two_writers_the_second_gets_an_error", "retried");
     Ended listed = journal(here.path("retried"));
@@ -243,6 +247,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void a_marker_does_not_follow_a_discarded_file() throws Exception {
     check("of_two_writers_the_second_gets_an_error", "discarded");
     Path folder = here.path("discarded");
@@ -258,6 +263,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void commits_that_an_outage_stops_follow_in_order_also_after_a_new_mount() throws Exception {
     Files.createDirectories(here.path("outage"));
     List<String> written = new CopyOnWriteArrayList<>();
@@ -289,6 +295,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void a_marker_neither_overtakes_a_later_shard_nor_follows_a_deleted_one() throws Exception {
     try (MountedDirectory mount = mount("ordered", "--timeout=5s")) {
       Path folder = mount.path("ordered");
@@ -323,6 +330,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void a_full_staging_disk_gives_enospc_and_leaves_the_old_object() throws Exception {
     Path disk = Files.createDirectories(home.resolve("small-staging"));
     assertThat(
@@ -350,6 +358,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void a_mount_writes_only_where_its_key_and_the_volume_allow_it() throws Exception {
     Path token = SecretFile.create(home.resolve("token"), TOKEN);
     String team = "keys: {team: {role: writer, token: %s, paths: [/models/team, /plain]}}";
@@ -391,6 +400,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void a_store_that_ignores_conditions_gets_no_mount_and_no_conditional_put() throws Exception {
     assertThat(refusal(stage.node(1), "/careless"))
         .contains("does not honour If-None-Match on a put");

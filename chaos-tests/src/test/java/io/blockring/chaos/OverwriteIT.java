@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -28,6 +29,7 @@ import software.amazon.awssdk.services.s3.S3Client;
  * freshness.
  */
 @OnSharedStage
+@Tag("long")
 class OverwriteIT {
   private static final int VERSIONS = 10;
   private static final int THREADS_EACH = 3;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * reads through that very node waits until it goes on.
  */
 @OnSharedStage
+@Tag("long")
 class PausedPeerIT {
   private static final String INJECTED = "node-3 (half of all blocks): SIGSTOP, then SIGCONT";
   private static final int READERS = 64;

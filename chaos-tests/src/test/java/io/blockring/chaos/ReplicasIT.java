@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Where two members keep each block the bucket is read once, and losing one of them costs at most a
  * hundredth of what it had.
  */
+@Tag("long")
 class ReplicasIT {
   private static final double SCALE = 0.12;
   private static final int THREADS = 8;

@@ -42,6 +42,7 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,6 +138,7 @@ class SecurityIT {
   }
 
   @Test
+  @Tag("long")
   void with_keys_tls_and_certificates_both_ways() throws Exception {
     Certificates others = new Certificates(directory.resolve("others"));
     Path theirs = others.issue("node");

@@ -6,6 +6,7 @@ import io.blockring.demo.Await;
 import io.blockring.demo.OriginFault;
 import io.blockring.demo.OriginRequest.Operation;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * that need no root and leave the stage as it was; {@link SixCauses} has all six, and times them.
  */
 @OnSharedStage
+@Tag("long")
 class SlowReadsIT {
   private static final Duration SOON = Duration.ofMinutes(2);
 

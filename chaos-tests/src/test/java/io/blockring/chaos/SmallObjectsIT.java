@@ -25,6 +25,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Many small objects read side by side are right, whichever nodes have them, cold and warm, and
  * while a node is down; one that is not there disturbs no other.
  */
+@Tag("long")
 class SmallObjectsIT {
   private static final int OBJECTS = 1_500;
   private static final int READERS = 16;

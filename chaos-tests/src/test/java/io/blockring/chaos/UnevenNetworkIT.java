@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.demo.LocalNode;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ class UnevenNetworkIT {
   }
 
   @Test
+  @Tag("long")
   void an_owner_behind_a_thin_line(Stage stage) throws Exception {
     play(
         stage,
@@ -43,6 +45,7 @@ class UnevenNetworkIT {
   }
 
   @Test
+  @Tag("long")
   void streams_in_crumbs_that_are_closed_late(Stage stage) throws Exception {
     play(
         stage,

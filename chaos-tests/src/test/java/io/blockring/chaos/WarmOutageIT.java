@@ -30,6 +30,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -120,6 +121,7 @@ class WarmOutageIT {
 
   @Test
   @Order(1)
+  @Tag("long")
   void transformers_loads_a_configuration_and_a_tokenizer_from_the_mount() throws Exception {
     assumeTrue(TRANSFORMERS != null, "TRANSFORMERS_VENV names no transformers; .ci/run makes one");
     String model = mounted.path(WARM + "model").toString();
@@ -207,10 +209,11 @@ class WarmOutageIT {
 
   private static List<SampleFile> warmFiles() throws IOException {
     List<SampleFile> warm = new ArrayList<>();
-    for (int i = 0; i < 1050; i++) {
+    int divisor = Boolean.getBoolean("long") ? 1 : 10;
+    for (int i = 0; i < 1050 / divisor; i++) {
       warm.add(SampleFile.ofBytes(WARM + "large/%04d".formatted(i), 40, 1));
     }
-    for (int i = 0; i < 250; i++) {
+    for (int i = 0; i < 250 / divisor; i++) {
       warm.add(SampleFile.ofBytes(WARM + "tree/%d/%d/%03d".formatted(i % 4, i % 5, i), 50, 1));
     }
     if (TRANSFORMERS != null) {

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * owner are killed midway and one of them comes back empty. What others have is not fetched again.
  */
 @Order(2)
+@Tag("long")
 class WarmSetIT {
   private static final Duration SOON = Duration.ofMinutes(3);
   private static final long BYTES_PER_SECOND = 12_000_000;

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EvictionTest {
@@ -68,6 +69,7 @@ class EvictionTest {
   }
 
   @Test
+  @Tag("long")
   void follows_when_a_loop_gives_way_to_moving_use_and_back() {
     SplittableRandom random = new SplittableRandom(3);
     assertThat(hitRatio(100_000, 50_000, i -> i % 5000)).isGreaterThan(0.085);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** What the reader makes of every kind of peer. None of its answers ever carries a wrong byte. */
 class PeerClientTest {
+  private static final int STRIDE = Boolean.getBoolean("long") ? 1 : 7;
   private static final byte[] CONTENT = WireReplies.content(300_000);
   private static final BlockRange WHOLE = BlockRange.whole(WireReplies.version(300_000), 0);
 
@@ -90,7 +91,7 @@ class PeerClientTest {
     for (boolean isResident : new boolean[] {true, false}) {
       byte[] reply =
           isResident ? WireReplies.resident(range, CONTENT) : WireReplies.filling(range, CONTENT);
-      for (int cut = 0; cut < reply.length; cut += cut < 800 ? 1 : 13) {
+      for (int cut = 0; cut < reply.length; cut += STRIDE * (cut < 800 ? 1 : 13)) {
         expectRightBeginning(range, Arrays.copyOf(reply, cut), "cut at " + cut);
       }
     }
@@ -104,7 +105,7 @@ class PeerClientTest {
     for (boolean isResident : new boolean[] {true, false}) {
       byte[] reply =
           isResident ? WireReplies.resident(range, CONTENT) : WireReplies.filling(range, CONTENT);
-      for (int flips = 0; flips < 1_500; flips++) {
+      for (int flips = 0; flips < 1_500; flips += STRIDE) {
         int bit = random.nextInt(flips < 1_000 ? 450 * 8 : reply.length * 8);
         byte[] flipped = reply.clone();
         flipped[bit / 8] ^= (byte) (1 << bit % 8);

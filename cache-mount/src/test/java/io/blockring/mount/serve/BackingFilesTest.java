@@ -40,6 +40,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -324,6 +325,7 @@ class BackingFilesTest {
   }
 
   @Test
+  @Tag("long")
   void the_floor_of_free_space_holds_when_another_program_fills_the_disk() throws Exception {
     OpenObject old = copy(put("old", 2 * BLOCK));
     OpenObject file = put("f", 40 * BLOCK);

@@ -16,6 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FileSystemTest {
@@ -135,6 +136,7 @@ class FileSystemTest {
   }
 
   @Test
+  @Tag("long")
   void a_waiting_reader_has_its_window_filled_by_the_owners_and_few_blocks_fetched()
       throws Exception {
     cluster.put("f", 1_000L * FakeCluster.BLOCK, "1");

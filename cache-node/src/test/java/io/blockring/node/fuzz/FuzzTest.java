@@ -49,7 +49,7 @@ class FuzzTest {
   private static final long SEED = Long.parseLong(System.getenv().getOrDefault("FUZZ_SEED", "19"));
   private static final long SECONDS =
       Long.parseLong(System.getenv().getOrDefault("FUZZ_SECONDS", "0"));
-  private static final int SHORT_INPUTS = 300;
+  private static final int SHORT_INPUTS = Boolean.getBoolean("long") ? 300 : 30;
 
   /** The first example of each. */
   private final Map<String, String> findings = new ConcurrentHashMap<>();

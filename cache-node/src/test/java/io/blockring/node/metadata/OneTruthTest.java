@@ -120,7 +120,7 @@ class OneTruthTest {
     List<String> keys = List.of("x", "d/a", "d/b", "d/c", "d/e/a", "d/e/f/a", "g/a", "g/h/a");
     List<Map<String, Integer>> history = new ArrayList<>();
     Map<String, Integer> earliest = new HashMap<>();
-    for (int step = 0; step < 600; step++) {
+    for (int step = 0; step < (Boolean.getBoolean("long") ? 600 : 200); step++) {
       String changed = keys.get(random.nextInt(keys.size()));
       switch (random.nextInt(12)) {
         case 0 -> bucket.objects.put(changed, step + 1);

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ class WarmNamesTest {
 
   @ParameterizedTest
   @CsvSource({"100, 30", "3000, 3"})
+  @Tag("long")
   void shuffled_readers_never_wait_and_cost_about_one_listing_for_each_period(
       int inFolder, int pages) throws Exception {
     start(3);
@@ -104,6 +106,7 @@ class WarmNamesTest {
   /** Each page gets twelve reads in a period on average, so some periods bring it almost none. */
   @ParameterizedTest
   @CsvSource({"100, 100", "12500, 13"})
+  @Tag("long")
   void slow_shuffled_readers_cause_no_head_and_the_listings_end_soon_after_them(
       int inFolder, int pages) throws Exception {
     start(1);
@@ -133,6 +136,7 @@ class WarmNamesTest {
   }
 
   @Test
+  @Tag("long")
   void a_job_that_finds_all_names_expired_waits_about_once_for_each_folder() throws Exception {
     start(1);
     List<String> keys = put(8_000, 20);
@@ -174,6 +178,7 @@ class WarmNamesTest {
   }
 
   @Test
+  @Tag("long")
   void shuffled_readers_ask_no_owner_because_leases_are_renewed_in_batches() throws Exception {
     start(2);
     List<String> keys = put(4_000, 20);

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -161,6 +162,7 @@ class WriteLeasesTest {
   }
 
   @Test
+  @Tag("long")
   void an_owner_that_only_the_writer_cannot_reach_is_fenced_and_can_still_write() throws Exception {
     start(3);
     Node owner = caches.ownerOf(KEY);
@@ -178,6 +180,7 @@ class WriteLeasesTest {
   }
 
   @Test
+  @Tag("long")
   void two_members_read_and_write_with_one_down_and_it_shows_that_in_an_outage() throws Exception {
     start(2);
     Node owner = caches.ownerOf(KEY);
@@ -195,6 +198,7 @@ class WriteLeasesTest {
   }
 
   @Test
+  @Tag("long")
   void an_owner_that_is_back_serves_no_old_page_in_its_own_outage_before_it_has_heard_another()
       throws Exception {
     start(3);
@@ -237,6 +241,7 @@ class WriteLeasesTest {
   }
 
   @Test
+  @Tag("long")
   void a_write_reaches_the_owners_that_the_ring_has_named_since_its_beginning() throws Exception {
     start(3);
     Node first = caches.ownerOf(KEY);
@@ -274,6 +279,7 @@ class WriteLeasesTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 12})
+  @Tag("long")
   void a_write_calls_only_the_two_owners_twice(int members) throws Exception {
     caches = new TestedCaches(folder, "writable", "true").add(members);
     Node writer =
@@ -286,6 +292,7 @@ class WriteLeasesTest {
   }
 
   @Test
+  @Tag("long")
   void writes_with_unknown_outcomes_never_refuse_another_and_cost_only_their_folders()
       throws Exception {
     caches = new TestedCaches(folder, "freshness", "immutable", "writable", "true").add(1);

@@ -24,9 +24,11 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An object of 80 MB, so that one read does not do. */
+@Tag("long")
 class ChecksumComparisonTest {
   private static final int SIZE = 80_000_000;
   private static final int BLOCK = 4 << 20;

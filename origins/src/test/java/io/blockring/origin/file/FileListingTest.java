@@ -58,7 +58,7 @@ class FileListingTest {
       }
     }
     try (Origin origin = open()) {
-      for (int i = 0; i < 200; i++) {
+      for (int i = 0; i < (Boolean.getBoolean("long") ? 200 : 30); i++) {
         String prefix = random.nextInt(3) == 0 ? "" : cut(randomKey(random), random);
         String delimiter = new String[] {"", "/", "-", "a/"}[random.nextInt(4)];
         String startAfter = random.nextInt(3) == 0 ? cut(randomKey(random), random) : "";

@@ -42,7 +42,7 @@ class HdfsListingTest {
         create(key);
       }
     }
-    for (int i = 0; i < 2000; i++) {
+    for (int i = 0; i < (Boolean.getBoolean("long") ? 2000 : 200); i++) {
       String prefix = random.nextBoolean() ? "" : name(random) + (i % 4 == 0 ? "/" : "");
       String delimiter = List.of("", "/", ".").get(i % 3);
       String after = random.nextInt(4) == 0 ? "" : prefix + key(random);

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -101,6 +102,7 @@ class ClearedStateTest {
   }
 
   @Test
+  @Tag("long")
   void they_stay_while_a_member_is_away() {
     lost.kill();
     cluster.pass(CONVERGED.multipliedBy(2));
@@ -114,6 +116,7 @@ class ClearedStateTest {
   }
 
   @Test
+  @Tag("long")
   void twice_as_many_go_although_a_member_is_away_and_its_last_write_does_not_return() {
     lost.clusterState.put(new RecordKey("note", "removed"), ByteString.EMPTY);
     cluster.pass(CONVERGED);
@@ -132,6 +135,7 @@ class ClearedStateTest {
   }
 
   @Test
+  @Tag("long")
   void a_minority_deletes_none() {
     removeMany(2 * Tombstones.MANY);
     cluster.pass(CONVERGED);
@@ -143,6 +147,7 @@ class ClearedStateTest {
   }
 
   @Test
+  @Tag("long")
   void what_is_written_at_that_moment_is_kept() {
     removeMany();
     int written = 0;

@@ -35,6 +35,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -106,6 +107,7 @@ class ClusterGroupTest {
   }
 
   @Test
+  @Tag("long")
   void seeds_that_appear_later_are_found_without_a_restart() throws Exception {
     List<Integer> ports = freePorts(4);
     Path seeds = Files.writeString(directory.resolve("seeds"), "");

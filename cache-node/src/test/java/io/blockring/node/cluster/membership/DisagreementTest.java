@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.roaringbitmap.RoaringBitmap;
@@ -78,6 +79,7 @@ class DisagreementTest {
   }
 
   @Test
+  @Tag("long")
   void a_clock_an_hour_off_changes_no_decision() throws Exception {
     List<String> right = rings(Duration.ZERO);
     assertThat(rings(Duration.ofHours(1))).isEqualTo(right);
@@ -149,6 +151,7 @@ class DisagreementTest {
   }
 
   @Test
+  @Tag("long")
   void both_sides_of_a_split_keep_all_members_until_an_operator_gives_one_side_up()
       throws Exception {
     SimulatedCluster cluster = five(4, Duration.ZERO);
@@ -195,6 +198,7 @@ class DisagreementTest {
   }
 
   @Test
+  @Tag("long")
   void a_node_that_was_paused_for_longer_than_grace_removes_nobody() throws Exception {
     SimulatedCluster cluster = five(11, Duration.ZERO);
     cluster.pass(CONVERGED);
@@ -227,6 +231,7 @@ class DisagreementTest {
   }
 
   @Test
+  @Tag("long")
   void a_member_that_one_other_cannot_reach_is_not_removed_over_and_over() throws Exception {
     SimulatedCluster cluster = five(13, Duration.ZERO);
     cluster.pass(CONVERGED);
@@ -247,6 +252,7 @@ class DisagreementTest {
   }
 
   @Test
+  @Tag("long")
   void maintenance_announced_after_a_member_went_away_keeps_its_slots() throws Exception {
     SimulatedCluster cluster = five(6, Duration.ZERO);
     SimulatedCluster.Node lost = cluster.add("z", 1);

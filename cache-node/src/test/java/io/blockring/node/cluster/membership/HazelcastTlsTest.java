@@ -27,10 +27,12 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real Hazelcast members with certificates, and callers that are none. */
+@Tag("long")
 class HazelcastTlsTest {
   private static final Duration SOON = Duration.ofSeconds(90);
 

@@ -39,6 +39,7 @@ import javax.net.ssl.SSLEngine;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,7 @@ class TlsEnginesTest {
 
   @ParameterizedTest
   @CsvSource({"EC, true", "RSA, true", "Ed25519, false"})
+  @Tag("long")
   void both_engines_know_roles_and_follow_new_certificates(String algorithm, boolean isNative)
       throws Exception {
     PeerTls tls = PeerTls.open(issue("node", "member", algorithm), key("node"), trust("node"));

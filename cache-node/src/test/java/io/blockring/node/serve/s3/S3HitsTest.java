@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -41,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(180)
 @ParameterizedClass(name = "TLS: {0}")
-@ValueSource(booleans = {false, true})
+@MethodSource("encryptions")
 @SuppressWarnings("NullAway.Init") // JUnit calls start before each run of the class.
 class S3HitsTest {
   private static final int BLOCK = 4 << 20;
@@ -52,6 +54,11 @@ class S3HitsTest {
   private static @Nullable SSLContext tls;
   @Parameter boolean isEncrypted;
   private static TestedNode node;
+
+  /** TLS takes six times as long in the JVM of the tests. */
+  static List<Boolean> encryptions() {
+    return Boolean.getBoolean("long") ? List.of(false, true) : List.of(false);
+  }
 
   @BeforeParameterizedClassInvocation
   static void start(boolean isEncrypted) throws Exception {

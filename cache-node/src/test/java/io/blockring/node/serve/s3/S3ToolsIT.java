@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -117,6 +118,7 @@ class S3ToolsIT {
   }
 
   @Test
+  @Tag("long")
   void the_command_line_lists_copies_and_syncs() throws Exception {
     assumeRuns("aws", "--version");
     assertThat(awsOk("s3", "ls")).contains("models");
@@ -143,6 +145,7 @@ class S3ToolsIT {
   }
 
   @Test
+  @Tag("long")
   void the_command_line_shows_our_errors() throws Exception {
     assumeRuns("aws", "--version");
     Result missing = aws("s3", "cp", "s3://models/none", directory.resolve("x").toString());
