@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: [.ci/run, origins/test-emulators, python -m unittest discover -s python/tests]
+        command: [.ci/run, origins/test-emulators, grafana/lint, python -m unittest discover -s python/tests]
     steps:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
