@@ -71,6 +71,7 @@
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.6</assertj.version>
     <jmh.version>1.37</jmh.version>
+    <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <playwright.version>1.62.0</playwright.version>
     <junit.version>5.14.4</junit.version>
 
@@ -183,6 +184,16 @@
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
+      <dependency>
+        <!-- Its line 2 uses Jackson 2. The tests give it parsed JSON without dates, so it needs no parser of YAML or of times. -->
+        <groupId>com.networknt</groupId>
+        <artifactId>json-schema-validator</artifactId>
+        <version>${json-schema-validator.version}</version>
+        <exclusions>
+          <exclusion><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId></exclusion>
+          <exclusion><groupId>com.ethlo.time</groupId><artifactId>itu</artifactId></exclusion>
+        </exclusions>
+      </dependency>
       <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><version>${playwright.version}</version></dependency>
       <dependency>
         <!-- Only the file-system blob store is used: the cloud back ends and their conflicting jars stay out. -->

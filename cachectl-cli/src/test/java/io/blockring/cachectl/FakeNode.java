@@ -1,8 +1,10 @@
 package io.blockring.cachectl;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -14,18 +16,17 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.yaml.snakeyaml.Yaml;
 
 /**
- * A node that answers with the examples of {@code docs/reference/admin-api.md}, which the real
+ * A node that answers with the examples of {@code docs/reference/openapi.yaml}, which the real
  * server is tested to give, unless a test says otherwise.
  */
 final class FakeNode implements AutoCloseable {
-  private static final Pattern SECTION =
-      Pattern.compile("### `([A-Z]+) (/[^`]*)`(.*?)(?=\n### |\n## |\\z)", Pattern.DOTALL);
-  private static final Pattern ANSWER = Pattern.compile("```json\n(.*?)```", Pattern.DOTALL);
+  private static final Map<String, String> EXAMPLES = examples();
 
   /**
    * @param promised content-length; more than the body has makes the connection break off
@@ -49,7 +50,6 @@ final class FakeNode implements AutoCloseable {
   }
 
   private final HttpServer server;
-  private final Map<String, String> examples = examples();
   private final Map<String, Deque<Reply>> scripted = new HashMap<>();
 
   /** {@code METHOD target body}, in the order of arrival. */
@@ -61,29 +61,63 @@ final class FakeNode implements AutoCloseable {
     server.start();
   }
 
-  static Map<String, String> examples() throws IOException {
+  private static Map<String, String> examples() {
+    Object file;
+    try {
+      file = new Yaml().load(Files.readString(Path.of("../docs/reference/openapi.yaml")));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     Map<String, String> examples = new HashMap<>();
-    String page = Files.readString(Path.of("../docs/reference/admin-api.md"));
-    for (Matcher section = SECTION.matcher(page); section.find(); ) {
-      Matcher answer = ANSWER.matcher(section.group(3));
-      if (answer.find()) {
-        String path =
-            section
-                .group(2)
-                .replace("{volume}", "models")
-                .replace("imports/{id}", "imports/i-1")
-                .replace("{id}", "w-1")
-                .replace("{name}", "sd");
-        examples.put(section.group(1) + " " + path, answer.group(1));
+    for (var methods : at(file, "paths").entrySet()) {
+      String path =
+          methods
+              .getKey()
+              .toString()
+              .replace("{volume}", "models")
+              .replace("imports/{id}", "imports/i-1")
+              .replace("{id}", "w-1")
+              .replace("{name}", "sd");
+      for (var method : at(methods.getValue()).entrySet()) {
+        Object success = at(method.getValue(), "responses").values().iterator().next();
+        Object example = at(success, "content", "application/json").get("example");
+        if (example != null) {
+          examples.put(
+              method.getKey().toString().toUpperCase(Locale.ROOT) + " " + path, json(example));
+        }
       }
     }
     return examples;
   }
 
+  /** Returns the map below these keys; an empty one when there is none. */
+  private static Map<?, ?> at(Object yaml, String... keys) {
+    Map<?, ?> map = (Map<?, ?>) yaml;
+    for (String key : keys) {
+      map = map.get(key) instanceof Map<?, ?> inner ? inner : Map.of();
+    }
+    return map;
+  }
+
+  /** Tests change the examples as text, and expect one space after each colon. */
+  private static String json(Object yaml) {
+    return switch (yaml) {
+      case Map<?, ?> map ->
+          map.entrySet().stream()
+              .map(field -> json(field.getKey()) + ": " + json(field.getValue()))
+              .collect(Collectors.joining(", ", "{", "}"));
+      case List<?> list ->
+          list.stream().map(FakeNode::json).collect(Collectors.joining(", ", "[", "]"));
+      case String text ->
+          '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"';
+      case null, default -> String.valueOf(yaml);
+    };
+  }
+
   String example(String methodAndPath) {
-    String example = examples.get(methodAndPath);
+    String example = EXAMPLES.get(methodAndPath);
     if (example == null) {
-      throw new IllegalArgumentException(methodAndPath + " is none of " + examples.keySet());
+      throw new IllegalArgumentException(methodAndPath + " is none of " + EXAMPLES.keySet());
     }
     return example;
   }
@@ -114,7 +148,7 @@ final class FakeNode implements AutoCloseable {
       return replies.size() > 1 ? replies.removeFirst() : replies.getFirst();
     }
     String generic = methodAndPath.replaceFirst("/nodes/[^/]+/", "/nodes/{node}/");
-    String example = examples.get(generic);
+    String example = EXAMPLES.get(generic);
     return example == null ? Reply.error(404, "not_found") : Reply.json(example);
   }
 

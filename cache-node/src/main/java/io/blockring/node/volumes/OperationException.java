@@ -15,7 +15,7 @@ public final class OperationException extends Exception {
 
   /**
    * What the caller can do about it. The names in lower case are the codes of {@code
-   * docs/reference/admin-api.md}, which says what each means.
+   * docs/reference/openapi.yaml}, which says what each means.
    */
   public enum Kind {
     BAD_INPUT,

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.WireText;
-import io.blockring.node.admin.http.ReferencePage;
+import io.blockring.node.admin.http.OpenApi;
 import io.blockring.wire.v1.Version;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -69,24 +69,21 @@ record HttpInputs(int port, List<Request> corpus, List<String> parameters, List<
             BlockWire.TRAFFIC_CLASS + ": read"));
   }
 
-  /** Every endpoint and example of the reference page, with a folder in place of each bucket. */
-  static HttpInputs admin(int port, URI folder) throws IOException {
+  /** Every endpoint and example of the OpenAPI file, with a folder in place of each bucket. */
+  static HttpInputs admin(int port, URI folder) {
     List<Request> corpus = new ArrayList<>();
-    ReferencePage.requests()
-        .forEach(
-            (endpoint, example) -> {
-              List<String> line = words(endpoint);
-              String path =
-                  line.getLast()
-                      .replace("{node}", "gpu-02")
-                      .replaceAll("\\{\\w+}", "sd")
-                      .replaceFirst("/(list|find|usage)$", "$0?path=/models/sd/")
-                      .replaceFirst("/(stat|object)$", "$0?path=/models/" + FuzzTest.KEY);
-              String body = example.replaceAll("(s3|https?)://[^\"]*", folder.toString());
-              corpus.add(
-                  new Request(
-                      line.getFirst(), path, List.of("content-type: application/json"), body));
-            });
+    for (OpenApi.Operation operation : OpenApi.operations()) {
+      String path =
+          operation
+              .template()
+              .replace("{node}", "gpu-02")
+              .replaceAll("\\{\\w+}", "sd")
+              .replaceFirst("/(list|find|usage)$", "$0?path=/models/sd/")
+              .replaceFirst("/(stat|object)$", "$0?path=/models/" + FuzzTest.KEY);
+      String body = operation.exampleBody().replaceAll("(s3|https?)://[^\"]*", folder.toString());
+      corpus.add(
+          new Request(operation.method(), path, List.of("content-type: application/json"), body));
+    }
     return new HttpInputs(
         port,
         corpus,

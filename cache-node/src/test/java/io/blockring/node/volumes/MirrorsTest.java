@@ -3,7 +3,7 @@ package io.blockring.node.volumes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.node.admin.http.ReferencePage;
+import io.blockring.node.admin.http.OpenApi;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.MemberAddress;
@@ -25,7 +25,7 @@ class MirrorsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   @Test
-  void answers_as_the_reference_page_says(@TempDir Path directory) throws Exception {
+  void answers_as_the_openapi_file_says(@TempDir Path directory) throws Exception {
     VolumeSettings set =
         Objects.requireNonNull(
             Settings.read(List.of("--volumes.models.source.url=file:///far"), Map.of())
@@ -38,7 +38,7 @@ class MirrorsTest {
         Mirrors mirrors = TestVolumes.mirrors(cluster, clusterState)) {
       mirrors.put(TestVolumes.of(set.info("models"), set, new FakeOrigin()));
       Object answer = Map.of("mirrors", mirrors.all());
-      ReferencePage.assertLike("GET /api/v1/mirrors", answer);
+      OpenApi.assertAnswer("/api/v1/mirrors", answer);
       // cachectl takes no null for it, also of a volume that nobody replicates.
       assertThat(answer.toString()).contains("copied {");
     }

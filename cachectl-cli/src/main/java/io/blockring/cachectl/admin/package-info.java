@@ -1,6 +1,6 @@
 /**
  * The client of the admin API: HTTP/1.1 over a plain socket and JSON, as {@code
- * docs/reference/admin-api.md} says. It is small on purpose, because every class that it loads
+ * docs/reference/openapi.yaml} says. It is small on purpose, because every class that it loads
  * slows every command. Nothing here prints.
  */
 @NullMarked

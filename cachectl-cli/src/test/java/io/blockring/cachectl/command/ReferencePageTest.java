@@ -25,7 +25,7 @@ class ReferencePageTest {
       Written by a test from the commands themselves:
       `./mvnw -pl cachectl-cli -am test -Dtest=ReferencePageTest -Dsurefire.failIfNoSpecifiedTests=false -Dreference=write`.
 
-      Tables round sizes (1 KiB = 1024 bytes); `-o json` prints the [admin API](admin-api.md)'s own answers with exact numbers:
+      Tables round sizes (1 KiB = 1024 bytes); `-o json` prints the [admin API](openapi.yaml)'s own answers with exact numbers:
       `ls` and `context list` one object a line, `warmup --wait` one document for each new state. ProgressLine and errors go to standard error.
 
       Several addresses are tried in turn: the next when one cannot be reached; after something was sent, only for questions, never for

@@ -1,5 +1,5 @@
 /**
- * The handlers of {@code docs/reference/admin-api.md}, one for each subject. A handler checks its
+ * The handlers of {@code docs/reference/openapi.yaml}, one for each subject. A handler checks its
  * input, calls the rooms below and shapes the answer. Sockets and threads belong to {@code
  * admin.http}.
  */

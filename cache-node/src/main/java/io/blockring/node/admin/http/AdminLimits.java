@@ -4,7 +4,7 @@ import io.blockring.node.config.LimitSettings;
 import io.blockring.node.volumes.VolumePath;
 import java.time.Duration;
 
-/** The limits of the admin API. A test holds {@code docs/reference/admin-api.md} against them. */
+/** The limits of the admin API. A test holds {@code docs/reference/openapi.yaml} against them. */
 public final class AdminLimits {
   public static final int MAX_BODY_BYTES = 256 * 1024;
 

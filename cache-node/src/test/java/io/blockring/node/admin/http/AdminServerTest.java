@@ -10,7 +10,6 @@ import io.blockring.client.read.ReadException;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.volumes.OperationException;
-import io.blockring.warmup.WarmSets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -118,59 +117,14 @@ class AdminServerTest {
   private static JsonNode error(HttpResponse<String> response, int status, String code)
       throws Exception {
     assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
-    JsonNode error = JSON.readTree(response.body()).path("error");
+    JsonNode body = JSON.readTree(response.body());
+    assertThat(OpenApi.violations(OpenApi.FILE.at("/components/schemas/Error"), body)).isEmpty();
+    JsonNode error = body.path("error");
     assertThat(error.path("code").asText()).isEqualTo(code);
     assertThat(error.path("message").asText()).isNotEmpty();
     assertThat(error.path("traceId").asText())
         .isEqualTo(response.headers().firstValue("x-blockring-trace-id").orElseThrow());
     return error;
-  }
-
-  /** Requests as the page shows them; answers with the fields that it shows, in their types. */
-  @Test
-  void every_endpoint_answers_as_the_reference_page_says() throws Exception {
-    for (var entry : new ReferencePage().endpoints.entrySet()) {
-      ReferencePage.Example example = entry.getValue();
-      String endpoint = entry.getKey();
-      if (example.answer().isEmpty() || endpoint.endsWith("remove")) {
-        continue;
-      }
-      // An endpoint before this one may have removed them.
-      put("/api/v1/volumes/models", "{\"settings\": {\"origin.url\": \"s3://acme-models/prod\"}}");
-      post("/api/v1/warmups", "{\"name\": \"sd\", \"paths\": [\"/models/sd\"]}");
-      String method = endpoint.substring(0, endpoint.indexOf(' '));
-      String path =
-          endpoint
-              .substring(method.length() + 1)
-              .replace("{node}", "gpu-01")
-              .replace("{volume}", "models")
-              .replace("imports/{id}", "imports/i-1")
-              .replaceAll("\\{(id|name)}", "sd");
-      path +=
-          switch (endpoint.substring(endpoint.lastIndexOf('/') + 1)) {
-            case "list" -> "?path=/models/sd/&delimiter=/";
-            case "find" -> "?path=/models/sd/&name=*.safetensors&larger=1048576&from=index";
-            case "usage" -> "?path=/models/sd/&depth=1&from=index";
-            case "plan" -> "?add=gpu-04:512:b&weight=gpu-01=512,gpu-03=0";
-            case "stat", "gate" -> "?path=/models/sd/unet.safetensors";
-            case "residency" -> "?path=/models/sd";
-            default -> "";
-          };
-      String body =
-          path.endsWith("origin-probe")
-              ? "{\"url\": \"" + folder.toUri() + "\"}"
-              : example.request();
-      HttpResponse<String> response =
-          body.isEmpty() && !method.equals("POST")
-              ? send(request(path).method(method, HttpRequest.BodyPublishers.noBody()))
-              : send(method, path, body);
-      assertThat(response.statusCode()).as(endpoint + response.body()).isBetween(200, 201);
-      ReferencePage.assertLike(endpoint, JSON.readTree(response.body()));
-    }
-    assertThat(node.listings.asked)
-        .containsExactlyInAnyOrder(
-            "import models",
-            "changed [ChangedObject[bucket=acme-models, key=prod/sd/new model.bin]]");
   }
 
   @Test
@@ -290,53 +244,6 @@ class AdminServerTest {
   }
 
   @Test
-  void the_reference_page_has_every_endpoint_and_no_other() throws Exception {
-    List<String> routes =
-        server.routes().stream()
-            .map(route -> route.method() + " " + route.template())
-            .filter(route -> !route.matches("GET (/|/ui.*|.*/stuck|.*/fails/.*)"))
-            .toList();
-    assertThat(new ReferencePage().endpoints.keySet())
-        .containsAll(routes)
-        .hasSize(routes.size() + 1)
-        .contains("GET /healthz");
-  }
-
-  @Test
-  void the_reference_page_states_the_limits_that_are_kept() throws Exception {
-    String text = new ReferencePage().text;
-    assertThat(text)
-        .contains("| " + AdminLimits.MAX_BODY_BYTES + " bytes |")
-        .contains("| " + AdminLimits.MAX_HEADER_BYTES + " bytes each |")
-        .contains("| connections to one node | " + AdminLimits.MAX_CONNECTIONS + " |")
-        .contains(
-            "| "
-                + AdminLimits.MAX_REQUESTS
-                + "; "
-                + AdminLimits.MAX_STREAMS
-                + "; "
-                + AdminLimits.MAX_PROBES
-                + " |")
-        .contains("| requests of gates under way | " + AdminLimits.MAX_GATES + " |")
-        .contains("| a path | " + AdminLimits.MAX_PATH_BYTES + " bytes |")
-        .contains(AdminLimits.MAX_LIST_ENTRIES + " (" + AdminLimits.DEFAULT_LIST_ENTRIES + " when")
-        .contains("| `depth` of a usage | " + AdminLimits.MAX_DEPTH + " |")
-        .contains("| `paths` of one warm-up | " + WarmSets.MAX_PATHS + " |")
-        .contains("| " + AdminLimits.MAX_WARMUPS_SHOWN + "; ")
-        .contains("| `seconds` of history | " + AdminLimits.MAX_HISTORY.toSeconds() + " |")
-        .contains("| a weight | " + AdminLimits.MAX_WEIGHT + " |")
-        .contains("| `forSeconds` | " + AdminLimits.MAX_FOR.toSeconds() + " |")
-        .contains("take 16 MiB | " + AdminLimits.MAX_STALL.toSeconds() + " s |")
-        .contains(
-            "(1 to "
-                + AdminLimits.MAX_DEADLINE.toMillis()
-                + "; without it "
-                + AdminLimits.DEFAULT_DEADLINE.toMillis()
-                + ")");
-    assertThat(ObjectStream.WINDOW_BYTES).isEqualTo(16 << 20);
-  }
-
-  @Test
   void bad_input_names_the_input_its_value_and_the_limit() throws Exception {
     JsonNode weight =
         error(post("/api/v1/nodes/gpu-01/weight", "{\"weight\":-1}"), 400, "bad_input");
@@ -413,11 +320,9 @@ class AdminServerTest {
   }
 
   @Test
-  void failures_have_the_status_and_code_of_the_reference_page() throws Exception {
-    String page = new ReferencePage().text;
+  void each_kind_of_failure_has_its_status_and_code() throws Exception {
     for (OperationException.Kind kind : OperationException.Kind.values()) {
       HttpResponse<String> response = get("/api/v1/fails/" + kind);
-      assertThat(page).contains("| " + Reply.status(kind) + " | `" + kind.code() + "` |");
       assertThat(error(response, Reply.status(kind), kind.code()).path("message").asText())
           .isEqualTo("because of 42");
       assertThat(response.headers().firstValue("retry-after").isPresent())

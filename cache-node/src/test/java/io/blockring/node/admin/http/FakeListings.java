@@ -17,7 +17,7 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The known names of the reference page's examples; writes down what it was asked to do. */
+/** The known names of the OpenAPI file's examples; writes down what it was asked to do. */
 final class FakeListings implements ListingOperations {
   static final String SIGNATURE = "sha256=c0ffee";
   private static final long NOW = 1_795_000_000_000L;

@@ -16,6 +16,7 @@ import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.why.ReadsHandler;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
@@ -69,6 +70,7 @@ final class LoneNode implements AutoCloseable {
   private final MemberClient control = new MemberClient(PeerCredentials.none());
   private final Warmups warmups;
   private final MetadataCache metadata;
+  private volatile long skippedNanos;
 
   LoneNode(Path folder) throws SettingsException {
     ClusterState clusterState = ClusterState.open(folder.resolve("cluster-state"), "gpu-01");
@@ -91,7 +93,7 @@ final class LoneNode implements AutoCloseable {
             List::of,
             Duration.ofSeconds(1),
             () -> true,
-            System::nanoTime,
+            () -> System.nanoTime() + skippedNanos,
             System::currentTimeMillis);
     FakeMember self = new FakeMember();
     control.answerSelf(self.names(cluster), self.blocks());
@@ -165,6 +167,15 @@ final class LoneNode implements AutoCloseable {
                 new WarmupsHandler(warmups, namespace, (path, _) -> path).routes())
             .flatMap(List::stream)
             .toList();
+  }
+
+  /** Moves the cluster's clock past the time for which the silent member counts as alive. */
+  void awaitAbsence() throws InterruptedException {
+    skippedNanos = Duration.ofSeconds(10).toNanos();
+    Eventually.within(
+        Duration.ofMinutes(1),
+        () -> !cluster.view().member("gpu-03").orElseThrow().isAlive(),
+        cluster::view);
   }
 
   /** A server of this API and of more endpoints, open to anyone; not yet started. */

@@ -12,7 +12,7 @@ import static io.blockring.wire.v1.ReadCause.SLOW_READER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.blockring.node.admin.http.ReferencePage;
+import io.blockring.node.admin.http.OpenApi;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.PathTraffic;
@@ -285,13 +285,13 @@ class VerdictsTest {
   }
 
   @Test
-  void the_slowest_reader_is_explained_in_the_fields_of_the_reference_page() throws IOException {
+  void the_slowest_reader_is_explained_in_the_fields_of_the_openapi_file() throws IOException {
     reader(a, "10.0.0.1").setBytes(1 << 30);
     reader(a, JOB).addWaits(waiting(SLOW_DISK, "a"));
     a.getReadsBuilder()
         .addBlocks(BlockRead.getDefaultInstance())
         .addPaths(PathTraffic.getDefaultInstance());
     assertThat(cause()).isEqualTo(SLOW_DISK);
-    ReferencePage.assertLike("GET /api/v1/reads", report());
+    OpenApi.assertAnswer("/api/v1/reads", report());
   }
 }
