@@ -621,7 +621,7 @@ class CommandsTest {
   void as_json_each_new_state_is_one_document() throws CommandFailure {
     Cli.Run run = waitFor("complete", "-o", "json");
     assertThat(run.err()).isEmpty();
-    List<String> documents = List.of(run.out().split("(?<=\n\\})\n+"));
+    List<String> documents = run.out().lines().toList();
     assertThat(documents).hasSize(3);
     assertThat(documents.getLast()).contains("\"complete\"");
   }
