@@ -43,7 +43,8 @@ final class StatCommand implements Callable<Integer> {
         invocation.print(client.ask(Request.get("stat").with("path", path)), this::print);
         return 0;
       } catch (CommandFailure e) {
-        if (e.exitCode() != ExitCode.NOT_FOUND) {
+        // A key for a folder may not ask about a file with the folder's name.
+        if (e.exitCode() != ExitCode.NOT_FOUND && e.exitCode() != ExitCode.DENIED) {
           throw e;
         }
         missing = e;

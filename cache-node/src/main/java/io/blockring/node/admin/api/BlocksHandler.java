@@ -170,7 +170,7 @@ public record BlocksHandler(
   /** Costs a bounded number of calls, however large the directory and the cluster are. */
   private ResidencyEstimate estimate(Call call)
       throws OperationException, ReadException, InterruptedException {
-    String path = call.parameter("path");
+    String path = call.readable(call.parameter("path"));
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
     ListPage page = firstNames(found, call.scope());
     List<ListPage.Entry> objects =

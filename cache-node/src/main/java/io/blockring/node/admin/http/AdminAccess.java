@@ -42,6 +42,7 @@ public final class AdminAccess {
           "/api/v1/find",
           "/api/v1/usage",
           "/api/v1/stat",
+          "/api/v1/residency",
           "/api/v1/gate",
           "/api/v1/warmups",
           "/api/v1/warmups/{id}",

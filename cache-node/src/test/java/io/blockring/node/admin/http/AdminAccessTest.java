@@ -230,6 +230,7 @@ class AdminAccessTest {
   @Test
   void a_key_with_paths_sees_these_only() throws Exception {
     assertThat(as(LIMITED, "GET", "/api/v1/list?path=/models/sd/").statusCode()).isEqualTo(200);
+    assertThat(as(LIMITED, "GET", "/api/v1/residency?path=/models/sd").statusCode()).isEqualTo(200);
     assertThat(as(LIMITED, "GET", "/api/v1/stat?path=/models/sd/unet.safetensors").statusCode())
         .isEqualTo(200);
     for (String path :
@@ -240,6 +241,7 @@ class AdminAccessTest {
             "/api/v1/list?path=/nowhere",
             "/api/v1/stat?path=/models/sdxl/unet.safetensors",
             "/api/v1/object?path=/models/other.bin",
+            "/api/v1/residency?path=/models",
             "/metrics")) {
       assertRefused(as(LIMITED, "GET", path), 403, "forbidden");
     }
