@@ -214,7 +214,7 @@ class CommandsTest {
     String line = "init --bucket file:///bucket --no-check --dir " + directory + " " + option;
     Cli.Run run = cli.run(line.split(" "));
     assertThat(run.code()).isZero();
-    assertThat(run.out()).contains("blockring-mount@data");
+    assertThat(run.out()).contains("ls /mnt/data");
     assertThat(run.err())
         .isEqualTo("cachectl: '--mount' is called '--volume' now\n".repeat(warnings));
   }
