@@ -230,7 +230,7 @@ final class AdminParts {
                 .routes(),
             declared.routes(),
             new BlocksHandler(cluster, namespace, node.control, node.owners, listings).routes(),
-            new ListingHandler(listings, namespace).routes(),
+            new ListingHandler(listings, namespace, node.repositories::pathOf).routes(),
             new WarmupsHandler(node.warmups, namespace, node.repositories::pathOf).routes())
         .flatMap(List::stream)
         .toList();

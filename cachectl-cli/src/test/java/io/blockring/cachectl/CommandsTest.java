@@ -200,6 +200,22 @@ class CommandsTest {
   }
 
   @Test
+  void a_drained_node_is_listed_as_safe_to_stop() {
+    String nodes = "GET /api/v1/nodes";
+    String draining = node.example(nodes).replaceFirst("(\"draining\": ?)false", "$1true");
+    node.script(nodes, Reply.json(draining));
+    node.script(
+        "GET /api/v1/nodes/gpu-01/handoff",
+        Reply.json(handoff("moving", 0)),
+        Reply.error(403, "forbidden"),
+        Reply.json(handoff("safe_to_stop", 0)));
+
+    assertThat(cli.run("nodes").out()).containsPattern("gpu-01 .* draining\n");
+    assertThat(cli.run("nodes").out()).containsPattern("gpu-01 .* draining\n");
+    assertThat(cli.run("nodes").out()).containsPattern("gpu-01 .*7073  safe to stop\n");
+  }
+
+  @Test
   void mounts_is_a_hidden_old_name_of_volumes() {
     Cli.Run old = cli.run("mounts");
     assertThat(old.code()).isZero();
@@ -709,6 +725,20 @@ class CommandsTest {
     assertThat(cli.run("mirror", "status", "/models", "--output", "json").out())
         .contains("\"rateBytesPerSecond\"");
     assertThat(cli.run("mirror", "status", "other").code()).isEqualTo(66);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, answers, up to date", "12, answers, behind", "0, left_alone, source fails"})
+  void a_mirror_that_waits_has_the_consoles_verdict(int lag, String source, String verdict) {
+    String mirrors = "GET /api/v1/mirrors";
+    String waiting =
+        node.example(mirrors)
+            .replace("\"copying\"", "\"waiting\"")
+            .replaceFirst("(\"objects\": ?)12", "$1" + lag)
+            .replace("left_alone", source);
+    node.script(mirrors, Reply.json(waiting));
+
+    assertThat(cli.run("mirror", "status").out()).contains("  " + verdict + "  gpu-01");
   }
 
   @Test

@@ -91,6 +91,19 @@ class ReachingNodesTest {
   }
 
   @Test
+  void a_warm_up_is_started_elsewhere_and_a_lasting_one_has_a_name_for_that() throws IOException {
+    try (RawNode broken = new RawNode("");
+        FakeNode node = new FakeNode()) {
+      String addresses = broken.address() + "," + node.address();
+      assertThat(cli.run("warmup", "/models/sd", "--address", addresses).code()).isZero();
+      assertThat(cli.run("warmup", "/models/sd", "--pin", "--address", addresses).code()).isZero();
+      assertThat(broken.requests).hasValue(2);
+      assertThat(node.requests.getFirst()).doesNotContain("name");
+      assertThat(node.requests.getLast()).containsPattern("\"name\":\"w-[0-9a-f]{16}\"");
+    }
+  }
+
+  @Test
   void what_is_not_a_node_is_told() throws IOException {
     for (String answer :
         new String[] {

@@ -258,6 +258,22 @@ class HubIT {
   }
 
   @Test
+  @Order(7)
+  void commands_take_the_names_of_the_hub() throws Exception {
+    String folder = "snapshots/" + commitOf(0, "acme/model") + "/";
+    String file = "hf://acme/model@main/config.json";
+
+    assertThat(cachectl("cat", file).out()).isEqualTo("{}");
+    assertThat(cachectl("ls", file).out()).contains(folder + "config.json");
+    for (String command : List.of("ls", "find", "du", "stat", "unpin")) {
+      CachectlRun run = cachectl(command, "hf://acme/model");
+      assertThat(run.out()).as(command + ": " + run.err()).contains(folder);
+    }
+    assertThat(cachectl("why", file).code()).isZero();
+    assertThat(cachectl("ls", "hf://acme/gated").err()).contains("shareGated");
+  }
+
+  @Test
   @Order(8)
   void a_file_that_does_not_match_is_named_and_not_served_until_it_is_purged() throws Exception {
     File file = File.random(2 << 20, 4);

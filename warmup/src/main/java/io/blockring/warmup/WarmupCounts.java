@@ -27,6 +27,8 @@ final class WarmupCounts {
     private long resident;
     private long fetched;
     private long failed;
+    private long missingAtFirst; // This and the next are those of the first pass.
+    private long othersAtFirst;
 
     void add(Outcome outcome, long count) {
       switch (outcome) {
@@ -50,13 +52,21 @@ final class WarmupCounts {
       failed = 0;
     }
 
+    void beginFetching() {
+      othersAtFirst = resident + failed;
+      missingAtFirst = total - othersAtFirst;
+    }
+
     /** While a pass has not seen everything, what the pass before found counts as well. */
-    WarmupAmount shown(boolean isPassOver) {
+    WarmupAmount shown(boolean isPassOver, boolean isRetried) {
+      long there = isPassOver ? resident : Math.max(resident, residentBefore + fetched);
+      // An owner goes on fetching when a call fails, and a later pass only finds the blocks there.
+      long arrived = Math.min(missingAtFirst, there - othersAtFirst);
       return WarmupAmount.newBuilder()
           .setTotal(isPassOver ? total : Math.max(total, totalBefore))
-          .setResident(isPassOver ? resident : Math.max(resident, residentBefore + fetched))
-          .setFetched(fetchedBefore + fetched)
-          .setFailed(failed)
+          .setResident(there)
+          .setFetched(Math.max(fetchedBefore + fetched, arrived))
+          .setFailed(isRetried ? 0 : failed)
           .build();
     }
   }
@@ -87,6 +97,12 @@ final class WarmupCounts {
     failures = 0;
     seen.clear();
     isPassOver = false;
+  }
+
+  /** Notes what the first pass found missing. Whatever arrives of that counts as fetched. */
+  synchronized void beginFetching() {
+    objects.beginFetching();
+    bytes.beginFetching();
   }
 
   synchronized void endPass() {
@@ -137,11 +153,17 @@ final class WarmupCounts {
     return objects.total == 0;
   }
 
-  synchronized void addTo(Warmup.Builder warmup) {
+  /**
+   * What is tried again is not counted as failed. Its reasons stay, because they explain the wait.
+   *
+   * @param mayRetry whether a pass with failures is followed by another
+   */
+  synchronized void addTo(Warmup.Builder warmup, boolean mayRetry) {
+    boolean isRetried = mayRetry && seen.contains(Outcome.FAILED);
     warmup
-        .setObjects(objects.shown(isPassOver))
-        .setBytes(bytes.shown(isPassOver))
-        .setFailures(failures)
+        .setObjects(objects.shown(isPassOver, isRetried))
+        .setBytes(bytes.shown(isPassOver, isRetried))
+        .setFailures(isRetried ? 0 : failures)
         .addAllFirstFailures(firstFailures);
   }
 }

@@ -180,7 +180,7 @@ final class WarmupRun {
             .setElapsedMillis(Duration.ofNanos(elapsedNanos).toMillis())
             .setNeededBytes(neededBytes)
             .setSpareBytes(spareBytes);
-    progress.addTo(now);
+    progress.addTo(now, !WarmSets.isEnd(seen) && !set.getDryRun() && !set.getVerify());
     if (seen == State.LISTING && !isListed) {
       listing.addTo(now);
     }
@@ -302,6 +302,7 @@ final class WarmupRun {
   }
 
   private State fetch() throws InterruptedException {
+    progress.beginFetching();
     if (progress.has(Outcome.MISSING) && now().getBytes().getResident() > 0) {
       // The rest of a set that lost blocks is next to be evicted: each fetch would evict another.
       new WarmupPass(Kind.RENEW, cluster, set, calls, new WarmupCounts(), pins, isKeptBeside)

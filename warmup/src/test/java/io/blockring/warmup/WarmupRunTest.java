@@ -185,6 +185,40 @@ class WarmupRunTest {
   }
 
   @Test
+  void a_fetch_whose_answer_is_lost_is_not_shown_as_failed_and_counts_as_fetched() {
+    FakeCluster losing =
+        new FakeCluster() {
+          @Override
+          public List<FillResult> fill(
+              String member, Version version, List<Integer> blocks, ReadScope scope)
+              throws ReadException {
+            super.fill(member, version, blocks, scope);
+            throw new ReadException(Kind.UNAVAILABLE, "the connection broke");
+          }
+        }.put("/models/a", 10L * BLOCK);
+    AtomicReference<WarmupRun> run = new AtomicReference<>();
+    List<Warmup> inPauses = new CopyOnWriteArrayList<>();
+    WarmupClock watching =
+        new WarmupClock() {
+          @Override
+          public void sleepNanos(long nanos) {
+            inPauses.add(Objects.requireNonNull(run.get()).now());
+          }
+        };
+    WarmSet set = WarmSets.checked(set("/models/a").build());
+    run.set(new WarmupRun(losing, set, new PinnedVersions(), _ -> false, List.of(), watching));
+
+    Warmup end = Objects.requireNonNull(run.get()).run();
+
+    Warmup beforeRetry = inPauses.getLast();
+    assertThat(reason(beforeRetry)).contains("the connection broke");
+    assertThat(beforeRetry.getFailures()).isZero();
+    assertThat(beforeRetry.getBytes()).isEqualTo(amount(10 * BLOCK, 0, 0, 0));
+    assertThat(end.getState()).isEqualTo(State.COMPLETE);
+    assertThat(end.getBytes()).isEqualTo(amount(10 * BLOCK, 10 * BLOCK, 10 * BLOCK, 0));
+  }
+
+  @Test
   void a_block_that_always_fails_is_given_up_with_path_and_reason() {
     cluster.faults =
         new Faults() {

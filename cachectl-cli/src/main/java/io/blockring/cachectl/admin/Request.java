@@ -37,9 +37,12 @@ public record Request(String method, String target, @Nullable String body) {
     return new Request(method, target + joint + name + "=" + encoded(value), body);
   }
 
-  /** Whether asking twice does no more than asking once. */
+  /**
+   * Whether asking twice does no more than asking once. A second start of a warm-up takes the place
+   * of the first by its name, or is a one-time run that shares the first one's fetches.
+   */
   boolean isRepeatable() {
-    return method.equals("GET") || method.equals("PUT");
+    return method.equals("GET") || method.equals("PUT") || target.equals(path("warmups"));
   }
 
   private static String path(String... parts) {

@@ -38,7 +38,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "cachectl journal shows the files that a writable mount could not save.",
       "cachectl csi gives folders of such a directory to the pods of Kubernetes.",
       "In the source tree, ./cachectl demo starts a sample cluster. Each has its own --help.",
-      "A PATH is /VOLUME/KEY, a URL such as s3://BUCKET/KEY, or a path in a mount of the same cluster.",
+      "A PATH is /VOLUME/KEY, a URL such as s3://BUCKET/KEY or hf://ORG/MODEL, or a path in a mount.",
       "Which cluster: --address, else --context, else CACHECTL_ADDRESS, else CACHECTL_CONTEXT,",
       "else the current context of ~/.config/blockring/config.yaml, else 127.0.0.1:7073."
     })

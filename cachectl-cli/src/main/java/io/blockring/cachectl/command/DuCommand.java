@@ -49,7 +49,7 @@ final class DuCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    listing.path = invocation.path(listing.path);
+    listing.path = PathNames.resolved(invocation, listing.path);
     String directory = listing.directory();
     Map<String, Sum> sums = new LinkedHashMap<>();
     Sum all = add(directory, sums);

@@ -52,7 +52,7 @@ final class FindCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    entries.path = invocation.path(entries.path);
+    entries.path = PathNames.resolved(invocation, entries.path);
     long size = size();
     entries.print(invocation, invocation.client(TIMEOUT), limit -> request(size, limit));
     return 0;

@@ -47,7 +47,7 @@ final class GetCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    path = invocation.path(path);
+    path = PathNames.resolved(invocation, path);
     Path file =
         Files.isDirectory(destination)
             ? destination.resolve(path.substring(path.lastIndexOf('/') + 1))
@@ -144,7 +144,7 @@ final class GetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandFailure {
-      path = invocation.path(path);
+      path = PathNames.resolved(invocation, path);
       copy(invocation.client(), path, "standard output", invocation.environment().bytes());
       return 0;
     }

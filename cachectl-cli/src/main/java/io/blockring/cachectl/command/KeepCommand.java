@@ -9,6 +9,7 @@ import io.blockring.cachectl.screen.Human;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -50,7 +51,7 @@ abstract sealed class KeepCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    paths = invocation.paths(paths);
+    resolvePaths();
     AdminClient client = invocation.client(TIMEOUT);
     for (String path : paths) {
       keep(client, path);
@@ -62,6 +63,14 @@ abstract sealed class KeepCommand implements Callable<Integer> {
       print();
     }
     return code().code();
+  }
+
+  final void resolvePaths() throws CommandFailure {
+    List<String> resolved = new ArrayList<>();
+    for (String path : paths) {
+      resolved.add(PathNames.resolved(invocation, path));
+    }
+    paths = resolved;
   }
 
   private String named() {
@@ -200,7 +209,7 @@ abstract sealed class KeepCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws CommandFailure {
-      paths = invocation.paths(paths);
+      resolvePaths();
       if (!isCertain) {
         confirm();
       }

@@ -37,7 +37,7 @@ final class LsCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    entries.path = invocation.path(entries.path);
+    entries.path = PathNames.resolved(invocation, entries.path);
     AdminClient client = invocation.client();
     String path = entries.path;
     String directory = entries.directory();

@@ -2,6 +2,7 @@ package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
+import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
@@ -25,12 +26,13 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    Json answer = invocation.client().ask(Request.get("nodes"));
-    invocation.print(answer, answer.objects("nodes"), columns());
+    AdminClient client = invocation.client();
+    Json answer = client.ask(Request.get("nodes"));
+    invocation.print(answer, answer.objects("nodes"), columns(client));
     return 0;
   }
 
-  private static Columns columns() {
+  private static Columns columns(AdminClient client) {
     return new Columns()
         .add("NODE", one -> one.text("id"))
         .add("STATE", one -> one.text("state"))
@@ -41,17 +43,17 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
         .addBytes(">OF", "stats", "storeCapacityBytes")
         .add("VERSION", one -> one.text("version"))
         .add("ADMIN", one -> one.text("adminAddress"))
-        .add("NOTE", NodesCommand::note);
+        .add("NOTE", one -> note(client, one));
   }
 
-  private static String note(Json node) throws CommandFailure {
+  private static String note(AdminClient client, Json node) throws CommandFailure {
     List<String> notes = new ArrayList<>();
     if (node.flag("isolated")) {
       String because = node.text("isolatedBecause");
       notes.add(because.isEmpty() ? "isolated" : "isolated: " + because);
     }
     if (node.flag("draining")) {
-      notes.add("draining");
+      notes.add(isSafeToStop(client, node.text("id")) ? "safe to stop" : "draining");
     }
     long until = node.number("maintenanceUntilEpochMillis");
     if (until != 0) {
@@ -66,6 +68,14 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
       notes.add("asked last by " + node.text("askedLast"));
     }
     return String.join(", ", notes);
+  }
+
+  private static boolean isSafeToStop(AdminClient client, String node) {
+    try {
+      return client.ask(Request.get("nodes", node, "handoff")).text("phase").equals("safe_to_stop");
+    } catch (CommandFailure e) {
+      return false; // A key with paths may see the nodes, but not their handoffs.
+    }
   }
 
   @Command(
@@ -86,7 +96,7 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
     }
 
     private void show(Json changed) throws CommandFailure {
-      invocation.print(changed, List.of(changed), columns());
+      invocation.print(changed, List.of(changed), columns(invocation.client()));
     }
 
     @Command(

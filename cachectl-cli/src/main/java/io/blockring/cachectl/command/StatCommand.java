@@ -33,7 +33,7 @@ final class StatCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    path = invocation.path(path);
+    path = PathNames.resolved(invocation, path);
     AdminClient client = invocation.client();
     CommandFailure missing =
         new CommandFailure(ExitCode.NOT_FOUND, "nothing is at or below " + path);

@@ -24,6 +24,7 @@ import picocli.CommandLine.Option;
     name = "top",
     description = {
       "Shows nodes, tiers, the hottest paths and the slowest readers of the last 10 s.",
+      "Files with less than a tenth of the bytes are added up by folder.",
       "Redraws a terminal until Ctrl-C. Elsewhere, and as JSON, prints one report unless --count asks for more."
     },
     footer = {"  cachectl top", "  cachectl top --count 60 --interval 10s -o json"})

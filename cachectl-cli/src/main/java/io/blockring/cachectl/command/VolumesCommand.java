@@ -151,6 +151,21 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       invocation.print(answer, shown, columns());
     }
 
+    /** Uses the console's words for a mirror that waits for its next comparison. */
+    private static String state(Json mirror) throws CommandFailure {
+      String state = mirror.text("state");
+      if (!state.equals("waiting") || !mirror.has("lag")) {
+        return state;
+      }
+      if (mirror.text("sourceState").equals("left_alone")) {
+        return "source fails";
+      }
+      if (mirror.text("originState").equals("left_alone")) {
+        return "own bucket fails";
+      }
+      return mirror.object("lag").number("objects") == 0 ? "up to date" : "behind";
+    }
+
     /** Returns the age of the oldest object that was missing when the buckets were compared. */
     private static String age(Json mirror) throws CommandFailure {
       long oldest = mirror.has("lag") ? mirror.object("lag").number("oldestEpochMillis") : 0;
@@ -161,7 +176,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       return new Columns()
           .add("VOLUME", one -> "/" + one.text("volume"))
           .add("SOURCE", one -> one.text("source"))
-          .add("STATE", one -> one.text("state"))
+          .add("STATE", Mirror::state)
           .add("NODE", one -> one.text("node").isEmpty() ? "-" : one.text("node"))
           .add(">LAG", one -> one.has("lag") ? one.object("lag").number("objects") : "-")
           .addBytes(">BYTES", "lag", "bytes")

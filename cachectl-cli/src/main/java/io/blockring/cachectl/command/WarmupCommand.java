@@ -9,6 +9,7 @@ import io.blockring.cachectl.screen.Human;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -192,6 +193,11 @@ final class WarmupCommand implements Callable<Integer> {
    */
   private String body() throws CommandFailure {
     List<Object> fields = new ArrayList<>(List.of("paths", allPaths()));
+    // A repeated request must not leave a second set behind. A node names those with a freshness.
+    boolean needsName = (isPinned || isKept || !schedule.isEmpty()) && freshness.isEmpty();
+    if (name.isEmpty() && needsName && !isDryRun) {
+      name = "w-%016x".formatted(new SecureRandom().nextLong());
+    }
     add(fields, "name", name, !name.isEmpty());
     add(fields, "include", include, !include.isEmpty());
     add(fields, "exclude", exclude, !exclude.isEmpty());

@@ -49,7 +49,7 @@ final class WhyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    path = invocation.path(path);
+    path = PathNames.resolved(invocation, path);
     if (blocks < 0 || blocks > MAX_BLOCKS) {
       throw CommandFailure.mustBe("--blocks", blocks, "from 0 to " + MAX_BLOCKS);
     }

@@ -23,7 +23,8 @@ import java.util.Map;
 import java.util.Set;
 
 /** The endpoints that list names, imports, and events of buckets. */
-public record ListingHandler(ListingOperations listings, Namespace namespace) {
+public record ListingHandler(
+    ListingOperations listings, Namespace namespace, WarmupsHandler.Urls urls) {
   /** One request looks at this many known names. The next one goes on from there. */
   private static final int MAX_INDEXED = 200_000;
 
@@ -58,7 +59,7 @@ public record ListingHandler(ListingOperations listings, Namespace namespace) {
   }
 
   private NamePage list(Call call) throws OperationException, ReadException {
-    String path = call.parameter("path");
+    String path = urls.pathOf(call.parameter("path"), call.scope());
     int limit = limit(call);
     if (path.equals("/")) {
       return volumes(call.asker());

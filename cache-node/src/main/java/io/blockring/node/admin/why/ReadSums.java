@@ -27,11 +27,14 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 
 /** Adds up the events of one node that match one query. */
 final class ReadSums {
   static final int MAX_BLOCKS = 200;
-  private static final int MAX_PATHS = 50;
+
+  /** A path with less than one part in so many of all bytes is added to its folder. */
+  private static final int HOT_PARTS = 10;
 
   /** A smaller difference between two clocks may be the time that the query travelled. */
   private static final long MIN_SKEW_MILLIS = ReadsHandler.TIMEOUT.toMillis();
@@ -191,15 +194,33 @@ final class ReadSums {
         .build();
   }
 
-  /** Returns the paths with the most bytes, the hottest first. */
+  /**
+   * Returns the hot files and folders, the hottest first. Each byte is in one of them: a folder has
+   * those below it that no other entry has. So the lists of several nodes can be added up.
+   */
   static List<PathTraffic> hottest(Map<String, Long> bytesByPath) {
-    return bytesByPath.entrySet().stream()
-        .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
-        .limit(MAX_PATHS)
-        .map(
-            path ->
-                PathTraffic.newBuilder().setPath(path.getKey()).setBytes(path.getValue()).build())
-        .toList();
+    long all = bytesByPath.values().stream().mapToLong(Long::longValue).sum();
+    // The last path in this order has nothing below it.
+    TreeMap<String, PathTraffic> open = new TreeMap<>();
+    bytesByPath.forEach((path, bytes) -> open.put(path, traffic(path, bytes)));
+    List<PathTraffic> hot = new ArrayList<>();
+    while (!open.isEmpty()) {
+      Map.Entry<String, PathTraffic> last = open.pollLastEntry();
+      String path = last.getKey();
+      String above = path.substring(0, path.lastIndexOf('/', path.length() - 2) + 1);
+      if (above.length() <= 1 || last.getValue().getBytes() * HOT_PARTS >= all) {
+        hot.add(last.getValue());
+      } else {
+        // What is alone in its folder keeps its name.
+        open.merge(above, last.getValue(), (a, b) -> traffic(above, a.getBytes() + b.getBytes()));
+      }
+    }
+    hot.sort(Comparator.comparingLong(PathTraffic::getBytes).reversed());
+    return hot;
+  }
+
+  private static PathTraffic traffic(String path, long bytes) {
+    return PathTraffic.newBuilder().setPath(path).setBytes(bytes).build();
   }
 
   private boolean overlaps(String other) {

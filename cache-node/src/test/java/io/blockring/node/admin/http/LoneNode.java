@@ -161,7 +161,7 @@ final class LoneNode implements AutoCloseable {
                             new DeclaredWarmSets(sets)))
                     .routes(),
                 new BlocksHandler(cluster, namespace, control, owners, listings).routes(),
-                new ListingHandler(listings, namespace).routes(),
+                new ListingHandler(listings, namespace, (path, _) -> path).routes(),
                 new WarmupsHandler(warmups, namespace, (path, _) -> path).routes())
             .flatMap(List::stream)
             .toList();

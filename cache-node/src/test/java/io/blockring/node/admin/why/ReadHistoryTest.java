@@ -16,6 +16,7 @@ import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
 import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.MountReport;
+import io.blockring.wire.v1.PathTraffic;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.SampledReads;
 import java.net.InetAddress;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +95,31 @@ class ReadHistoryTest {
             .setNowEpochMillis(now)
             .setUntilEpochMillis(now)
             .build());
+  }
+
+  @Test
+  void small_files_are_added_up_by_folder_before_any_is_left_out() {
+    ReadTrace trace = connect(1);
+    for (int i = 0; i < 90; i++) {
+      hit(trace, file(i < 70 ? "images/train/" + i % 30 + "/" + i : "sd/unet"));
+      tick(null);
+    }
+    tick(null);
+
+    assertThat(report("", now).getPathsList())
+        .extracting(PathTraffic::getPath, PathTraffic::getBytes)
+        .containsExactly(
+            tuple("/models/images/train/", 70L * BLOCK), tuple("/models/sd/unet", 20L * BLOCK));
+  }
+
+  @Test
+  void a_file_that_is_hot_at_one_node_only_joins_the_folder_that_others_report() {
+    Map<String, Long> ofAllNodes =
+        Map.of("/data/train/", 90L, "/data/train/a/1", 5L, "/models/sd/config.json", 1L);
+
+    assertThat(ReadSums.hottest(ofAllNodes))
+        .extracting(PathTraffic::getPath, PathTraffic::getBytes)
+        .containsExactly(tuple("/data/train/", 95L), tuple("/models/sd/config.json", 1L));
   }
 
   @Test
