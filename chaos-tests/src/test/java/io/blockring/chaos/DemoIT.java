@@ -25,6 +25,10 @@ class DemoIT {
   @Test
   void tells_the_whole_story() throws IOException {
     assertThat(demo("--size=small"))
+        .containsPattern("epoch 1, at node-1 .* s +[1-9][0-9]{2} +[1-9][0-9.]* MiB")
+        // On a busy machine the names may outlive their freshness, so the requests are not fixed.
+        .containsPattern("epoch 2, at node-2 .* s +[0-9]+ +0 B")
+        .containsPattern("read the same 16.0 MiB in .* The bucket sent 0 B of them")
         .containsSubsequence(
             "No byte came from the bucket",
             "cold",
@@ -44,7 +48,8 @@ class DemoIT {
         .containsPattern("[0-9] peer")
         .containsPattern("[0-9] ssd")
         .containsPattern("again in the Java client .* memory")
-        .contains("The other 31 files", "every byte right");
+        .contains("The other 33 files", "every byte right")
+        .doesNotContain("checkpoint");
   }
 
   private String demo(String... options) throws IOException {

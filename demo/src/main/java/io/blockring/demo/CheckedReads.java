@@ -3,13 +3,15 @@ package io.blockring.demo;
 import io.blockring.cachectl.screen.Human;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.DemoFiles.Entry;
+import io.blockring.demo.DemoFiles.Verifier;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.LongAdder;
 
-/** Reads files block by block and checks every byte. For one thread. */
+/** Reads files block by block and checks every byte. Safe for as many threads as the reader is. */
 final class CheckedReads {
   /** One block, so that one tier answers a read. */
   static final int READ_BYTES = 4 << 20;
@@ -36,7 +38,7 @@ final class CheckedReads {
 
   private final PrintStream out;
   private final DemoOrigin origin;
-  private long checkedBytes;
+  private final LongAdder checkedBytes = new LongAdder();
 
   CheckedReads(PrintStream out, DemoOrigin origin) {
     this.out = out;
@@ -45,6 +47,11 @@ final class CheckedReads {
 
   /** Throws at the first read that fails or has a wrong byte. No read is tried again. */
   Pass read(Reader reader, List<Entry> files) {
+    return read(reader, files, origin.files().verifier());
+  }
+
+  /** Reads files that are not the origin's. */
+  Pass read(Reader reader, List<Entry> files, Verifier verifier) {
     SortedMap<TierName, Integer> tiers = new TreeMap<>();
     long sent = origin.sentBytes();
     long bytes = 0;
@@ -53,7 +60,7 @@ final class CheckedReads {
     for (Entry file : files) {
       for (long offset = 0; offset < file.size(); offset += READ_BYTES) {
         int length = (int) Math.min(READ_BYTES, file.size() - offset);
-        S3Reader.Read read = read(reader, file, offset, length);
+        S3Reader.Read read = read(reader, verifier, file, offset, length);
         tiers.merge(read.tier(), 1, Integer::sum);
         bytes += length;
         nanos += read.nanos();
@@ -63,16 +70,17 @@ final class CheckedReads {
         }
       }
     }
-    checkedBytes += bytes;
+    checkedBytes.add(bytes);
     return new Pass(bytes, nanos, longest, origin.sentBytes() - sent, tiers);
   }
 
-  private S3Reader.Read read(Reader reader, Entry file, long offset, int length) {
+  private static S3Reader.Read read(
+      Reader reader, Verifier verifier, Entry file, long offset, int length) {
     try {
       S3Reader.Read read = reader.read(file.key(), offset, length);
       String wrong =
           read.bytes().remaining() == length
-              ? origin.files().verifier().problem(file, offset, read.bytes())
+              ? verifier.problem(file, offset, read.bytes())
               : file.key() + " ended at byte " + (offset + read.bytes().remaining());
       if (wrong != null) {
         throw new IllegalStateException(wrong);
@@ -84,6 +92,6 @@ final class CheckedReads {
   }
 
   long checkedBytes() {
-    return checkedBytes;
+    return checkedBytes.sum();
   }
 }

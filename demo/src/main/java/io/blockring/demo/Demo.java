@@ -1,5 +1,6 @@
 package io.blockring.demo;
 
+import io.blockring.demo.ClusterPlan.VolumePlan;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -13,6 +14,12 @@ import picocli.CommandLine.Mixin;
 public final class Demo implements Callable<Integer> {
   static final Duration TIMEOUT = Duration.ofMinutes(3);
   static final String VOLUME = "models";
+  static final String WRITABLE_VOLUME = "checkpoints";
+
+  /** Loading classes is most of what the processes of a short demo do. */
+  private static final String[] QUICK_START = {
+    "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-XX:MetaspaceSize=128m"
+  };
 
   @Mixin private final DemoOptions options = new DemoOptions();
 
@@ -81,7 +88,13 @@ public final class Demo implements Callable<Integer> {
             .withSetting("timeouts.peer", "10s")
             .withStoreBudget(options.storeMib() + "MiB")
             .withJvmFlags(jvmFlags);
-    return options.isFull ? plan : plan.shortLived();
+    EmbeddedBucket bucket = origin.bucket();
+    if (bucket != null) { // The demo never writes into the user's own data.
+      String folder = "s3://" + bucket.name() + "/" + WRITABLE_VOLUME + "/";
+      VolumePlan volume = VolumePlan.bucket(folder, bucket.endpoint()).with("writable", "true");
+      plan = plan.withVolume(WRITABLE_VOLUME, volume.with("cacheOnWrite", "true"));
+    }
+    return options.isFull ? plan : plan.shortLived().withJvmFlags(QUICK_START);
   }
 
   private void stayUp(LocalCluster cluster, DemoOrigin origin, Path work)

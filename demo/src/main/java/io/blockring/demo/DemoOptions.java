@@ -13,8 +13,8 @@ import picocli.CommandLine.ParameterException;
     name = "cachectl demo",
     description =
         "Starts a bucket and three nodes, and reads one file cold, from peers, from the SSD and"
-            + " through a mount. Then kills a node and breaks the bucket. Checks every byte, and stays"
-            + " up until Ctrl-C.",
+            + " through a mount. Reads a data set twice, and saves a checkpoint. Then kills a node"
+            + " and breaks the bucket. Checks every byte, and stays up until Ctrl-C.",
     footerHeading = "%nExamples:%n",
     footer = {
       "  cachectl demo --once --size small",

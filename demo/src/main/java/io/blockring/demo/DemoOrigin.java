@@ -1,6 +1,7 @@
 package io.blockring.demo;
 
 import io.blockring.demo.ClusterPlan.VolumePlan;
+import io.blockring.demo.DemoFiles.Entry;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
@@ -23,6 +24,10 @@ record DemoOrigin(
   private static final String NAME = "acme-models";
   private static final String PREFIX = "prod/";
   private static final long SEED = 1;
+  private static final String DATA_SET = "datasets/shard-00/";
+
+  /** The samples that are stored without {@code --full}. */
+  private static final String IN_STORY = "(sd/unet/|sd/text_encoder/|" + DATA_SET + ").*";
 
   /** What the options ask for; starts and fills the embedded bucket unless there is other data. */
   static DemoOrigin of(DemoOptions options, Path work) throws IOException, InterruptedException {
@@ -34,7 +39,10 @@ record DemoOrigin(
     }
     SampleFiles samples = new SampleFiles(SEED, options.size.scale);
     EmbeddedBucket bucket = EmbeddedBucket.start(work.resolve("bucket"), NAME);
-    List<SampleFile> stored = samples.under(options.isFull ? "" : "sd/");
+    List<SampleFile> stored =
+        samples.all().stream()
+            .filter(file -> options.isFull || file.path().matches(IN_STORY))
+            .toList();
     bucket.putAll(PREFIX, stored, _ -> {});
     VolumePlan volume = VolumePlan.bucket("s3://" + NAME + "/" + PREFIX, bucket.endpoint());
     return new DemoOrigin(DemoFiles.of(samples, stored), volume, bucket, null);
@@ -50,6 +58,13 @@ record DemoOrigin(
     Origin direct = Origins.open(settings);
     DemoFiles files = DemoFiles.of(direct, options.limitMib << 20, location);
     return new DemoOrigin(files, volume, null, direct);
+  }
+
+  /** Returns the small files that an epoch reads; none with the user's own data. */
+  List<Entry> dataSet() {
+    return files.entries().stream()
+        .filter(file -> bucket != null && file.key().startsWith(DATA_SET))
+        .toList();
   }
 
   /** Bytes of objects that the embedded bucket has sent; 0 with the user's own data. */

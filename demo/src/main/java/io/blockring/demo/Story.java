@@ -4,23 +4,33 @@ import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.command.Cachectl;
 import io.blockring.cachectl.screen.Human;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.CheckedReads.Pass;
 import io.blockring.demo.CheckedReads.Reader;
 import io.blockring.demo.DemoFiles.Entry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Random;
 import java.util.StringJoiner;
 
 /** The chapters of the demo. A chapter throws when what it would claim is not true. */
 final class Story {
   private static final String ROW = "   %-27s %7s %12s %7s %12s  %s";
+  private static final String EPOCH_ROW = "   %-27s %7s %19s %12s";
+  private static final int LOADER_WORKERS = 8;
+  private static final int CHECKPOINT_BYTES = 16 << 20;
 
   private final PrintStream out;
   private final DemoOrigin origin;
@@ -42,22 +52,28 @@ final class Story {
 
   /** Leaves node-3 dead and the bucket away. */
   void tell(MountReader mount, boolean isFull) throws IOException, InterruptedException {
-    List<Entry> all = origin.files().entries();
-    List<Entry> used = all.subList(0, Math.min(4, all.size()));
-    if (used.size() > 1) {
-      warmUp(used.subList(1, used.size()), mount);
+    List<Entry> unread = new ArrayList<>(origin.files().entries());
+    unread.remove(file);
+    if (!unread.isEmpty()) {
+      warmUp(unread.removeFirst(), mount);
     }
     compareTiers(mount);
-    if (isFull && all.size() > used.size()) {
-      readTheRest(all.subList(used.size(), all.size()));
+    if (origin.bucket() != null) {
+      readTwoEpochs(origin.bucket(), origin.dataSet());
+      unread.removeAll(origin.dataSet());
+    }
+    if (isFull && !unread.isEmpty()) {
+      readTheRest(unread);
+      unread.clear();
     }
     if (origin.bucket() != null) {
-      long needed = DemoFiles.bytes(isFull ? all : used);
+      long needed = DemoFiles.bytes(origin.files().entries()) - DemoFiles.bytes(unread);
       long sent = origin.sentBytes();
       require(sent == needed, "the bucket sent " + sent + " bytes instead of " + needed);
       say(
           "So far readers got %s. The bucket sent %s: each byte once."
               .formatted(Human.bytes(reads.checkedBytes()), Human.bytes(sent)));
+      saveCheckpoint();
     }
     killNode();
     if (origin.bucket() != null) {
@@ -67,24 +83,24 @@ final class Story {
   }
 
   /** Also lets the new processes compile their read paths before any read is timed. */
-  private void warmUp(List<Entry> files, MountReader mount) throws InterruptedException {
-    chapter("Files are in place before the job starts: cachectl warmup --wait");
-    List<String> command = new ArrayList<>(List.of("warmup", "--wait"));
-    files.forEach(entry -> command.add("/" + Demo.VOLUME + "/" + entry.key()));
-    command.add("--address=127.0.0.1:" + cluster.node(1).ports().admin());
+  private void warmUp(Entry wanted, MountReader mount) throws InterruptedException {
+    chapter("A file is in place before the job starts: cachectl warmup --wait");
+    String path = "/" + Demo.VOLUME + "/" + wanted.key();
+    String address = "--address=127.0.0.1:" + cluster.node(1).ports().admin();
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     PrintStream text = new PrintStream(printed, true, StandardCharsets.UTF_8);
     Environment environment = new Environment(Map.of(), text, text, text, false, Thread::sleep);
-    int status = Cachectl.run(environment, command.toArray(String[]::new));
+    int status = Cachectl.run(environment, "warmup", "--wait", path, address);
     require(status == 0, "the warm-up failed: " + printed.toString(StandardCharsets.UTF_8));
-    say(files.size() + " files, " + Human.bytes(DemoFiles.bytes(files)) + ", are on the SSDs.");
+    say(wanted.key() + ", " + Human.bytes(wanted.size()) + ", is on the SSDs.");
+    List<Entry> files = List.of(wanted);
     for (int node : List.of(1, 2, 3, 1)) {
       requireCached(reads.read(s3(node), files));
     }
     if (mount.awaitMounted(file.key())) {
       requireCached(reads.read(mount, files));
     }
-    say("A job on each node read these files. No byte came from the bucket.");
+    say("A job on each node read it. No byte came from the bucket.");
   }
 
   private void compareTiers(MountReader mount) throws IOException, InterruptedException {
@@ -104,6 +120,69 @@ final class Story {
     } else {
       say("The mount is left out. %s".formatted(mount.lastMessage()));
     }
+  }
+
+  private void readTwoEpochs(EmbeddedBucket bucket, List<Entry> files) throws InterruptedException {
+    chapter(
+        "A data set of %s small files, %s, is shuffled for each epoch"
+            .formatted(files.size(), Human.bytes(DemoFiles.bytes(files))));
+    out.println(EPOCH_ROW.formatted("READ", "TIME", "REQUESTS TO BUCKET", "FROM BUCKET"));
+    for (int epoch = 1; epoch <= 2; epoch++) {
+      List<Entry> shuffled = new ArrayList<>(files);
+      Collections.shuffle(shuffled, new Random(epoch));
+      OriginTraffic before = bucket.traffic();
+      Reader node = s3(epoch);
+      long start = System.nanoTime();
+      BoundedThreads.forEach(LOADER_WORKERS, shuffled, one -> reads.read(node, List.of(one)));
+      OriginTraffic caused = bucket.traffic().since(before);
+      out.println(
+          EPOCH_ROW.formatted(
+              "epoch " + epoch + ", at node-" + epoch,
+              time(System.nanoTime() - start),
+              caused.allRequests(),
+              Human.bytes(caused.objectBytes())));
+    }
+  }
+
+  private void saveCheckpoint() throws IOException {
+    chapter("A job at node-1 saves a checkpoint, and a job at node-2 loads it");
+    SampleFile saved = SampleFile.ofBytes("run-7/step-9000.pt", CHECKPOINT_BYTES, 1);
+    long sentBefore = origin.sentBytes();
+    long start = System.nanoTime();
+    put(
+        cluster.node(1).s3Endpoint().resolve("/" + Demo.WRITABLE_VOLUME + "/" + saved.path()),
+        saved);
+    say(
+        "%s, %s, was in the bucket after %s."
+            .formatted(saved.path(), Human.bytes(saved.size()), time(System.nanoTime() - start)));
+    S3Reader other = new S3Reader(cluster.node(2).s3Endpoint());
+    Pass pass =
+        reads.read(
+            (key, offset, length) -> other.read(Demo.WRITABLE_VOLUME, key, offset, length),
+            List.of(new Entry(saved.path(), saved.size())),
+            (_, offset, bytes) ->
+                saved.firstDifference(offset, bytes) < 0 ? null : saved + " came back changed");
+    say(
+        "The other job read the same %s in %s. The bucket sent %s of them."
+            .formatted(
+                Human.bytes(pass.bytes()),
+                time(pass.nanos()),
+                Human.bytes(origin.sentBytes() - sentBefore)));
+  }
+
+  private static void put(URI target, SampleFile content) throws IOException {
+    HttpURLConnection connection = (HttpURLConnection) target.toURL().openConnection();
+    connection.setRequestMethod("PUT");
+    connection.setRequestProperty("content-type", "application/octet-stream");
+    connection.setDoOutput(true);
+    connection.setFixedLengthStreamingMode(content.size());
+    connection.setReadTimeout(Math.toIntExact(Demo.TIMEOUT.toMillis()));
+    try (InputStream bytes = content.open();
+        OutputStream body = connection.getOutputStream()) {
+      bytes.transferTo(body);
+    }
+    int status = connection.getResponseCode();
+    require(status == HttpURLConnection.HTTP_OK, "the save of " + target + " got " + status);
   }
 
   private void readTheRest(List<Entry> files) throws IOException {
