@@ -27,7 +27,7 @@ record DemoOrigin(
   private static final String DATA_SET = "datasets/shard-00/";
 
   /** The samples that are stored without {@code --full}. */
-  private static final String IN_STORY = "(sd/unet/|sd/text_encoder/|" + DATA_SET + ").*";
+  private static final String IN_STORY = "(sd/unet/|sd/vae/|" + DATA_SET + ").*";
 
   /** What the options ask for; starts and fills the embedded bucket unless there is other data. */
   static DemoOrigin of(DemoOptions options, Path work) throws IOException, InterruptedException {
