@@ -994,7 +994,7 @@ paths:
       x-role: monitor
       x-key-with-paths: true
       summary: One page of names
-      description: Names come in the order of their UTF-8 bytes.
+      description: Names come in the order of their UTF-8 bytes. The path may be an `hf://` name, and the answer then has the resolved path.
       parameters:
         - name: path
           in: query
@@ -2428,7 +2428,7 @@ components:
         paths:
           type: array
           items: {$ref: '#/components/schemas/PathTraffic'}
-          description: The 50 hottest paths, the hottest first.
+          description: The 50 hottest paths, the hottest first. Files with less than a tenth of the bytes are added up by folder, which ends with `/`.
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeTraffic'}, description: The node with the most bytes comes first.}
         unanswered: {type: array, items: {$ref: '#/components/schemas/Unanswered'}}
     ReaderVerdict:

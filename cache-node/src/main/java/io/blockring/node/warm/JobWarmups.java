@@ -4,6 +4,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.WarmSet;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -27,10 +28,13 @@ public final class JobWarmups {
    */
   public static WarmSet.Builder allowed(ApiKey asker, WarmSet.Builder sent)
       throws OperationException {
-    for (var field : sent.getAllFields().keySet()) {
-      if (!FIELDS.contains(field.getJsonName())) {
-        throw refusal(asker, "may not set '" + field.getJsonName() + "' of a warm-up");
-      }
+    List<String> refused =
+        sent.getAllFields().keySet().stream()
+            .map(field -> field.getJsonName())
+            .filter(name -> !FIELDS.contains(name))
+            .toList();
+    if (!refused.isEmpty()) {
+      throw refusal(asker, "may not set " + String.join(" or ", refused) + " of a warm-up");
     }
     int bytes = sent.build().getSerializedSize();
     if (bytes > MAX_BYTES) {
