@@ -51,4 +51,45 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The jars with the sources and with the public API's Javadoc. A release is a quick build that names this profile. -->
+      <id>library</id>
+      <activation><property><name>!quick</name></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>public-api</id>
+                <goals><goal>jar</goal></goals>
+                <configuration>
+                  <sourcepath>${project.build.sourceDirectory}</sourcepath>
+                  <sourceFileIncludes><include>io/blockring/client/api/*.java</include></sourceFileIncludes>
+                  <outputDirectory>${project.build.directory}/public-api</outputDirectory>
+                  <show>public</show>
+                  <doclint>all,-missing</doclint>
+                  <!-- The jar is no module, and its siblings have no Javadoc to link to. -->
+                  <legacyMode>true</legacyMode>
+                  <detectOfflineLinks>false</detectOfflineLinks>
+                  <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option></additionalJOptions>
+                  <additionalOptions><option>--no-fonts</option></additionalOptions>
+                  <bottom>Apache License 2.0</bottom>
+                  <quiet>true</quiet>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds a release in target/release: a tarball, a Debian package and an SBOM for each architecture, and SHA256SUMS.
+# Builds a release in target/release: a tarball, a Debian package and an SBOM for each architecture, the Java library, and SHA256SUMS.
 #   packaging/release.sh [--no-deb] [x86_64] [aarch64]        default: both architectures
 # SKIP_BUILD=1 takes the jars and target/bom.json of the last run.
 # JMODS=DIR names the jmods of a JDK 25 for the architecture that is not this machine's. Default: Temurin's are downloaded.
@@ -21,7 +21,7 @@ build_jars() {
   say "building the jars"
   # Maven leaves the libraries of earlier builds there.
   rm -rf "${PROGRAMS[@]/%//target/lib}"
-  ./mvnw -B -ntp -q -Dquick -pl "$(IFS=, && echo "${PROGRAMS[*]}")" -am package \
+  ./mvnw -B -ntp -q -Dquick -Plibrary -pl "$(IFS=, && echo "${PROGRAMS[*]}")" -am package \
     org.cyclonedx:cyclonedx-maven-plugin:2.9.1:makeAggregateBom -DoutputFormat=json -DprojectType=application \
     -DincludeProvidedScope=false -DincludeBomSerialNumber=false
 }
@@ -79,6 +79,18 @@ write_system_files() {
   gzip -9n "$usr"/share/man/man1/*
 }
 
+# The Java library, laid out as a Maven repository. See docs/java.md.
+pack_library() {
+  local group=$work/maven/io/blockring module
+  install -D -m 644 pom.xml "$group/blockring/$version/blockring-$version.pom"
+  for module in ring cache-client; do
+    install -D -m 644 "$module/pom.xml" "$group/$module/$version/$module-$version.pom"
+    install -m 644 "$module/target/$module-$version.jar" "$group/$module/$version/"
+  done
+  install -m 644 "cache-client/target/cache-client-$version"-{sources,javadoc}.jar "$group/cache-client/$version/"
+  tar -C "$work/maven" --sort=name --mtime="$timestamp" --owner=0 --group=0 --numeric-owner -czf "$OUT/blockring-$version-maven.tar.gz" io/blockring
+}
+
 pack_deb() {
   local root=${home%/opt/*} debian_version=${version/-/\~} glibc
   mv "$home/system" "$root/usr"
@@ -112,6 +124,7 @@ trap 'rm -rf "$work"' EXIT
 for arch in "${architectures[@]}"; do is_native || [ -n "${JMODS-}" ] || fetch_jmods; done
 [ -n "${SKIP_BUILD-}" ] || build_jars
 rm -rf "$OUT" && mkdir -p "$OUT"
+pack_library
 write_system_files
 for arch in "${architectures[@]}"; do
   name=blockring-$version-linux-$arch home=$work/$arch/opt/blockring

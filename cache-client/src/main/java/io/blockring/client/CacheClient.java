@@ -50,15 +50,8 @@ import org.jspecify.annotations.Nullable;
  * nodes use among themselves. Looks in local memory, then asks a block's owner, then the next
  * candidate; never the bucket.
  *
- * <pre>{@code
- * try (CacheClient cache = CacheClient.connect(CacheClientSettings.of(new ControlAddress("gpu-01", 7072)))) {
- *   OpenObject weights = cache.open("/models/sd/unet.safetensors", ReadScope.forReader(10_000));
- *   ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20);
- *   cache.read(weights, 0, buffer, ReadScope.forReader(10_000));
- * }
- * }</pre>
- *
- * <p>Safe for many threads. Calls block; from virtual threads they cost little.
+ * <p>This class is internal: applications use {@code io.blockring.client.api}. Safe for many
+ * threads. Calls block; from virtual threads they cost little.
  */
 public final class CacheClient implements Namespace, AutoCloseable {
   private final ControlClient control;
@@ -131,6 +124,16 @@ public final class CacheClient implements Namespace, AutoCloseable {
    * @throws ReadException of kind NOT_FOUND when the volume or the key does not exist
    */
   public OpenObject open(String path, ReadScope scope) throws ReadException {
+    return open(volumeOf(path), keyOf(path), Intent.READ, scope);
+  }
+
+  /** Returns the key of {@code /volume/key}. */
+  public static String keyOf(String path) {
+    return path.substring(path.indexOf('/', 1) + 1);
+  }
+
+  /** Returns the volume of {@code /volume/key}, or throws NOT_FOUND. */
+  public VolumeInfo volumeOf(String path) throws ReadException {
     int slash = path.indexOf('/', 1);
     if (!path.startsWith("/") || slash < 0) {
       throw new IllegalArgumentException("not /volume/key: '" + path + "'");
@@ -143,7 +146,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
               .formatted(
                   path.substring(1, slash), volumes().stream().map(VolumeInfo::name).toList()));
     }
-    return open(volume, path.substring(slash + 1), Intent.READ, scope);
+    return volume;
   }
 
   /**

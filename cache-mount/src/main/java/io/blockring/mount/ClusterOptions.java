@@ -23,7 +23,6 @@ import picocli.CommandLine.Option;
 
 /** How a mount reaches its cluster: addresses and credentials. */
 final class ClusterOptions {
-  private static final int CONTROL_PORT = 7072;
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
@@ -247,7 +246,7 @@ final class ClusterOptions {
     List<ControlAddress> addresses = new ArrayList<>();
     for (String one : nodes) {
       try {
-        addresses.add(address(one.strip()));
+        addresses.add(ControlAddress.ofNode(one));
       } catch (IllegalArgumentException e) {
         throw new MountFailure(
             MountFailure.USAGE, "the address of a node is HOST or HOST:PORT, not '" + one + "'", e);
@@ -269,10 +268,5 @@ final class ClusterOptions {
     } catch (IOException e) {
       throw new MountFailure(MountFailure.CONFIG, option + ": " + e.getMessage(), e);
     }
-  }
-
-  private static ControlAddress address(String text) {
-    boolean hasPort = text.indexOf(':') >= 0 && !text.endsWith("]");
-    return ControlAddress.parse(hasPort ? text : text + ":" + CONTROL_PORT);
   }
 }

@@ -217,6 +217,17 @@ class ArchitectureTest {
   }
 
   @Test
+  void the_public_api_shows_no_internal_type() {
+    check(
+        noClasses()
+            .that(areIn("client.api"))
+            .and()
+            .arePublic()
+            .should(have(describe("an internal type in a signature", ArchitectureTest::leaks))),
+        "ApiThatLeaks");
+  }
+
+  @Test
   void the_name_of_a_package_says_what_it_holds() {
     check(
         noClasses()
@@ -303,6 +314,15 @@ class ArchitectureTest {
           String name = type.getBaseComponentType().getName().replace('$', '.') + ".";
           return places.stream().anyMatch(place -> name.startsWith(OURS + place + "."));
         });
+  }
+
+  private static boolean leaks(JavaClass type) {
+    return Stream.concat(
+            type.getAllClassesSelfIsAssignableTo().stream(),
+            type.getMembers().stream()
+                .filter(member -> member.getModifiers().contains(JavaModifier.PUBLIC))
+                .flatMap(member -> member.getAllInvolvedRawTypes().stream()))
+        .anyMatch(not(resideInAnyPackage("java..", OURS + "client.api..")));
   }
 
   /** Records may be long, and the parameters that the compiler adds do not count. */

@@ -12,14 +12,14 @@ import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
+import io.blockring.client.api.Blockring;
+import io.blockring.client.api.CachedFile;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.credentials.CertificateAuthority;
 import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenAuthority;
-import io.blockring.client.read.OpenObject;
-import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
 import io.blockring.demo.Certificates;
 import io.blockring.demo.ClusterPlan;
@@ -31,6 +31,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -57,6 +58,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 @Order(2)
 class SecurityIT {
   private static final Duration SOON = Duration.ofSeconds(90);
+  private static final String MODEL = "/models/model.bin";
   private static final String OPERATOR = "operators-token-operators-token";
   private static final String SECRET = "0123456789-0123456789-0123456789";
   private static final String KEYS =
@@ -112,7 +114,7 @@ class SecurityIT {
       readersWithKeysRead(cluster);
       operatorsWithTokensOperate(cluster.node(1));
       Path reader = new TokenAuthority(directory).issueReader("reader", inAnHour());
-      clientReads(cluster, PeerCredentials.ofToken(reader));
+      clientReads(cluster, reader);
       ClusterPlan intruder =
           plan(1)
               .withSetting(setting, other.toString())
@@ -148,12 +150,11 @@ class SecurityIT {
     try (LocalCluster cluster = LocalCluster.start(directory.resolve("nodes"), plan)) {
       awaitTwo(cluster);
       readersWithKeysRead(cluster);
-      Path reader =
-          new CertificateAuthority(directory.resolve("ours"))
-              .issue(Role.READER, "reader", List.of(), inAnHour());
-      clientReads(
-          cluster,
-          PeerCredentials.ofCertificate(reader, certificates.key("reader"), certificates.ca));
+      Path keys = directory.resolve("ours");
+      new CertificateAuthority(keys).issue(Role.READER, "reader", List.of(), inAnHour());
+      Path copy = directory.resolve("copy");
+      JavaPageTest.runExample(directory, address(cluster), keys.toString(), MODEL, copy.toString());
+      assertThat(copy).hasBinaryContent(content);
       for (PeerCredentials stranger :
           List.of(
               PeerCredentials.none(),
@@ -273,27 +274,32 @@ class SecurityIT {
         .hasMessageContaining(because);
   }
 
-  private static CacheClientSettings settings(LocalCluster cluster, PeerCredentials shown) {
-    return CacheClientSettings.of(
-            new ControlAddress("127.0.0.1", cluster.node(1).ports().control()))
-        .withCredentials(shown);
+  private static String address(LocalCluster cluster) {
+    return "127.0.0.1:" + cluster.node(1).ports().control();
   }
 
-  private void clientReads(LocalCluster cluster, PeerCredentials reader) throws Exception {
-    try (CacheClient client = CacheClient.connect(settings(cluster, reader))) {
-      ReadScope scope = ReadScope.forReader(60_000);
-      OpenObject object = client.open("/models/model.bin", scope);
-      ByteBuffer all = ByteBuffer.allocateDirect(content.length);
-      while (all.hasRemaining()) {
-        client.read(object, all.position(), all, scope);
-      }
-      assertThat(all.flip()).isEqualTo(ByteBuffer.wrap(content));
+  private void clientReads(LocalCluster cluster, Path token) throws IOException {
+    Path many = Files.createDirectories(directory.resolve("bucket/many"));
+    for (int i = 0; i < 1_001; i++) {
+      Files.createFile(many.resolve("empty-" + i));
+    }
+    try (Blockring cache = Blockring.connect(address(cluster), token)) {
+      assertThat(cache.list("/models/many")).hasSize(1_001).doesNotHaveDuplicates();
+      assertThat(cache.open("/models/many/empty-0").stream().read()).isEqualTo(-1);
+      assertThat(cache.stat(MODEL).size()).isEqualTo(content.length);
+      assertThatThrownBy(() -> cache.stat("/models/none")).isInstanceOf(NoSuchFileException.class);
+      CachedFile file = cache.open(MODEL);
+      ByteBuffer rest = ByteBuffer.allocateDirect(content.length);
+      assertThat(file.read(rest, 7)).isEqualTo(content.length - 7);
+      assertThat(file.read(rest, content.length)).isEqualTo(-1);
+      assertThat(rest.flip()).isEqualTo(ByteBuffer.wrap(content, 7, content.length - 7));
     }
   }
 
   private static void strangersGetNothing(LocalCluster cluster, PeerCredentials stranger) {
-    assertThatThrownBy(() -> CacheClient.connect(settings(cluster, stranger)).close())
-        .isInstanceOf(IOException.class);
+    CacheClientSettings settings =
+        CacheClientSettings.of(ControlAddress.parse(address(cluster))).withCredentials(stranger);
+    assertThatThrownBy(() -> CacheClient.connect(settings).close()).isInstanceOf(IOException.class);
   }
 
   /** Null as soon as a node of the cluster has said so. */

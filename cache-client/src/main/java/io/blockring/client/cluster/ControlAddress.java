@@ -9,6 +9,8 @@ public record ControlAddress(String host, int port) {
   /** The node of this very process, which is asked without a network. */
   public static final ControlAddress SELF = new ControlAddress("self", 1);
 
+  private static final int DEFAULT_PORT = 7072;
+
   public ControlAddress {
     if (host.isEmpty() || port < 1 || port > 65_535) {
       throw new IllegalArgumentException("not an address: '" + host + "' port " + port);
@@ -28,6 +30,13 @@ public record ControlAddress(String host, int port) {
   /** Returns the address of a member's control port. */
   public static ControlAddress of(Routes.Member member) {
     return new ControlAddress(member.host(), member.controlPort());
+  }
+
+  /** Reads {@code HOST[:PORT]}, as a user names a node. */
+  public static ControlAddress ofNode(String text) {
+    String node = text.strip();
+    boolean hasPort = node.indexOf(':') >= 0 && !node.endsWith("]");
+    return parse(hasPort ? node : node + ":" + DEFAULT_PORT);
   }
 
   /** Reads {@code HOST:PORT}; an IPv6 address is written in brackets. */
