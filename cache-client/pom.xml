@@ -74,6 +74,10 @@
                 <configuration>
                   <sourcepath>${project.build.sourceDirectory}</sourcepath>
                   <sourceFileIncludes><include>io/blockring/client/api/*.java</include></sourceFileIncludes>
+                  <!-- Javadoc finds the internal types in the jar, and need not parse their sources. -->
+                  <additionalDependencies>
+                    <additionalDependency><groupId>io.blockring</groupId><artifactId>cache-client</artifactId><version>${project.version}</version></additionalDependency>
+                  </additionalDependencies>
                   <outputDirectory>${project.build.directory}/public-api</outputDirectory>
                   <show>public</show>
                   <doclint>all,-missing</doclint>
@@ -81,7 +85,6 @@
                   <legacyMode>true</legacyMode>
                   <detectOfflineLinks>false</detectOfflineLinks>
                   <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option></additionalJOptions>
-                  <additionalOptions><option>--no-fonts</option></additionalOptions>
                   <bottom>Apache License 2.0</bottom>
                   <quiet>true</quiet>
                 </configuration>
