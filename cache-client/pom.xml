@@ -15,6 +15,8 @@
     <!-- Applications depend on this module. Its tests use the JDK that builds it. -->
     <maven.compiler.release>21</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
+    <!-- When the jars of sources and Javadoc are built. `verify` does not wait for them, and a release sets `package`. -->
+    <library.phase>install</library.phase>
   </properties>
 
   <dependencies>
@@ -49,50 +51,49 @@
           <archive><manifestEntries><Automatic-Module-Name>io.blockring.client</Automatic-Module-Name></manifestEntries></archive>
         </configuration>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <executions><execution><phase>${library.phase}</phase><goals><goal>jar-no-fork</goal></goals></execution></executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>public-api</id>
+            <phase>${library.phase}</phase>
+            <goals><goal>jar</goal></goals>
+            <configuration>
+              <sourcepath>${project.build.sourceDirectory}</sourcepath>
+              <sourceFileIncludes><include>io/blockring/client/api/*.java</include></sourceFileIncludes>
+              <!-- Javadoc finds the internal types in the jar, and need not parse their sources. -->
+              <additionalDependencies>
+                <additionalDependency><groupId>io.blockring</groupId><artifactId>cache-client</artifactId><version>${project.version}</version></additionalDependency>
+              </additionalDependencies>
+              <outputDirectory>${project.build.directory}/public-api</outputDirectory>
+              <show>public</show>
+              <doclint>all,-missing</doclint>
+              <!-- The jar is no module, and its siblings have no Javadoc to link to. -->
+              <legacyMode>true</legacyMode>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option></additionalJOptions>
+              <bottom>Apache License 2.0</bottom>
+              <quiet>true</quiet>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- The default execution would come before the two jars above. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <version>3.1.2</version>
+        <executions>
+          <execution><id>default-install</id><phase>none</phase></execution>
+          <execution><id>install-all-jars</id><goals><goal>install</goal></goals></execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- The jars with the sources and with the public API's Javadoc. A release is a quick build that names this profile. -->
-      <id>library</id>
-      <activation><property><name>!quick</name></property></activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <executions><execution><goals><goal>jar-no-fork</goal></goals></execution></executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>public-api</id>
-                <goals><goal>jar</goal></goals>
-                <configuration>
-                  <sourcepath>${project.build.sourceDirectory}</sourcepath>
-                  <sourceFileIncludes><include>io/blockring/client/api/*.java</include></sourceFileIncludes>
-                  <!-- Javadoc finds the internal types in the jar, and need not parse their sources. -->
-                  <additionalDependencies>
-                    <additionalDependency><groupId>io.blockring</groupId><artifactId>cache-client</artifactId><version>${project.version}</version></additionalDependency>
-                  </additionalDependencies>
-                  <outputDirectory>${project.build.directory}/public-api</outputDirectory>
-                  <show>public</show>
-                  <doclint>all,-missing</doclint>
-                  <!-- The jar is no module, and its siblings have no Javadoc to link to. -->
-                  <legacyMode>true</legacyMode>
-                  <detectOfflineLinks>false</detectOfflineLinks>
-                  <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option></additionalJOptions>
-                  <bottom>Apache License 2.0</bottom>
-                  <quiet>true</quiet>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

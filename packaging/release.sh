@@ -21,7 +21,7 @@ build_jars() {
   say "building the jars"
   # Maven leaves the libraries of earlier builds there.
   rm -rf "${PROGRAMS[@]/%//target/lib}"
-  ./mvnw -B -ntp -q -Dquick -Plibrary -pl "$(IFS=, && echo "${PROGRAMS[*]}")" -am package \
+  ./mvnw -B -ntp -q -Dquick -Dlibrary.phase=package -pl "$(IFS=, && echo "${PROGRAMS[*]}")" -am package \
     org.cyclonedx:cyclonedx-maven-plugin:2.9.1:makeAggregateBom -DoutputFormat=json -DprojectType=application \
     -DincludeProvidedScope=false -DincludeBomSerialNumber=false
 }
