@@ -33,7 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterWatch implements Routes, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(2);
-  private static final Duration CALL_DEADLINE = Duration.ofSeconds(2);
+
+  /** How long each node may take to send the topology. */
+  public static final Duration CALL_DEADLINE = Duration.ofSeconds(2);
 
   /** A ring that changes makes many replies differ. One answer serves them all. */
   private static final Duration BURST = Duration.ofMillis(50);
