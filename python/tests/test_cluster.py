@@ -125,7 +125,8 @@ class ClusterTest(unittest.TestCase):
         path = folder("many", map(str, range(24)))
         with ThreadPoolExecutor(3) as ranks:
             self.assertTrue(all(ranks.map(lambda n: cluster().warm(f"{path}/{n}").is_warm, range(24))))
-        self.assertEqual(20, len(get("/api/v1/warmups")["warmups"]))
+        names = [one["set"]["name"] for one in get("/api/v1/warmups")["warmups"]]
+        self.assertEqual(20, sum(not name.startswith("limited.") for name in names))  # Jobs have their own records.
 
     def test_a_second_warm_up_fetches_a_new_file(self):
         path = folder("again")
