@@ -1395,9 +1395,9 @@ paths:
         A set with a `name`, `pin`, `keep`, `schedule` or `freshness` keeps its record, also after its end. It goes when it is deleted or
         its `ttlSeconds` have passed. For all other sets, each node has 20 records. A new one replaces the oldest that has ended.
 
-        A key that is no operator's may send only `paths`, `include`, `exclude`, `dryRun`, `bytesPerSecond` and `maxOriginRequests`,
+        A key that is no operator's may send only `paths`, `include`, `exclude` and `dryRun`,
         with 4000 bytes in all. Its set gets the priority `low`, and one of 10 further records of the node. While an equal set of that key
-        is under way, the answer is that set.
+        is under way, the answer is that set. Its record stays for at least 5 s after its end.
 
         An operator's set with `dryRun` or `verify` is always one of those 20. The node ignores its `name`, `keep`, `schedule`, `ttlSeconds` and `freshness`.
       parameters:

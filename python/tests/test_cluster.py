@@ -25,7 +25,7 @@ from blockring._residency import Progress
 
 PACKAGE = Path(__file__).resolve().parent.parent
 CACHECTL = os.getenv("CACHECTL") or str(PACKAGE.parent / "cachectl")
-TOKENS = {name: secrets.token_hex(20) for name in ("operator", "monitor", "limited")}
+TOKENS = {name: secrets.token_hex(20) for name in ("operator", "monitor", "reader", "limited")}
 MIB = 1 << 20
 HOME = Path(tempfile.mkdtemp(prefix="blockring-"))
 CA = str(HOME / "ca.pem")
@@ -48,6 +48,7 @@ def setUpModule():
     keys = {
         "operator": {"role": "operator", "token": TOKENS["operator"]},
         "monitor": {"role": "monitor", "token": TOKENS["monitor"]},
+        "reader": {"token": TOKENS["reader"]},
         "limited": {"role": "reader", "token": TOKENS["limited"], "paths": ["/data/own"]},
     }
     (HOME / "keys.yaml").touch(0o600)
@@ -126,7 +127,7 @@ class ClusterTest(unittest.TestCase):
         with ThreadPoolExecutor(3) as ranks:
             self.assertTrue(all(ranks.map(lambda n: cluster().warm(f"{path}/{n}").is_warm, range(24))))
         names = [one["set"]["name"] for one in get("/api/v1/warmups")["warmups"]]
-        self.assertEqual(20, sum(not name.startswith("limited.") for name in names))  # Jobs have their own records.
+        self.assertEqual(20, sum(name.startswith("w-") for name in names))  # Jobs have their own records.
 
     def test_a_second_warm_up_fetches_a_new_file(self):
         path = folder("again")
@@ -167,6 +168,13 @@ class ClusterTest(unittest.TestCase):
         self.assertTrue(cluster("limited").warm(path).is_warm)
         self.assertEqual(2, cluster("limited").residency(path).total_files)
         self.assertRaises(Denied, cluster("limited").residency, folder("foreign"))
+
+    def test_more_ranks_than_records_each_see_the_end_of_their_own_warm_up(self):
+        files = [f"{rank}.bin" for rank in range(24)]
+        path = folder("ranks", files)
+        with ThreadPoolExecutor(len(files)) as ranks:
+            ends = ranks.map(lambda file: cluster("reader").warm(f"{path}/{file}", progress=False), files)
+            self.assertTrue(all(end.is_warm for end in ends))
 
     def test_a_server_knows_its_cluster_and_its_mounts(self):
         folder("my model")

@@ -20,6 +20,10 @@ ADDRESS = re.compile(r"(?:(https?)://)?(?:\[([\w:.%]+)\]|([\w.-]+))(?::(\d{1,5})
 ERRORS = {401: Denied, 403: Denied, 421: Denied, 429: Denied, 404: NotFound, 503: Unavailable, 504: Unavailable}
 
 
+class Busy(Unavailable):
+    """A node lives, and has no room for the request now."""
+
+
 class Address(NamedTuple):
     text: str
     host: str
@@ -49,7 +53,7 @@ class Admin:
 
     def ask(self, target: str, deadline: float, body: Json | None = None) -> Json:
         """Sends a GET, or a POST of the body. The deadline is a value of time.monotonic()."""
-        addresses, tried = self._addresses, []
+        addresses, tried, is_busy = self._addresses, [], False
         for i, address in enumerate(addresses):
             # A silent node must leave time for the others.
             seconds = min(ANSWER_SECONDS, max(0.001, deadline - time.monotonic()) / (len(addresses) - i))
@@ -65,9 +69,10 @@ class Admin:
                 raise BlockringError(f"{address.text}: {why}; check the address and CACHECTL_CA_FILE") from None
             except (OSError, ValueError, http.client.HTTPException, Unavailable) as e:
                 tried.append(f"{address.text}: {e}")
+                is_busy |= isinstance(e, Busy)
             # The next request begins at the node that answers, which is also the first to know of a change.
             self._addresses = addresses[i + 1 :] + addresses[: i + 1]
-        raise Unavailable("no node could answer:\n  " + "\n  ".join(tried))
+        raise (Busy if is_busy else Unavailable)("no node could answer:\n  " + "\n  ".join(tried))
 
     def _fill(self, answer: futures.Future[Json], to: Address, target: str, body: Json | None, seconds: float) -> None:
         try:
@@ -99,6 +104,7 @@ class Admin:
             answer: Json = json.loads(text)
             if response.status < 300:
                 return answer
-            raise ERRORS.get(response.status, BlockringError)(answer["error"]["message"])
+            error = answer["error"]
+            raise (Busy if error["code"] == "busy" else ERRORS.get(response.status, BlockringError))(error["message"])
         except (ValueError, KeyError, TypeError):
             raise Unavailable(f"its answer ({response.status}) is not one of the admin API") from None

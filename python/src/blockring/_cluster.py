@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from contextlib import closing
 from urllib.parse import quote, urlencode
 
-from ._admin import Admin, Json
+from ._admin import Admin, Busy, Json
 from ._errors import BlockringError, NotFound, NotWarm, Unavailable
 from ._host import in_cluster, server_defaults
 from ._residency import Progress, Residency, residency_of
@@ -41,7 +41,7 @@ class Cluster:
         body = {"paths": names, "include": _patterns(include), "exclude": _patterns(exclude)}
         # The set has no name: a named one keeps its record for ever, and a node reuses the records of the others.
         # If a node takes the request and stays silent, the next node starts a second run, which does no harm.
-        run = self._admin.ask("warmups", deadline, body)
+        run = self._start(body, deadline)
         name = run["set"]["name"]
         silence = ""
         with closing(Progress(progress)) as bar:
@@ -93,6 +93,14 @@ class Cluster:
                     failure = e
                 if not _pause(2, deadline):
                     raise failure
+
+    def _start(self, body: Json, deadline: float) -> Json:
+        while True:
+            try:
+                return self._admin.ask("warmups", deadline, body)
+            except Busy:
+                if not _pause(2, deadline):
+                    raise
 
     def _in_cluster(self, path: str, deadline: float) -> str:
         return in_cluster(path, lambda: self._admin.ask("volumes", deadline)["volumes"])

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from pathlib import Path, PurePosixPath
 
 from ._admin import Json
-from ._errors import NotFound
+from ._errors import Denied, NotFound
 
 MOUNT_TABLE = Path("/proc/self/mountinfo")
 MOUNT = re.compile(r"^\S+ \S+ \S+ (\S+) (\S+) .* - fuse\.blockring blockring:(\S+)", re.M)
@@ -15,10 +15,13 @@ MOUNT = re.compile(r"^\S+ \S+ \S+ (\S+) (\S+) .* - fuse\.blockring blockring:(\S
 
 def server_defaults() -> dict[str, str]:
     """Returns the variables for jobs. Root gets no other ones, because no call needs an operator."""
-    with contextlib.suppress(OSError):
-        text = Path(os.getenv("CACHECTL_ETC", "/etc/blockring"), "jobs/cachectl.env").read_text()
-        return dict(re.findall(r"^(\w+)=(.*)$", text, re.M))
-    return {}
+    file = Path(os.getenv("CACHECTL_ETC", "/etc/blockring"), "jobs/cachectl.env")
+    try:
+        return dict(re.findall(r"^(\w+)=(.*)$", file.read_text(), re.M))
+    except FileNotFoundError:
+        return {}
+    except OSError as e:
+        raise Denied(f"{file} cannot be read: {e.strerror}") from None
 
 
 def in_cluster(name: str, volumes: Callable[[], list[Json]]) -> str:

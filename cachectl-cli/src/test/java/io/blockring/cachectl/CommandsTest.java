@@ -520,6 +520,16 @@ class CommandsTest {
   }
 
   @Test
+  void a_warmup_that_is_waited_for_also_waits_for_its_turn() {
+    String complete =
+        node.example("GET /api/v1/warmups/w-1").replace("\"fetching\"", "\"complete\"");
+    Reply busy = Reply.error(503, "busy");
+    node.script("POST /api/v1/warmups", busy, busy, busy, Reply.json(complete));
+    assertThat(cli.run("warmup", "/models/sd").code()).isEqualTo(75);
+    assertThat(cli.run("warmup", "/models/sd", "--wait").code()).isZero();
+  }
+
+  @Test
   void a_dry_run_is_followed_and_says_whether_the_rest_fits() {
     String running = node.example("GET /api/v1/warmups/w-1");
     node.script(

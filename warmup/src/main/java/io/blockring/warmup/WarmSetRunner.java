@@ -35,6 +35,9 @@ public final class WarmSetRunner implements AutoCloseable {
   /** The most sets that run here at the same time. The others wait. */
   private static final int MAX_RUNNING = 8;
 
+  /** Sets of low priority, such as those of jobs, leave the other places free. */
+  private static final int MAX_LOW = MAX_RUNNING / 2;
+
   /** Checks have a limit of their own, so that they never keep a set waiting. */
   private static final int MAX_CHECKS = 4;
 
@@ -182,10 +185,12 @@ public final class WarmSetRunner implements AutoCloseable {
     Due due = schedule.of(entry, noted.lastCheck);
     boolean isCheck = due == Due.CHECK;
     long alike = running.values().stream().filter(other -> other.isCheck() == isCheck).count();
+    long low = running.values().stream().filter(one -> isLow(one.entry(), one.purpose())).count();
     if (isClosed
         || due == Due.NOTHING
         || (due == Due.FORGET && schedule.now() < noted.unpinFromEpochMillis)
-        || alike >= (isCheck ? MAX_CHECKS : MAX_RUNNING)) {
+        || alike >= (isCheck ? MAX_CHECKS : MAX_RUNNING)
+        || (isLow(entry, due) && low >= MAX_LOW)) {
       return null;
     }
     WarmSet set = entry.set();
@@ -201,6 +206,10 @@ public final class WarmSetRunner implements AutoCloseable {
     Running one = new Running(entry, owners, run, due);
     running.put(entry.id(), one);
     return one;
+  }
+
+  private static boolean isLow(WarmSetEntry entry, Due due) {
+    return due != Due.CHECK && entry.set().getPriority().equals("low");
   }
 
   /** Returns a test for the paths that other sets pin. */

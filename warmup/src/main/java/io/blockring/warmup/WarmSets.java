@@ -149,7 +149,7 @@ public final class WarmSets {
     };
   }
 
-  static long endedEpochMillis(Warmup run) {
+  public static long endedEpochMillis(Warmup run) {
     return run.getStartedEpochMillis() + run.getElapsedMillis();
   }
 

@@ -9,6 +9,7 @@ import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.Warmup.State;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -67,6 +68,21 @@ class WarmSetRunnerTest {
     runner.tick();
     endsAfter(60);
     assertThat(found("once").getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
+  void sets_of_low_priority_that_never_end_leave_places_for_others() {
+    List<Runnable> begun = new ArrayList<>();
+    WarmSetRunner stalled = new WarmSetRunner(records.view(), cluster, _ -> {}, clock, begun::add);
+    for (int i = 0; i < 10; i++) {
+      records.put(set("job-" + i, "/models").setPriority("low"));
+    }
+    stalled.tick();
+    assertThat(begun).hasSize(4);
+
+    records.put(set("release", "/models"));
+    stalled.tick();
+    assertThat(begun).hasSize(5);
   }
 
   @Test

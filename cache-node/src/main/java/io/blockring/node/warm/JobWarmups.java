@@ -16,8 +16,7 @@ public final class JobWarmups {
   private static final int MAX_BYTES = 4_000;
 
   private static final String AFTER_KEY = ".w-";
-  private static final Set<String> FIELDS =
-      Set.of("paths", "include", "exclude", "dryRun", "bytesPerSecond", "maxOriginRequests");
+  private static final Set<String> FIELDS = Set.of("paths", "include", "exclude", "dryRun");
 
   private JobWarmups() {}
 

@@ -17,6 +17,7 @@ import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.WarmSetState;
 import io.blockring.wire.v1.Warmup;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -42,6 +43,9 @@ public final class StoredWarmSets implements WarmSetRecords {
 
   /** Each node has this many more for the sets of jobs. */
   private static final int MAX_JOB_SETS = 10;
+
+  /** A job's record stays for so long after its end, so that those who poll it see that end. */
+  private static final Duration END_SHOWN = Duration.ofSeconds(5);
 
   private final Cluster cluster;
   private final ClusterState clusterState;
@@ -137,7 +141,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   synchronized void put(WarmSet set, boolean isNamed) throws OperationException {
     boolean hasOwnRecord =
         isNamed || WarmSets.hasPins(set) || WarmSets.hasFreshness(set) || WarmSets.isLasting(set);
-    store(hasOwnRecord ? set.getName() : takeId("/", MAX_ONE_TIME_SETS), set);
+    store(hasOwnRecord ? set.getName() : takeId("/", MAX_ONE_TIME_SETS, Duration.ZERO), set);
   }
 
   /**
@@ -149,13 +153,15 @@ public final class StoredWarmSets implements WarmSetRecords {
    */
   synchronized String putForJob(WarmSet set) throws OperationException {
     for (WarmSetEntry entry : all()) {
-      if (entry.goal() == Goal.RUN && !hasEnded(entry) && JobWarmups.isSame(set, entry.set())) {
+      if (entry.goal() == Goal.RUN
+          && !hasEnded(entry, Duration.ZERO)
+          && JobWarmups.isSame(set, entry.set())) {
         return entry.set().getName();
       }
     }
     // The jobs of a thousand nodes must not fill the cluster state.
     boolean hasRoom = clusterState.bytes() < ClusterState.MAX_BYTES / 2;
-    store(takeId("/job-", hasRoom ? MAX_JOB_SETS : 1), set);
+    store(takeId("/job-", hasRoom ? MAX_JOB_SETS : 1, END_SHOWN), set);
     return set.getName();
   }
 
@@ -172,14 +178,14 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   /** Returns the id, of so many, whose set has ended first. It forgets the runs of that set. */
-  private String takeId(String infix, int count) throws OperationException {
+  private String takeId(String infix, int count, Duration shown) throws OperationException {
     String node = cluster.view().selfId();
     Map<String, WarmSetEntry> taken =
         all().stream().collect(Collectors.toMap(WarmSetEntry::id, Function.identity()));
     String free =
         IntStream.range(0, count)
             .mapToObj(number -> node + infix + number)
-            .filter(id -> !taken.containsKey(id) || hasEnded(taken.get(id)))
+            .filter(id -> !taken.containsKey(id) || hasEnded(taken.get(id), shown))
             .min(
                 Comparator.comparingLong(
                     id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
@@ -192,9 +198,13 @@ public final class StoredWarmSets implements WarmSetRecords {
     return free;
   }
 
-  private static boolean hasEnded(WarmSetEntry entry) {
+  private static boolean hasEnded(WarmSetEntry entry, Duration ago) {
     Warmup last = entry.last();
-    return entry.goal() == Goal.CANCEL || (last != null && WarmSets.isEnd(last.getState()));
+    return entry.goal() == Goal.CANCEL
+        || (last != null
+            && WarmSets.isEnd(last.getState())
+            && (ago.isZero()
+                || WarmSets.endedEpochMillis(last) + ago.toMillis() <= System.currentTimeMillis()));
   }
 
   /** Marks a record as asked for now, so that runs that began earlier no longer count. */

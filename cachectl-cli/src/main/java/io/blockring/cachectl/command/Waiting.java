@@ -1,6 +1,7 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
@@ -43,6 +44,18 @@ final class Waiting {
   boolean isOver() {
     Duration timeout = invocation.timeout();
     return timeout != null && System.nanoTime() - startNanos >= timeout.toNanos();
+  }
+
+  /** Begins the work. With {@code --wait}, it also waits for a turn while the node is busy. */
+  Json begin(AdminClient client, Request request) throws CommandFailure, InterruptedException {
+    try {
+      return client.ask(request);
+    } catch (CommandFailure e) {
+      if (!isWanted || e.exitCode() != ExitCode.BUSY) {
+        throw e;
+      }
+      return next(client, request);
+    }
   }
 
   /**

@@ -161,7 +161,7 @@ final class WarmupCommand implements Callable<Integer> {
       throw refused("--min-resident is " + minResident + ", but must be above 0 and at most 100");
     }
     AdminClient client = waiting.client();
-    Json answer = client.ask(Request.post(body(), "warmups"));
+    Json answer = waiting.begin(client, Request.post(body(), "warmups"));
     if (waiting.isWanted() || isDryRun) {
       showCommits(answer);
       WarmupView view = new WarmupView(invocation);
