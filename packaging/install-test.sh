@@ -178,9 +178,9 @@ check_jobs() {
   follow alice@gpu-02 profile docs/jobs.md
   run_job alice@gpu-02 profile
   check alice@gpu-03 "another server has the checkpoint, and it is the model" '
-    cachectl stat /mnt/checkpoints/step-9000.pt | grep "100"; /opt/python/bin/python -c "if 1:
+    cachectl stat /mnt/checkpoints/run-7/step-9000.pt | grep "100"; /opt/python/bin/python -c "if 1:
       import torch, transformers
-      saved, model = torch.load(\"/mnt/checkpoints/step-9000.pt\"), transformers.AutoModel.from_pretrained(\"/mnt/models/minilm\")
+      saved, model = torch.load(\"/mnt/checkpoints/run-7/step-9000.pt\"), transformers.AutoModel.from_pretrained(\"/mnt/models/minilm\")
       assert all(saved[name].equal(weights) for name, weights in model.state_dict().items())"'
 }
 
@@ -243,6 +243,13 @@ test_one() {
     done
     sudo cmp unet.bin /mnt/models/sd/unet.bin'
   on single "sudo journalctl --no-pager -o cat -u 'blockring*'"
+  check single "root's token does not go to a user who listens while the node is down" '
+    sudo systemctl stop blockring; sudo systemd-run -u thief --uid alice systemd-socket-activate -l 127.0.0.1:7073 -a --inetd sh -c "cat >/tmp/stolen"
+    until grep -q :1BA1.0*:0000.0A /proc/net/tcp; do sleep 1; done
+    sudo cachectl status && exit 1; [ ! -s /tmp/stolen ]; sudo systemctl stop thief; sudo systemctl start blockring'
+  follow single group
+  check alice@single "is not in the group" 'ls /mnt/models && exit 1; ls /mnt/checkpoints && exit 1; cachectl status && exit 1; [ $? = 77 ]'
+  check single "a member of the group saves" 'sudo setpriv --reuid=alice --regid=2000 --clear-groups cp /mnt/models/sd/unet.bin /mnt/checkpoints/'
   follow single purge
   check single "no file, mount or process is left" '
     [ -z "$(sudo find / -xdev -path /home -prune -o -regex ".*\(blockring\|cachectl\).*" -print)$(findmnt -t fuse.blockring)" ]

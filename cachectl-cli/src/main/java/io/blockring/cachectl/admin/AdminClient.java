@@ -107,6 +107,9 @@ public final class AdminClient {
     Socket socket = new Socket();
     try {
       socket.connect(target, (int) Math.min(timeout.toMillis(), MAX_CONNECT.toMillis()));
+      if (!address.isTls() && !login.token().isEmpty()) {
+        Listeners.OF_THIS_HOST.requireTrusted(target.getPort());
+      }
       return address.isTls() ? encrypted(socket, address) : socket;
     } catch (IOException | CommandFailure e) {
       socket.close();

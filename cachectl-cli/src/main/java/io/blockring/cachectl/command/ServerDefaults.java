@@ -23,6 +23,13 @@ final class ServerDefaults {
   static Properties read(Environment environment) throws CommandFailure {
     String etc = environment.variables().getOrDefault("CACHECTL_ETC", "/etc/blockring");
     Properties variables = new Properties();
+    Path jobs = Path.of(etc, "jobs");
+    if (Files.isDirectory(jobs) && !Files.isExecutable(jobs)) {
+      throw new CommandFailure(
+          ExitCode.DENIED,
+          jobs
+              + " is closed to this user: ask to join its group, or name a cluster with --address");
+    }
     for (String name : FILES) {
       Path file = Path.of(etc, name);
       if (Files.isReadable(file)) {
