@@ -935,7 +935,7 @@ paths:
               additionalProperties: false
               required: [url]
               properties:
-                url: {type: string}
+                url: {type: string, description: 'A location, or `/VOLUME` for that volume with all its settings.'}
                 endpoint: {type: string}
                 region: {type: string}
                 pathStyle: {type: boolean, default: false}

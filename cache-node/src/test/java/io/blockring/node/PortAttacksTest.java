@@ -208,6 +208,8 @@ class PortAttacksTest {
           .contains("declaredOrigins");
     }
     assertThat(send(probe, "{'url': 'file://" + files + "/sd'}")).startsWith("HTTP/1.1 200");
+    assertThat(send(probe, "{'url': '/a'}")).contains("names on the first page");
+    assertThat(send(probe, "{'url': '/etc'}")).startsWith("HTTP/1.1 400");
   }
 
   @Test

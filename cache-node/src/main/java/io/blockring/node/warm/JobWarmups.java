@@ -9,7 +9,7 @@ import java.util.Set;
 
 /**
  * The warm-ups of jobs, whose keys are no operator's. Such a set does no more than reading its
- * paths would: it fetches them once, after the sets of operators. Its name begins with its key's.
+ * paths would: it fetches them once, with low priority. Its name begins with its key's.
  */
 public final class JobWarmups {
   /** Every node keeps every set, so a job names folders rather than many files. */

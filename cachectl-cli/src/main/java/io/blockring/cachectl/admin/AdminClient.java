@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -77,7 +78,7 @@ public final class AdminClient {
       } catch (Response.NotHttpException e) {
         throw new CommandFailure(ExitCode.PROTOCOL, address + ": " + e.getMessage());
       } catch (IOException e) {
-        if (isSent && !request.isRepeatable()) {
+        if (isSent && !(e instanceof ConnectException) && !request.isRepeatable()) {
           throw new CommandFailure(
               ExitCode.UNAVAILABLE,
               "%s was asked and did not answer (%s): it may have been done"

@@ -5,7 +5,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ConnectException;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -82,7 +84,11 @@ public final class Response implements AutoCloseable {
     ByteArrayOutputStream message = new ByteArrayOutputStream();
     message.writeBytes(head.toString().getBytes(StandardCharsets.US_ASCII));
     message.writeBytes(body);
-    message.writeTo(socket.getOutputStream());
+    try {
+      message.writeTo(socket.getOutputStream());
+    } catch (SocketException e) {
+      throw new ConnectException("the node closed the connection before the request was sent");
+    }
     return new Response(socket);
   }
 

@@ -198,7 +198,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
 
   @Command(
       name = "origin",
-      description = "Looks at buckets before they become volumes.",
+      description = "Tries the bucket of a volume, or one that is to become a volume.",
       synopsisSubcommandLabel = "COMMAND",
       footer = "  cachectl origin probe s3://acme-models/prod/")
   record Origin(Invocation invocation) {
@@ -210,13 +210,15 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
           "Exits with status 0 when both work, else 2. Waits up to a minute."
         },
         footer = {
+          "  cachectl origin probe /models",
           "  cachectl origin probe s3://acme-models/prod/",
           "  cachectl origin probe s3://models/ --endpoint http://minio:9000 --path-style"
         })
     int probe(
         @Parameters(
                 paramLabel = "URL",
-                description = "Such as s3://BUCKET/PREFIX or file:///DIR, without credentials.")
+                description =
+                    "/VOLUME, or a URL such as s3://BUCKET/PREFIX or file:///DIR, without credentials.")
             String url,
         @Option(
                 names = "--endpoint",

@@ -10,6 +10,8 @@ import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginProvider;
@@ -33,14 +35,19 @@ public final class OriginProbe {
 
   private OriginProbe() {}
 
-  static OriginFindings answer(Call call, AllowedOrigins allowed) throws OperationException {
+  static OriginFindings answer(Call call, VolumeTable volumes, AllowedOrigins allowed)
+      throws OperationException {
     Call.Fields fields = call.fields(Set.of("url", "endpoint", "region", "pathStyle"));
     String url = fields.text("url");
+    Volume volume = url.startsWith("/") ? volumes.byName(url.replaceAll("^/|/$", "")) : null;
+    if (volume != null) {
+      return probe(url, volume.origin(), call.deadlineNanos());
+    }
     try {
       var _ = Origins.providerOf(url);
     } catch (IllegalArgumentException e) {
       List<String> forms = Origins.PROVIDERS.stream().map(OriginProvider::urlForm).toList();
-      throw OperationException.badInput("url", url, String.join(" or ", forms));
+      throw OperationException.badInput("url", url, String.join(" or ", forms) + " or /VOLUME");
     }
     VolumeOrigin place = requireAllowed(url, fields.text("endpoint", ""), allowed);
     try {
@@ -68,23 +75,27 @@ public final class OriginProbe {
   /** Probes as the other method does, and counts the requests and their outcomes. */
   public static OriginFindings probe(
       String url, OriginSettings settings, OriginCounters counters, long deadlineNanos) {
-    OriginFindings.Builder findings = OriginFindings.newBuilder().setUrl(url);
     try (Origin origin = Origins.open(settings, counters)) {
-      String check = "list";
-      try {
-        ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, deadlineNanos);
-        findings.addFindings(
-            finding(check, Verdict.PASS, page.entries().size() + " names on the first page"));
-        check = "read";
-        for (ListPage.Entry entry : page.entries()) {
-          if (entry.size() > 0) {
-            findings.addFindings(finding(check, Verdict.PASS, read(origin, entry, deadlineNanos)));
-            break;
-          }
+      return probe(url, origin, deadlineNanos);
+    }
+  }
+
+  private static OriginFindings probe(String url, Origin origin, long deadlineNanos) {
+    OriginFindings.Builder findings = OriginFindings.newBuilder().setUrl(url);
+    String check = "list";
+    try {
+      ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, deadlineNanos);
+      findings.addFindings(
+          finding(check, Verdict.PASS, page.entries().size() + " names on the first page"));
+      check = "read";
+      for (ListPage.Entry entry : page.entries()) {
+        if (entry.size() > 0) {
+          findings.addFindings(finding(check, Verdict.PASS, read(origin, entry, deadlineNanos)));
+          break;
         }
-      } catch (OriginException e) {
-        findings.addFindings(finding(check, Verdict.FAIL, String.valueOf(e.getMessage())));
       }
+    } catch (OriginException e) {
+      findings.addFindings(finding(check, Verdict.FAIL, String.valueOf(e.getMessage())));
     }
     return findings.build();
   }

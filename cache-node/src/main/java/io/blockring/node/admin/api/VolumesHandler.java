@@ -25,7 +25,7 @@ public record VolumesHandler(
         Route.of("GET", "volumes", this::volumes),
         Route.of("POST", "volumes/{volume}/bypass", this::setBypass),
         Route.of("GET", "mirrors", _ -> Map.of("mirrors", mirrors.all())),
-        Route.of("POST", "origin-probe", call -> OriginProbe.answer(call, allowed)));
+        Route.of("POST", "origin-probe", call -> OriginProbe.answer(call, volumes, allowed)));
   }
 
   private Map<String, List<VolumeStatus>> volumes(Call call) {

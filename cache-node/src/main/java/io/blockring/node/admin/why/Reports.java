@@ -218,7 +218,7 @@ final class Reports {
           new Words(
               "The bucket is slow.",
               "the reader waited for the bucket",
-              "Check the bucket with `cachectl origin probe`, and the volume's budget. "
+              "Check the bucket with `cachectl origin probe /VOLUME`, and the volume's budget. "
                   + warmup
                   + " before the job hides the wait.");
       case NOT_WARM ->

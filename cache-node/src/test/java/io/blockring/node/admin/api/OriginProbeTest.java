@@ -7,6 +7,7 @@ import io.blockring.node.admin.http.Call;
 import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.OriginFindings.Finding;
 import io.blockring.wire.v1.OriginFindings.Verdict;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +26,8 @@ class OriginProbeTest {
     byte[] body = "{\"url\": \"file://%s\"}".formatted(path).getBytes(StandardCharsets.UTF_8);
     Call call = new Call(Map.of(), Map.of(), body, null, null, "", deadline, ApiKey.ANYONE);
     var own = Settings.read(List.of("--security.declaredOrigins=file://" + path), Map.of());
-    return OriginProbe.answer(call, new AllowedOrigins(own)).getFindingsList();
+    return OriginProbe.answer(call, new VolumeTable(List.of()), new AllowedOrigins(own))
+        .getFindingsList();
   }
 
   @Test

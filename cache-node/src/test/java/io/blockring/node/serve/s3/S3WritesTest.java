@@ -381,7 +381,8 @@ class S3WritesTest {
     assertRefused(
         "InvalidArgument",
         () -> team.deleteObject(d -> d.bucket("data").key("team/a").versionId("../secret")));
-    assertRefused("NoSuchBucket", () -> copy(one, "bucket", "prod/secret", "c"));
+    assertRefused("NoSuchBucket", () -> copy(one, "no-volume", "prod/secret", "c"));
+    assertRefused("AccessDenied", () -> copy(team, "bucket", "prod/secret", "team/c"));
     assertRefused("NotImplemented", () -> one.deleteBucket(d -> d.bucket("data")));
     assertRefused(
         "NotImplemented",
