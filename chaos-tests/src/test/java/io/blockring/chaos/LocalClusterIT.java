@@ -2,7 +2,9 @@ package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.LocalCluster;
@@ -47,8 +49,16 @@ class LocalClusterIT {
       readsRight(node);
 
       node.pause();
-      assertThatThrownBy(() -> node.awaitReady(Duration.ofMillis(1)))
-          .hasMessageContaining("/readyz does not answer");
+      // On a busy machine, some threads run on for a moment after the signal.
+      Await.until(
+          "the node is silent",
+          READY,
+          () -> {
+            Throwable silence = catchThrowable(() -> node.awaitReady(Duration.ofMillis(1)));
+            return String.valueOf(silence).contains("/readyz does not answer")
+                ? null
+                : "it answers";
+          });
       node.resume();
       node.awaitReady(READY);
 

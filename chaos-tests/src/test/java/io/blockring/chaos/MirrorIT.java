@@ -74,6 +74,9 @@ class MirrorIT {
     MirrorStage.Got first;
     listing.lock();
     try {
+      // A listing that passed before the lock could still find the files, but it ends before the
+      // next.
+      Await.until("a listing waits", WITHIN, () -> listing.hasQueuedThreads() ? null : "none does");
       stage.far().putAll("", FILES, _ -> {});
       first = answered(1, LIVE);
     } finally {

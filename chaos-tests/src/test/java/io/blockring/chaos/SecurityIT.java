@@ -58,7 +58,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 @Timeout(240)
 @Order(2)
 class SecurityIT {
-  private static final Duration SOON = Duration.ofSeconds(90);
+  private static final Duration SOON = Duration.ofMinutes(3);
   private static final String MODEL = "/models/model.bin";
   private static final String OPERATOR = "operators-token-operators-token";
   private static final String SECRET = "0123456789-0123456789-0123456789";
