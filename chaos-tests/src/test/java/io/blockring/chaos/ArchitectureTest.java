@@ -90,6 +90,8 @@ class ArchitectureTest {
               List.of(
                   "client.peer",
                   "node.serve.blocks",
+                  // Only its pool of buffers. See ADR 0065.
+                  "mount.serve.SmallFiles",
                   // See ADR 0030.
                   "client.cluster.TokenNegotiator",
                   // See ADR 0032.

@@ -14,10 +14,11 @@ import javax.crypto.spec.SecretKeySpec;
  * equal digests are taken to mean equal fields.
  */
 public record Digest(long high, long low) {
+  private static final MessageDigest EMPTY_SHA_256 = algorithm("SHA-256");
 
   /** Digest of the fields in this order. {@code ("ab", "c")} and {@code ("a", "bc")} differ. */
   public static Digest of(String... fields) {
-    MessageDigest sha256 = algorithm("SHA-256");
+    MessageDigest sha256 = newSha256();
     for (String field : fields) {
       byte[] bytes = field.getBytes(StandardCharsets.UTF_8);
       sha256.update(ByteBuffer.allocate(4).putInt(bytes.length).flip());
@@ -25,6 +26,15 @@ public record Digest(long high, long low) {
     }
     ByteBuffer hash = ByteBuffer.wrap(sha256.digest());
     return new Digest(hash.getLong(), hash.getLong());
+  }
+
+  /** Each read of a small file comes here, and a copy costs less than a search of the providers. */
+  private static MessageDigest newSha256() {
+    try {
+      return (MessageDigest) EMPTY_SHA_256.clone();
+    } catch (CloneNotSupportedException e) {
+      return algorithm("SHA-256");
+    }
   }
 
   /** A new digest of a kind that every Java platform has: MD5, SHA-1 or SHA-256. */

@@ -80,7 +80,9 @@ public final class FileSystem {
     this.names = writing == null ? null : new NameChanges(cluster, folders, lookups, writing);
     this.directories =
         new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
-    this.smallFiles = new SmallFiles(cluster, folders, ahead, inodes);
+    long largestSmall = backing == null ? SmallFiles.LARGEST_BYTES : FileCache.MIN_FILE_BYTES - 1;
+    this.smallFiles =
+        new SmallFiles(cluster, folders, ahead, inodes, largestSmall, settings.memoryBytes());
     this.readAhead = readAhead;
     this.reads = new FileReads(cluster, new Windows(cluster, settings.memoryBytes()));
   }
@@ -233,16 +235,15 @@ public final class FileSystem {
     } else if (request instanceof FuseRequest.Open asked
         && !asked.isForWriting()
         && inode(asked) instanceof Inode.File file
-        && SmallFiles.isSmall(file)) {
+        && smallFiles.isSmall(file.stamp().size())) {
       OpenObject current = smallFiles.openCached(lookups.volume(file.volume()), file, scope());
       if (current != null) {
         open(file, current, pending);
       }
     } else if (request instanceof FuseRequest.Read asked) {
       OpenObject file = files.get(asked.handle());
-      ByteBuffer bytes = file == null ? null : smallFiles.read(file, asked.offset(), asked.size());
-      if (bytes != null) {
-        pending.answer(bytes);
+      if (file != null) {
+        smallFiles.answer(file, asked, pending);
       }
     }
   }
@@ -339,7 +340,7 @@ public final class FileSystem {
   private OpenObject current(VolumeInfo volume, Inode.File file, ReadScope scope)
       throws ErrnoException {
     try {
-      if (SmallFiles.isSmall(file)) {
+      if (smallFiles.isSmall(file.stamp().size())) {
         return smallFiles.open(volume, file, scope);
       }
       OpenObject current;
@@ -374,6 +375,12 @@ public final class FileSystem {
     }
     Version version = Objects.requireNonNull(file.version());
     ReadScope scope = scope();
+    if (smallFiles.isSmall(file.size())) {
+      smallFiles.bringIn(file, scope);
+      if (smallFiles.answer(file, asked, pending)) {
+        return;
+      }
+    }
     FileCache cache = backing == null ? null : backing.fileCache();
     // A complete file needs nothing of the cluster, so its owners get no hints.
     if (cache != null

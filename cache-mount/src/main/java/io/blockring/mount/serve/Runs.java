@@ -23,6 +23,9 @@ final class Runs {
   private static final int LONGEST_STEP = 4;
   private static final int SHORTEST_RUN = 3;
 
+  /** A run fetches about this much ahead, if its next files are like its last. */
+  private static final int MAX_AHEAD_BYTES = 4 << 20;
+
   /** After this many visits without a run, reads look shuffled, and few visits begin a run. */
   private static final int SHUFFLED_AFTER = 64;
 
@@ -107,7 +110,8 @@ final class Runs {
       return List.of();
     }
     strayVisits = 0;
-    expect(run, run.lastVisited + Math.min(maxAhead, 2 * run.length));
+    long fitting = Math.max(LONGEST_STEP, MAX_AHEAD_BYTES / Math.max(1, visited.entry().size()));
+    expect(run, run.lastVisited + Math.min(Math.min(maxAhead, fitting), 2 * run.length));
     List<ListPage.Entry> ahead = new ArrayList<>();
     for (Place place : run.places) {
       if (place.index() > Math.max(run.lastVisited, run.lastFetched)) {

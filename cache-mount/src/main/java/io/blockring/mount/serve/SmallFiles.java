@@ -10,11 +10,16 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -24,29 +29,40 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens files of up to 128 KiB. The first open of an inode fetches all bytes, and later opens only
- * check the version. The next files of a directory that is read in order are fetched ahead. The
- * bytes stay here until the kernel has read them. Safe for many threads.
+ * Opens and reads files of up to 1 MiB, each with one request to the cluster. The first open of an
+ * inode fetches all bytes, and so does the first read after the kernel has lost them. The next
+ * files of a directory that is read in order are fetched ahead. The bytes stay in the direct buffer
+ * in which they arrived until the kernel has read them. Safe for many threads.
  */
 final class SmallFiles {
-  private static final int LARGEST_BYTES = 128 << 10;
+  static final int LARGEST_BYTES = 1 << 20;
   private static final int MAX_AHEAD = 32;
   private static final int MAX_FETCHES_AHEAD = 64;
-  private static final long MAX_BYTES = 8 << 20;
+  private static final long MIN_KEPT_BYTES = 8 << 20;
   private static final int OVERHEAD_BYTES = 1 << 10;
 
-  private record Content(OpenObject object, ByteBuffer bytes) {
-    boolean isOf(OpenObject other) {
-      return Objects.equals(object.version(), other.version());
+  /** The bytes of one file, on their way or here. The lock of the table guards its fields. */
+  private static final class Fetch {
+    final Stamp stamp;
+
+    /** Ends with the version that came. */
+    final Request<OpenObject> request;
+
+    @Nullable ByteBuf bytes;
+    int takenBytes;
+
+    Fetch(ObjectName name, Stamp stamp) {
+      this.stamp = stamp;
+      this.request = new Request<>(name.key());
     }
   }
-
-  private record Fetch(Stamp stamp, Request<Content> request) {}
 
   private final Namespace cluster;
   private final Folders folders;
   private final InodeTable inodes;
   private final Runs readers;
+  private final long largestBytes;
+  private final long maxKeptBytes;
   private final Semaphore fetchesAhead = new Semaphore(MAX_FETCHES_AHEAD);
 
   // The oldest fetch is first.
@@ -54,17 +70,29 @@ final class SmallFiles {
   private final SequencedMap<ObjectName, Fetch> fetches = new LinkedHashMap<>();
 
   @GuardedBy("this")
-  private long bytes;
+  private long keptBytes;
 
-  SmallFiles(Namespace cluster, Folders folders, ListingsAhead listings, InodeTable inodes) {
+  /**
+   * @param largestBytes at most {@link #LARGEST_BYTES}
+   * @param memoryBytes the buffers of large files. An eighth of that is kept here
+   */
+  SmallFiles(
+      Namespace cluster,
+      Folders folders,
+      ListingsAhead listings,
+      InodeTable inodes,
+      long largestBytes,
+      long memoryBytes) {
     this.cluster = cluster;
     this.folders = folders;
     this.inodes = inodes;
     this.readers = new Runs(folders, listings, MAX_AHEAD);
+    this.largestBytes = largestBytes;
+    this.maxKeptBytes = Math.max(MIN_KEPT_BYTES, memoryBytes / 8);
   }
 
-  static boolean isSmall(Inode.File file) {
-    return file.stamp().size() <= LARGEST_BYTES;
+  boolean isSmall(long size) {
+    return size <= largestBytes;
   }
 
   /** Returns a small file's version, if it is current and needs no fetch. Does not block. */
@@ -78,10 +106,9 @@ final class SmallFiles {
       return null;
     }
     if (bound != null) {
-      return Objects.equals(bound.version(), current.version()) ? current : null;
+      return isSameVersion(bound, current) ? current : null;
     }
-    Content content = content(current.name());
-    return current.size() == 0 || (content != null && content.isOf(current)) ? current : null;
+    return current.size() == 0 || arrived(current) != null ? current : null;
   }
 
   /**
@@ -92,41 +119,43 @@ final class SmallFiles {
    */
   OpenObject open(VolumeInfo volume, Inode.File file, ReadScope scope) throws ErrnoException {
     OpenObject current = ErrnoException.retrying(scope, () -> current(volume, file.key(), scope));
-    if (!isReadableAs(file.stamp(), current)
-        || current.size() == 0
-        || inodes.bound(file, volume) != null) {
-      return current;
+    if (isReadableAs(file.stamp(), current)
+        && current.size() > 0
+        && inodes.bound(file, volume) == null) {
+      bringIn(current, scope);
     }
-    Fetch own = new Fetch(file.stamp(), new Request<>(file.key()));
-    Request<Content> earlier = join(current.name(), own);
-    if (!earlier.equals(own.request())) {
-      Content content = earlier.resultBy(scope.deadlineNanos());
-      if (content != null && content.isOf(current)) {
-        return current;
-      }
-      put(current.name(), own);
-    }
-    own.request().run(() -> ErrnoException.retrying(scope, () -> fetch(current, scope)));
-    try {
-      return own.request().await(scope.deadlineNanos()).object();
-    } catch (ErrnoException e) {
-      remove(current.name());
-      throw e;
-    }
+    return current;
   }
 
-  /** Reads without blocking. Returns null when the bytes of this version are not here. */
-  @Nullable ByteBuffer read(OpenObject object, long offset, int size) {
-    Content content = object.size() > LARGEST_BYTES ? null : content(object.name());
-    if (content == null || !content.isOf(object)) {
-      return null;
+  /** Waits until a version's bytes have come. Other files may push them out at once. */
+  void bringIn(OpenObject object, ReadScope scope) throws ErrnoException {
+    Fetch own = new Fetch(object.name(), Stamp.of(object));
+    Fetch earlier = join(object.name(), own);
+    if (!earlier.equals(own)) {
+      if (isSameVersion(earlier.request.resultBy(scope.deadlineNanos()), object)) {
+        return;
+      }
+      put(object.name(), own);
     }
-    int from = (int) Math.min(offset, object.size());
-    int count = Math.min(size, content.bytes().limit() - from);
-    if (from + count == object.size()) {
-      remove(object.name());
+    own.request.run(() -> ErrnoException.retrying(scope, () -> fetch(object, own, scope)));
+    own.request.await(scope.deadlineNanos());
+  }
+
+  /** Answers a read without blocking. Returns false when the bytes of this version are not here. */
+  boolean answer(OpenObject object, FuseRequest.Read asked, PendingRequest pending)
+      throws IOException {
+    int from = (int) Math.min(asked.offset(), object.size());
+    int count = (int) Math.min(asked.size(), object.size() - from);
+    ByteBuf bytes = isSmall(object.size()) ? take(object, count) : null;
+    if (bytes == null) {
+      return false;
     }
-    return content.bytes().slice(from, count);
+    try {
+      pending.answer(bytes.nioBuffer(from, count));
+      return true;
+    } finally {
+      bytes.release();
+    }
   }
 
   private OpenObject current(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
@@ -140,9 +169,13 @@ final class SmallFiles {
     return object.version() != null && stamp.matches(Stamp.of(object));
   }
 
+  private static boolean isSameVersion(@Nullable OpenObject one, OpenObject other) {
+    return one != null && Objects.equals(one.version(), other.version());
+  }
+
   private void fetchAhead(VolumeInfo volume, String key, ReadScope reader) {
     for (ListPage.Entry entry : readers.visit(volume, key)) {
-      boolean isSmallFile = !entry.isPrefix() && entry.size() > 0 && entry.size() <= LARGEST_BYTES;
+      boolean isSmallFile = !entry.isPrefix() && entry.size() > 0 && isSmall(entry.size());
       if (isSmallFile && fetchesAhead.tryAcquire()) {
         ReadScope scope =
             new ReadScope(reader.traceId(), TrafficClass.READ_AHEAD, reader.deadlineNanos());
@@ -153,63 +186,127 @@ final class SmallFiles {
 
   /** Releases the caller's permit when the fetch has ended. */
   private void start(VolumeInfo volume, String key, Stamp stamp, ReadScope scope) {
-    Request<Content> own = new Request<>(key);
-    if (!join(new ObjectName(volume.id(), key), new Fetch(stamp, own)).equals(own)) {
+    ObjectName name = new ObjectName(volume.id(), key);
+    Fetch own = new Fetch(name, stamp);
+    if (!join(name, own).equals(own)) {
       fetchesAhead.release();
       return;
     }
-    own.start(
+    own.request.start(
         () -> {
           try {
             OpenObject object = current(volume, key, scope);
             if (!isReadableAs(stamp, object)) {
               throw new ReadException(ReadException.Kind.CHANGED, key + " is not as it was listed");
             }
-            return fetch(object, scope);
+            return fetch(object, own, scope);
           } finally {
             fetchesAhead.release();
           }
         });
   }
 
-  private Content fetch(OpenObject object, ReadScope scope) throws ReadException {
-    ByteBuffer all = ByteBuffer.allocate((int) object.size());
-    try {
-      cluster.read(object, 0, object.size(), new ByteSink.IntoBuffer(all), scope);
+  private OpenObject fetch(OpenObject object, Fetch fetch, ReadScope scope) throws ReadException {
+    try (WholeFile file = new WholeFile((int) object.size())) {
+      cluster.read(object, 0, object.size(), file, scope);
+      keep(object.name(), fetch, file.bytes());
+      return object;
     } catch (IOException e) {
       throw new IllegalStateException("a buffer refused bytes of " + object.name(), e);
     }
-    return new Content(object, all.flip());
   }
 
-  /** Returns the request of an earlier fetch of the same version, else adds this fetch. */
-  private synchronized Request<Content> join(ObjectName name, Fetch fetch) {
+  /** Returns an earlier fetch of the same version, else adds this one. */
+  private synchronized Fetch join(ObjectName name, Fetch fetch) {
     Fetch earlier = fetches.get(name);
-    if (earlier != null && earlier.stamp().matches(fetch.stamp())) {
-      return earlier.request();
+    if (earlier != null && earlier.stamp.matches(fetch.stamp)) {
+      return earlier;
     }
     put(name, fetch);
-    return fetch.request();
+    return fetch;
   }
 
   private synchronized void put(ObjectName name, Fetch fetch) {
     remove(name);
     fetches.put(name, fetch);
-    bytes += OVERHEAD_BYTES + fetch.stamp().size();
-    while (bytes > MAX_BYTES) {
+    grow(OVERHEAD_BYTES);
+  }
+
+  /** Keeps the bytes of a fetch, which becomes the newest. */
+  private synchronized void keep(ObjectName name, Fetch fetch, ByteBuf bytes) {
+    put(name, fetch);
+    fetch.bytes = bytes.retain();
+    grow(bytes.capacity());
+  }
+
+  @GuardedBy("this")
+  private void grow(int bytes) {
+    keptBytes += bytes;
+    while (keptBytes > maxKeptBytes) {
       remove(fetches.sequencedKeySet().getFirst());
     }
   }
 
-  private synchronized @Nullable Content content(ObjectName name) {
-    Fetch fetch = fetches.get(name);
-    return fetch == null ? null : fetch.request().resultNow();
+  private synchronized @Nullable Fetch arrived(OpenObject object) {
+    Fetch fetch = fetches.get(object.name());
+    return fetch != null && isSameVersion(fetch.request.resultNow(), object) ? fetch : null;
   }
 
-  private synchronized void remove(ObjectName name) {
+  /** Returns a version's bytes for the caller to release. The kernel's reads come in any order. */
+  private synchronized @Nullable ByteBuf take(OpenObject object, int count) {
+    Fetch fetch = arrived(object);
+    if (fetch == null) {
+      return null;
+    }
+    ByteBuf bytes = Objects.requireNonNull(fetch.bytes).retain();
+    fetch.takenBytes += count;
+    if (fetch.takenBytes >= object.size()) {
+      remove(object.name());
+    }
+    return bytes;
+  }
+
+  @GuardedBy("this")
+  private void remove(ObjectName name) {
     Fetch fetch = fetches.remove(name);
-    if (fetch != null) {
-      bytes -= OVERHEAD_BYTES + fetch.stamp().size();
+    keptBytes -= fetch == null ? 0 : OVERHEAD_BYTES;
+    if (fetch != null && fetch.bytes != null) {
+      keptBytes -= fetch.bytes.capacity();
+      fetch.bytes.release();
+    }
+  }
+
+  /** Takes its buffer at the first byte, so that a fetch that waits holds no memory. */
+  private static final class WholeFile implements ByteSink, AutoCloseable {
+    private final int size;
+    private @Nullable ByteBuf bytes;
+
+    WholeFile(int size) {
+      this.size = size;
+    }
+
+    ByteBuf bytes() {
+      if (bytes == null) {
+        bytes = ByteBufAllocator.DEFAULT.directBuffer(size, size);
+      }
+      return bytes;
+    }
+
+    @Override
+    public ByteBuffer claim(int maxBytes) {
+      return bytes().nioBuffer(bytes().writerIndex(), Math.min(maxBytes, bytes().writableBytes()));
+    }
+
+    @Override
+    public void commit(int count, TierName tier) {
+      bytes().writerIndex(bytes().writerIndex() + count);
+    }
+
+    @Override
+    public void close() {
+      if (bytes != null) {
+        bytes.release();
+      }
     }
   }
 }

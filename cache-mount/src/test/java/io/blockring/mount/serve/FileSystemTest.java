@@ -185,10 +185,10 @@ class FileSystemTest {
 
   @Test
   void an_overwritten_file_is_stale_until_it_is_looked_up_again() throws Exception {
-    cluster.put("f", 200_000, "1");
+    cluster.put("f", 2_000_000, "1");
     long old = kernel.lookUp(ROOT, "f").inode();
     long oldHandle = kernel.open(old).handle();
-    cluster.put("f", 200_000, "2");
+    cluster.put("f", 2_000_000, "2");
     assertThat(kernel.open(old).errno()).isEqualTo(Errno.ESTALE);
     assertThat(kernel.read(oldHandle, 0, 4_096).errno()).isEqualTo(Errno.ESTALE);
     long fresh = kernel.lookUp(ROOT, "f").inode();
@@ -227,7 +227,7 @@ class FileSystemTest {
   @Test
   void a_cluster_that_hangs_is_an_error_at_the_deadline() throws Exception {
     restart(Duration.ofSeconds(2), process -> false);
-    cluster.put("f", 200_000, "1");
+    cluster.put("f", 2_000_000, "1");
     long handle = openFile("f");
     cluster.hang = new CountDownLatch(1);
     assertThat(kernel.read(handle, 0, 4_096).errno()).isEqualTo(Errno.EIO);
@@ -237,7 +237,7 @@ class FileSystemTest {
   void a_read_is_broken_off_for_who_dies_and_for_nobody_else() throws Exception {
     AtomicBoolean isDying = new AtomicBoolean();
     restart(Duration.ofSeconds(20), process -> process == ScriptedKernel.PROCESS && isDying.get());
-    cluster.put("f", 200_000, "1");
+    cluster.put("f", 2_000_000, "1");
     long handle = openFile("f");
     cluster.hang = new CountDownLatch(1);
     FuseRequest first = new FuseRequest.Read(kernel.header(0), handle, 0, 100);

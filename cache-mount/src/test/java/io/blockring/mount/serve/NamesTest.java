@@ -158,8 +158,8 @@ class NamesTest {
   @Test
   void only_a_large_file_is_opened_to_bind() throws Exception {
     cluster.hasCopies = false;
-    cluster.put("small", 128 << 10, "1");
-    cluster.put("large", (128 << 10) + 1, "1");
+    cluster.put("small", 1 << 20, "1");
+    cluster.put("large", (1 << 20) + 1, "1");
     kernel.open(find("small"));
     kernel.open(find("large"));
     assertThat(cluster.intents).containsExactly(Namespace.Intent.READ, Namespace.Intent.BIND);
@@ -252,6 +252,36 @@ class NamesTest {
             .ask(new FuseRequest.ReadDirectory(kernel.header(ROOT), 7, cookie, 4_096, false))
             .bytes();
     assertThat(UTF_8.decode(names.slice(24, names.getInt(16))).toString()).isEqualTo(name(6));
+  }
+
+  @Test
+  void a_file_of_1_mib_costs_one_request_also_after_the_kernel_has_lost_its_pages()
+      throws Exception {
+    int quarter = SmallFiles.LARGEST_BYTES / 4;
+    cluster.put("f", SmallFiles.LARGEST_BYTES, "1");
+    for (int epoch = 1; epoch <= 3; epoch++) {
+      long handle = kernel.open(find("f")).handle();
+      for (int part : new int[] {1, 3, 0, 2}) {
+        ByteBuffer bytes = kernel.read(handle, (long) part * quarter, quarter).bytes();
+        assertThat(bytes.remaining()).isEqualTo(quarter);
+        assertThat(bytes.get(7)).isEqualTo(FakeCluster.at("\"1\"", part * quarter + 7L));
+      }
+      assertThat(cluster.fetches).hasSize(epoch);
+    }
+  }
+
+  @Test
+  void open_files_that_were_pushed_out_are_fetched_again_with_their_own_bytes() throws Exception {
+    long[] handles = new long[24];
+    for (int i = 0; i < handles.length; i++) {
+      cluster.put(i + "/f", SmallFiles.LARGEST_BYTES, "e" + i);
+      handles[i] = kernel.open(find(i + "/f")).handle();
+    }
+    for (int i = 0; i < handles.length; i++) {
+      assertThat(kernel.read(handles[i], 4_096, 1).bytes().get(0))
+          .isEqualTo(FakeCluster.at("\"e" + i + "\"", 4_096));
+    }
+    assertThat(cluster.fetches).hasSizeGreaterThan(handles.length);
   }
 
   private static String name(int number) {
