@@ -46,18 +46,10 @@ public record CacheClientSettings(
     }
   }
 
-  /**
-   * Returns these settings with credentials, for a cluster whose ports ask for them. With TLS, a
-   * bulk read fetches at most one block for each processor. A virtual thread that decrypts keeps
-   * its carrier, and the threads that wait for one would take a healthy node for silent.
-   */
+  /** Returns these settings with credentials, for a cluster whose ports ask for them. */
   public CacheClientSettings withCredentials(PeerCredentials shown) {
-    int blocks =
-        shown instanceof PeerCredentials.Mtls
-            ? Math.min(parallelBlocks, HostShare.current().processors())
-            : parallelBlocks;
     return new CacheClientSettings(
-        nodes, memoryBytes, segmentBytes, bytesInFlight, blocks, peers, shown, zone);
+        nodes, memoryBytes, segmentBytes, bytesInFlight, parallelBlocks, peers, shown, zone);
   }
 
   /**

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * they stop, the call fails long before the reader's deadline.
  */
 final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
+  /** A silence is waited out in steps, so that a pause of this process counts as one at most. */
+  private static final int STEPS = 10;
+
   private record Event<R>(@Nullable R reply, @Nullable Throwable failure) {}
 
   // Holds the answer or the failure, and unread keep-alives. Only a broken node can fill it.
@@ -63,7 +66,11 @@ final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
 
   private @Nullable Event<R> next(Duration silence) {
     try {
-      return events.poll(silence.toMillis(), TimeUnit.MILLISECONDS);
+      Event<R> event = null;
+      for (int step = 0; step < STEPS && event == null; step++) {
+        event = events.poll(silence.toNanos() / STEPS, TimeUnit.NANOSECONDS);
+      }
+      return event;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();

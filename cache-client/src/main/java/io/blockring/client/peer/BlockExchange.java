@@ -18,7 +18,7 @@ final class BlockExchange {
   private final ReadScope scope;
   private final PeerCounters counters;
   private final PeerLatencies latencies;
-  private long sentNanos;
+
   // The peer waited for its bucket or its queue, so the wait does not show that it is slow.
   private boolean isWaitExplained;
   // True when the reply was read to its end, so the next byte belongs to the next reply.
@@ -50,7 +50,7 @@ final class BlockExchange {
   Answer run(
       PeerClient.Question question, String memberId, boolean isSuspect, Predicate<String> hasCopy)
       throws PeerFault, IOException {
-    sentNanos = System.nanoTime();
+
     connection.send(request("GET", question, memberId, isSuspect));
     ReplyHead head = finalHead(hasCopy);
     ring = head.ring();
@@ -95,11 +95,6 @@ final class BlockExchange {
     }
   }
 
-  /** Returns how long ago the request was sent. */
-  long sinceSentNanos() {
-    return System.nanoTime() - sentNanos;
-  }
-
   /** Ends the exchange. The connection is kept if another request can be sent on it. */
   void end() {
     connection.end(mayBeKept);
@@ -111,7 +106,7 @@ final class BlockExchange {
   }
 
   private Answer take(ReplyHead head, PeerLatencies.Usual usual) throws PeerFault, IOException {
-    long firstNanos = sinceSentNanos();
+    long firstNanos = connection.waitedNanos();
     head.requireAbout(cells, scope.traceId());
     head.requireRange(cells);
     ReplyBody body = new ReplyBody(connection, delivery, cells, head.tier(), counters);

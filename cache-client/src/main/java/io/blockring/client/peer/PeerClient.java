@@ -480,7 +480,7 @@ public final class PeerClient implements AutoCloseable {
         return answer;
       } catch (PeerFault fault) {
         if (fault.kind() == PeerFault.Kind.ELSEWHERE) {
-          latencies.waited(peer, exchange.sinceSentNanos(), 0, 0);
+          latencies.waited(peer, connection.waitedNanos(), 0, 0);
         }
         throw fault;
       } finally {
@@ -556,7 +556,9 @@ public final class PeerClient implements AutoCloseable {
         case STALE -> {
           counters.staleConnections.increment();
           wasStale = true;
-          return null;
+          if (!scope.isExpired() && !isClosed) {
+            return null;
+          }
         }
         case COPIED -> {
           // The copy failed. The next candidate would ask the bucket, so the owner is asked again.

@@ -6,6 +6,7 @@ import io.blockring.client.read.ReadScope;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
@@ -15,7 +16,6 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -30,16 +30,13 @@ final class PeerConnection implements Watchdog.Watched {
   /** The size of the buffer for a frame or for cells that cannot go straight to the sink. */
   static final int SCRATCH_BYTES = BlockWire.FRAME_BYTES;
 
-  private static final long NOT_WAITING = Long.MAX_VALUE;
-  private static final long OVERDUE = Long.MIN_VALUE;
-
   private final PeerAddress peer;
-  private final SocketChannel socket;
+  private final WatchedSocket socket;
   // The socket itself, or TLS over it.
   private volatile ByteChannel channel;
   private final PeerConnections pool;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BlockWire.MAX_HEAD_BYTES).limit(0);
-  private final AtomicLong overdueAt = new AtomicLong(NOT_WAITING);
+
   private ByteBuffer scratch = ByteBuffer.allocate(0);
   private ReadScope scope;
   private boolean isReused;
@@ -47,14 +44,20 @@ final class PeerConnection implements Watchdog.Watched {
   private long idleSinceNanos;
   private volatile @Nullable HedgedRequest hedge;
   private PeerLatencies.Usual usual = PeerLatencies.Usual.UNKNOWN;
-  private long waitedNanos;
+
+  /** When the exchange or the connection began, by the wall clock less the socket's clock. */
+  private long beganOwnNanos = System.nanoTime();
+
+  /** The socket's clock when the exchange began, or at the last {@link #expect}. */
+  private long markNanos;
+
   private int receivedBytes;
 
   private PeerConnection(PeerConnections pool, SocketChannel socket, ReadScope scope) {
     this.pool = pool;
     this.peer = pool.peer;
-    this.socket = socket;
-    this.channel = socket;
+    this.socket = new WatchedSocket(socket, pool::heard);
+    this.channel = this.socket;
     this.scope = scope;
   }
 
@@ -145,6 +148,8 @@ final class PeerConnection implements Watchdog.Watched {
   void begin(ReadScope newScope) {
     scope = newScope;
     hasReplyBegun = false;
+    beganOwnNanos = System.nanoTime() - socket.waitedNanos();
+    expect(PeerLatencies.Usual.UNKNOWN);
     pool.watchdog.began();
   }
 
@@ -173,16 +178,16 @@ final class PeerConnection implements Watchdog.Watched {
   /** From now on bytes must not come much slower than this. */
   void expect(PeerLatencies.Usual latency) {
     usual = latency;
-    waitedNanos = 0;
+    markNanos = socket.waitedNanos();
     receivedBytes = 0;
   }
 
   /**
-   * Returns how long the reader has waited for the peer since {@link #expect}, without the time in
-   * its sink.
+   * Returns how long the reader has waited for the peer since {@link #begin} or {@link #expect}.
+   * Time in its sink, and without a processor, does not count.
    */
   long waitedNanos() {
-    return waitedNanos;
+    return socket.waitedNanos() - markNanos;
   }
 
   /** Bytes that came since {@link #expect}. */
@@ -194,7 +199,6 @@ final class PeerConnection implements Watchdog.Watched {
   void end(boolean mayBeKept) {
     isReused = true;
     hedge = null;
-    usual = PeerLatencies.Usual.UNKNOWN;
     idleSinceNanos = System.nanoTime();
     pool.watchdog.ended();
     if (mayBeKept && isReusable()) {
@@ -304,34 +308,28 @@ final class PeerConnection implements Watchdog.Watched {
 
   @SuppressWarnings("ReferenceEquality") // Without TLS, the channel is the socket itself.
   private void receive(ByteBuffer target, @Nullable ByteBuffer overflow) throws PeerFault {
-    long timeout = pool.settings.silence().toNanos();
-    long waitsSince = arm(timeout);
-    long received;
+    int received;
     try {
       received =
           overflow != null && channel == socket
-              ? socket.read(new ByteBuffer[] {target, overflow})
+              ? socket.read(target, overflow)
               : channel.read(target);
     } catch (IOException e) {
-      throw fault("reading from", timeout, waitsSince, e);
+      throw fault("reading from", e);
     }
-    disarm("reading from", timeout, waitsSince);
     if (received < 0) {
-      throw isStale()
-          ? new PeerFault(PeerFault.Kind.STALE, peer + " had closed a kept connection")
-          : PeerFault.broken(peer + " closed the connection before the reply was whole");
+      throw lost(peer + " closed the connection before the reply was whole");
     }
     hasReplyBegun = true;
-    long now = System.nanoTime();
-    pool.heard(now);
-    waitedNanos += now - waitsSince;
-    receivedBytes += (int) received;
+    pool.heard();
+    receivedBytes += received;
+    long waited = waitedNanos();
     // Settings that allow a long silence also allow a pause of a busy host within a reply.
-    if (waitedNanos > timeout / 4 && usual.isTooSlow(waitedNanos, receivedBytes)) {
+    if (waited > pool.settings.silence().toNanos() / 4 && usual.isTooSlow(waited, receivedBytes)) {
       throw new PeerFault(
           PeerFault.Kind.SLOW,
           "%s sent %d bytes that it has in %d ms; usual is %s"
-              .formatted(peer, receivedBytes, waitedNanos / 1_000_000, usual));
+              .formatted(peer, receivedBytes, waited / 1_000_000, usual));
     }
   }
 
@@ -339,85 +337,53 @@ final class PeerConnection implements Watchdog.Watched {
     void run() throws IOException;
   }
 
-  /** Runs blocking calls, which the watchdog breaks off at the timeout or the reader's deadline. */
-  private void await(String doing, long timeout, Io io) throws PeerFault {
-    long waitsSince = arm(timeout);
+  /** Runs blocking calls. The limit of the peer's silence also holds for the reads that follow. */
+  private void await(String doing, long silenceNanos, Io io) throws PeerFault {
+    socket.limit(silenceNanos, scope.deadlineNanos());
     try {
       io.run();
     } catch (IOException e) {
-      throw fault(doing, timeout, waitsSince, e);
-    }
-    disarm(doing, timeout, waitsSince);
-  }
-
-  /** From now on the watchdog closes this connection at the timeout or at the reader's deadline. */
-  private long arm(long timeoutNanos) {
-    long now = System.nanoTime();
-    long until = Math.min(timeoutNanos, Math.max(0, scope.deadlineNanos() - now));
-    overdueAt.compareAndSet(NOT_WAITING, now + until);
-    return now;
-  }
-
-  private void disarm(String doing, long timeout, long waitsSince) throws PeerFault {
-    if (overdueAt.getAndSet(NOT_WAITING) == OVERDUE) {
-      overdueAt.set(OVERDUE);
-      throw overdue(doing, timeout, waitsSince);
+      throw fault(doing, e);
     }
   }
 
   /** Ends a wait early because the peer is silent on every connection. Any thread may call this. */
   void closeIfWaiting() {
-    long at = overdueAt.get();
-    if (at != NOT_WAITING && at != OVERDUE && overdueAt.compareAndSet(at, OVERDUE)) {
-      close();
-    }
+    socket.look(System.nanoTime(), true);
   }
 
   /** On the watchdog's thread. */
   @Override
   public void closeIfOverdue(long now) {
     HedgedRequest looking = hedge;
-    if (looking != null) {
+    if (socket.look(now, false) && looking != null) {
       looking.lookIfLate(now);
-    }
-    long at = overdueAt.get();
-    if (at != NOT_WAITING
-        && at != OVERDUE
-        && at - now <= 0
-        && overdueAt.compareAndSet(at, OVERDUE)) {
-      close();
     }
   }
 
-  private PeerFault fault(String doing, long timeout, long waitsSince, IOException e) {
+  private PeerFault fault(String doing, IOException e) {
     HedgedRequest looking = hedge;
     if (looking != null && looking.hasLeft()) {
       return elsewhere();
     }
-    if (overdueAt.getAndSet(NOT_WAITING) == OVERDUE) {
-      return overdue(doing, timeout, waitsSince);
-    }
     if (e instanceof ClosedByInterruptException) {
       return new PeerFault(PeerFault.Kind.GIVEN_UP, "interrupted while " + doing + " " + peer);
     }
-    String why = Objects.requireNonNullElse(e.getMessage(), "the connection closed");
-    String message = doing + " " + peer + " failed: " + why;
-    return isStale() ? new PeerFault(PeerFault.Kind.STALE, message) : PeerFault.broken(message);
-  }
-
-  private PeerFault overdue(String doing, long timeout, long waitsSince) {
-    long waited = System.nanoTime() - waitsSince;
-    if (scope.isExpired() && waited < timeout) {
+    if (scope.isExpired()) {
       return new PeerFault(
           PeerFault.Kind.GIVEN_UP, "the reader's deadline passed while " + doing + " " + peer);
     }
-    return new PeerFault(
-        PeerFault.Kind.SILENT,
-        doing + " " + peer + ": no keep-alive for " + waited / 1_000_000 + " ms");
+    String why = Objects.requireNonNullElse(e.getMessage(), "the connection closed");
+    return e instanceof SocketTimeoutException
+        ? new PeerFault(PeerFault.Kind.SILENT, doing + " " + peer + ": " + why)
+        : lost(doing + " " + peer + " failed: " + why);
   }
 
-  private boolean isStale() {
-    return isReused && !hasReplyBegun;
+  /** A healthy node closes a connection that is idle, or whose reader has kept it waiting. */
+  private PeerFault lost(String message) {
+    long ownNanos = System.nanoTime() - socket.waitedNanos() - beganOwnNanos;
+    boolean isStale = (isReused && !hasReplyBegun) || ownNanos > pool.settings.silence().toNanos();
+    return isStale ? new PeerFault(PeerFault.Kind.STALE, message) : PeerFault.broken(message);
   }
 
   @Override

@@ -183,7 +183,7 @@ final class PeerConnections {
   }
 
   /** A byte has come on one of the connections. */
-  void heard(long nowNanos) {
-    heardNanos = nowNanos;
+  void heard() {
+    heardNanos = System.nanoTime();
   }
 }

@@ -6,7 +6,7 @@ final class PeerFault extends Exception {
 
   /** What the fault says about the peer, and what the client does next. */
   enum Kind {
-    /** A kept connection turned out to be closed before any byte of a reply: try a new one. */
+    /** The peer closed a connection that was idle, or whose reader was held up: try a new one. */
     STALE,
     /** The peer gives the rest from its extent: ask again for what is missing. */
     LAGGED,

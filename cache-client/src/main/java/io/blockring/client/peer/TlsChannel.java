@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.ByteChannel;
-import java.nio.channels.SocketChannel;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import javax.net.ssl.SSLEngine;
@@ -24,7 +23,10 @@ public final class TlsChannel implements ByteChannel {
   /** One system call reads up to this many records for a native engine. */
   private static final int NATIVE_RECORDS = 8;
 
-  private final SocketChannel channel;
+  /** The head of a record ends with the length of its body (RFC 8446, section 5.1). */
+  private static final int RECORD_HEAD_BYTES = 5;
+
+  private final ByteChannel channel;
   private final AtomicBoolean isReleased = new AtomicBoolean();
   private final SSLEngine engine;
   private final ByteBuffer encryptedIn;
@@ -33,7 +35,7 @@ public final class TlsChannel implements ByteChannel {
   private final ByteBuffer decrypted;
 
   /** Wraps a connected channel. Call {@link #handshake} next. */
-  public TlsChannel(SocketChannel channel, SSLEngine engine) {
+  public TlsChannel(ByteChannel channel, SSLEngine engine) {
     this.channel = channel;
     this.engine = engine;
     int packet = engine.getSession().getPacketBufferSize();
@@ -72,24 +74,34 @@ public final class TlsChannel implements ByteChannel {
     return encryptedIn;
   }
 
+  /** Waits for one byte, and goes on through the records that have come with it. */
   @Override
   public int read(ByteBuffer target) throws IOException {
-    while (true) {
+    int before = target.position();
+    while (target.hasRemaining()) {
+      boolean hasRead = target.position() > before;
       if (decrypted.hasRemaining()) {
-        return PeerConnection.move(decrypted, target);
-      }
-      int before = target.position();
-      if (target.remaining() >= decrypted.capacity()) {
-        if (unwrap(target) < 0) {
-          return -1;
-        }
-      } else if (unwrapToBuffer() < 0) {
-        return -1;
-      }
-      if (target.position() > before) {
-        return target.position() - before;
+        PeerConnection.move(decrypted, target);
+      } else if (hasRead && !hasWholeRecord()) {
+        break;
+      } else if ((takesRecord(target) ? unwrap(target) : unwrapToBuffer()) < 0) {
+        return hasRead ? target.position() - before : -1;
       }
     }
+    return target.position() - before;
+  }
+
+  /** A native engine would allocate a direct buffer for each record that goes to the heap. */
+  private boolean takesRecord(ByteBuffer target) {
+    return target.remaining() >= decrypted.capacity()
+        && (target.isDirect() || !decrypted.isDirect());
+  }
+
+  private boolean hasWholeRecord() {
+    int body = encryptedIn.remaining() - RECORD_HEAD_BYTES;
+    return body >= 0
+        && body
+            >= encryptedIn.getChar(encryptedIn.position() + RECORD_HEAD_BYTES - Character.BYTES);
   }
 
   private int unwrapToBuffer() throws IOException {

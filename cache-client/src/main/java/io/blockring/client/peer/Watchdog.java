@@ -10,8 +10,8 @@ import java.util.concurrent.locks.LockSupport;
  * timeout. One daemon thread serves all connections. It checks them every few milliseconds while
  * any is in use and for a second longer, and sleeps otherwise.
  *
- * <p>If it wakes up late, the whole process was held up, and a peer's bytes may be waiting unread.
- * It then gives the readers as much extra time as it was late.
+ * <p>If it wakes up late, the whole host may have been held up, with a peer on it. It then gives
+ * the peers as much extra time as it was late.
  */
 final class Watchdog implements AutoCloseable {
   /** Something with a deadline. */
