@@ -36,6 +36,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -294,6 +295,9 @@ class SecurityIT {
       ByteBuffer rest = ByteBuffer.allocateDirect(content.length);
       assertThat(file.read(rest, 7)).isEqualTo(content.length - 7);
       assertThat(file.read(rest, content.length)).isEqualTo(-1);
+      byte[] streamed = new byte[content.length];
+      assertThat(file.stream().readNBytes(streamed, 0, streamed.length)).isEqualTo(content.length);
+      assertThat(Arrays.mismatch(streamed, content)).isEqualTo(-1);
       assertThat(rest.flip()).isEqualTo(ByteBuffer.wrap(content, 7, content.length - 7));
     }
   }

@@ -66,6 +66,13 @@ public final class CachedFile {
     @Override
     public int read(byte[] target, int offset, int length) throws IOException {
       Objects.checkFromIndexSize(offset, length, target.length);
+      if (length > 0 && length >= buffer.capacity() && !buffer.hasRemaining()) {
+        // A large read arrives in the caller's own array.
+        int count =
+            CachedFile.this.read(ByteBuffer.wrap(target, offset, buffer.capacity()), fetchedBytes);
+        fetchedBytes += Math.max(0, count);
+        return count;
+      }
       if (length > 0 && !fill()) {
         return -1;
       }
