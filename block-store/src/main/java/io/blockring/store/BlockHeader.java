@@ -60,8 +60,9 @@ final class BlockHeader {
    * @return the first cell that does not match its checksum; -1 when all match
    */
   int firstWrong(ByteBuffer cells, int first) {
+    CRC32C crc = new CRC32C();
     for (int cell = first; cells.hasRemaining(); cell++) {
-      if (crc(cells, Math.min(CELL_BYTES, cells.remaining())) != cellCrc(cell)) {
+      if (crc(crc, cells, Math.min(CELL_BYTES, cells.remaining())) != cellCrc(cell)) {
         return cell;
       }
     }
@@ -132,8 +133,9 @@ final class BlockHeader {
     ByteBuffer bytes = block.duplicate();
     int length = bytes.remaining();
     target.clear().position(FIXED_BYTES);
+    CRC32C crc = new CRC32C();
     while (bytes.hasRemaining()) {
-      target.putInt(crc(bytes, Math.min(CELL_BYTES, bytes.remaining())));
+      target.putInt(crc(crc, bytes, Math.min(CELL_BYTES, bytes.remaining())));
     }
     target.flip();
     target
@@ -219,7 +221,11 @@ final class BlockHeader {
 
   /** CRC32C of the next bytes, which are consumed. */
   static int crc(ByteBuffer bytes, int length) {
-    CRC32C crc = new CRC32C();
+    return crc(new CRC32C(), bytes, length);
+  }
+
+  private static int crc(CRC32C crc, ByteBuffer bytes, int length) {
+    crc.reset();
     int limit = bytes.limit();
     crc.update(bytes.limit(bytes.position() + length));
     bytes.limit(limit);

@@ -3,9 +3,6 @@ package io.blockring.store;
 import io.blockring.client.read.StoredBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A resident block, held in place. The caller closes it after the last byte has been handed to the
@@ -31,32 +28,6 @@ public interface BlockLease extends StoredBytes, AutoCloseable {
   /** Whether so many reads wait for the block's disk that nothing should be loaded ahead. */
   default boolean isDiskBusy() {
     return false;
-  }
-
-  /**
-   * Reads and verifies the whole block past the page cache, on one of the disk's threads, if the
-   * store finds that better than a {@link #load}. The lease may be closed at once.
-   *
-   * @param target a direct buffer of at least the block's length, aligned to 4 KiB; its position
-   *     stays
-   * @param released runs when the disk no longer writes into the target, which may be long after
-   *     the future has failed
-   * @return null when the block should be loaded instead; {@code released} then never runs
-   */
-  default @Nullable CompletableFuture<Void> readDirect(ByteBuffer target, Runnable released) {
-    return null;
-  }
-
-  /** Like {@link #load}, and waits for the result. */
-  default void awaitLoad(int offset, int length) throws IOException {
-    try {
-      load(offset, length).get();
-    } catch (ExecutionException e) {
-      throw new IOException(this + " could not be read: " + e.getMessage(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while waiting for " + this, e);
-    }
   }
 
   /**

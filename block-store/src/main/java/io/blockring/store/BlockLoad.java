@@ -1,21 +1,24 @@
 package io.blockring.store;
 
-import io.blockring.client.names.Blocks;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.store.disk.DeviceCalls;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One range of a leased block on its way into the page cache or into a buffer, on the disk's own
- * threads, which verify a plain block on the way. The disk is judged by how long the load waits for
- * the device, so its times are those of the device clock.
+ * One range of a leased block on its way into a buffer, on the disk's own threads, which verify it
+ * there. The disk is judged by how long the load waits for the device, so its times are those of
+ * the device clock.
  */
 final class BlockLoad {
+  /** What a buffer needs beyond its range: for a header, and to round to cells and to pages. */
+  static final int MARGIN_BYTES = 4 * ExtentFiles.PAGE_BYTES;
+
   /** A load ends after this many read deadlines by the wall clock, whatever delays it. */
   private static final int MAX_DEADLINES = 5;
 
@@ -24,17 +27,18 @@ final class BlockLoad {
   private final Disk disk;
   private final StoredBlock block;
   private final Place place;
-  private final Runnable released;
+  private final ByteBudget.@Nullable Loan loan;
   private final DeviceCalls reads;
-  private final CompletableFuture<Void> done = new CompletableFuture<>();
+  private final CompletableFuture<Loaded> done = new CompletableFuture<>();
   private final long queuedNanos;
+  private final long startedWallNanos = System.nanoTime();
   private volatile long beganNanos = QUEUED;
 
   /**
-   * @param released runs once, when the load no longer uses the disk
+   * @param loan is taken over; null to read one piece into a buffer of the disk
    */
-  BlockLoad(Disk disk, StoredBlock block, Place place, Runnable released) {
-    this.released = released;
+  BlockLoad(Disk disk, StoredBlock block, Place place, ByteBudget.@Nullable Loan loan) {
+    this.loan = loan;
     this.disk = disk;
     this.block = block;
     this.place = place;
@@ -45,27 +49,19 @@ final class BlockLoad {
   /**
    * Starts the load, which fails when the disk fails or its queue is full. The caller must hold a
    * lease, but may close it as soon as this method returns.
-   *
-   * @param target gets the whole block, past the page cache; null to load the range into the cache
    */
-  CompletableFuture<Void> start(int offset, int length, @Nullable ByteBuffer target) {
+  CompletableFuture<Loaded> start(int offset, int length, boolean isVerified) {
     if (!disk.health.isReadable()) {
-      released.run();
+      closeLoan();
       return CompletableFuture.failedFuture(new IOException(disk + ": " + disk.health.trouble()));
     }
     // The load holds the extent too: the lease may be closed before a slow disk has answered.
     disk.table.hold(place);
     disk.watch.loads.add(this);
-    done.orTimeout(MAX_DEADLINES * disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS)
-        .whenComplete(
-            (nothing, failure) -> {
-              if (failure != null) {
-                disk.health.leftWaiting();
-              }
-              disk.watch.loads.remove(this);
-            });
-    if (!disk.readers.tryRun(
-        () -> run(offset, length, target), () -> refuse(disk.health.trouble()))) {
+    if (disk.watch.isEnded) {
+      refuse("it is closed");
+    } else if (!disk.readers.tryRun(
+        () -> run(offset, length, isVerified), () -> refuse(disk.health.trouble()))) {
       refuse("read queue is full, " + disk.settings.queueBound() + " wait already");
     }
     return done;
@@ -89,28 +85,28 @@ final class BlockLoad {
       fail(late);
     } else if (now - queuedNanos > deadline.toNanos()) {
       fail(new IOException(disk + " is busy: a read waited " + deadline.toMillis() + " ms"));
+    } else if (System.nanoTime() - startedWallNanos > MAX_DEADLINES * deadline.toNanos()) {
+      fail(
+          new TimeoutException(
+              disk + ": no answer within " + MAX_DEADLINES * deadline.toMillis() + " ms"));
     }
   }
 
-  private void run(int offset, int length, @Nullable ByteBuffer target) {
+  private void run(int offset, int length, boolean isVerified) {
+    ByteBuffer room = loan == null ? disk.buffers.take() : loan.buffer();
+    Runnable release = loan == null ? () -> disk.buffers.giveBack(room) : loan::close;
+    boolean isHandedOver = false;
     try {
       if (done.isDone()) {
         disk.readers.cameTooLate();
         return;
       }
       beganNanos = reads.waitedNanos();
-      if (!block.isHeaderVerified()) {
-        readToCache(disk.files.headerPosition(place), BlockHeader.bytes(place.length()));
-      }
-      if (target == null) {
-        readRange(offset, length);
-      } else if (mayGoOn()) {
-        disk.verifiedCells.forget(place); // The read may fall back on the page cache.
-        block.verifyDirect(target);
-      }
+      ByteBuffer bytes = block.readInto(room, offset, fitting(length, room), isVerified);
       disk.watch.loads.remove(this);
       block.addWait(reads.waitedNanos() - beganNanos);
-      if (done.complete(null)) {
+      isHandedOver = done.complete(new Loaded(bytes, release));
+      if (isHandedOver) {
         disk.health.reads.succeeded();
       }
     } catch (IOException e) {
@@ -120,65 +116,35 @@ final class BlockLoad {
       throw e;
     } finally {
       disk.table.release(place);
-      released.run();
+      if (!isHandedOver) {
+        release.run();
+      }
     }
+  }
+
+  /** Returns how many bytes of a range fit into the buffer. */
+  private int fitting(int length, ByteBuffer room) {
+    boolean needsMargin = place.isSmall() && block.isPlain();
+    return loan == null || needsMargin || place.length() > room.capacity()
+        ? Math.min(length, room.capacity() - MARGIN_BYTES)
+        : length;
   }
 
   private void refuse(String why) {
     disk.table.release(place);
-    released.run();
+    closeLoan();
     fail(new IOException(disk + ": " + why));
   }
 
-  private void fail(Throwable cause) {
+  void fail(Throwable cause) {
     disk.health.leftWaiting();
+    disk.watch.loads.remove(this);
     done.completeExceptionally(cause);
   }
 
-  private void readRange(int offset, int length) throws IOException {
-    if (!block.isPlain()) {
-      Pieces known = Objects.requireNonNull(block.pieces(true), "it may wait");
-      if (length > 0) {
-        int start = known.start(offset / Pieces.BYTES);
-        readToCache(
-            block.position() + start, known.end((offset + length - 1) / Pieces.BYTES) - start);
-      }
-      return;
-    }
-    disk.verifiedCells.forget(place);
-    VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
-    // Verifying reads whole cells, and the cells of a small block straddle pages.
-    int start = offset / Blocks.CELL_BYTES * Blocks.CELL_BYTES;
-    int end = Math.min(place.length(), Blocks.cells(offset + length) * Blocks.CELL_BYTES);
-    if (end > start && mayGoOn()) {
-      block.file.readAhead(block.position() + start, end - start);
-      // Only a read waits for the pages. Verifying its copy lets the bytes leave by sendfile.
-      if (block.verify(start, end, this::mayGoOn) && verified != null) {
-        verified.add(start, end - start);
-      }
-    }
-  }
-
-  /** Notes that the device has answered, and returns whether anybody still waits. */
-  private boolean mayGoOn() {
-    reads.begins();
-    return !done.isDone();
-  }
-
-  /** Bytes beyond the end of a file that was cut off are found missing when they are verified. */
-  private void readToCache(long from, int length) throws IOException {
-    if (done.isDone()) {
-      return;
-    }
-    ByteBuffer buffer = disk.buffers.take();
-    try {
-      block.file.readAhead(from, length);
-      for (int at = 0; at < length && mayGoOn(); at += buffer.capacity()) {
-        block.readFromDisk(
-            buffer.clear().limit(Math.min(buffer.capacity(), length - at)), from + at, false);
-      }
-    } finally {
-      disk.buffers.giveBack(buffer);
+  private void closeLoan() {
+    if (loan != null) {
+      loan.close();
     }
   }
 }

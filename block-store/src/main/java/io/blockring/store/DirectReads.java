@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.LongSupplier;
@@ -10,14 +11,20 @@ import org.jspecify.annotations.Nullable;
  * time, but helps no other reader. See ADR 0060. Safe for many threads: a race costs one read.
  */
 final class DirectReads {
-  /** The last 128 GiB of direct reads are remembered. */
+  /** For fewer bytes, the pages cost less than opening the file for a direct read. */
+  private static final int MIN_BYTES = 64 * 1024;
+
+  /** This many direct reads are remembered: 128 GiB of whole blocks. */
   private static final int ENTRIES = 32 * 1024;
 
   /** After this many direct reads, a block is hot enough for the page cache. */
   private static final int MAX_READS = 2;
 
-  /** Two reads of a block within this time come from a crowd, such as the ranks of one job. */
+  /** Two reads of a block within this time may come from a crowd, such as the ranks of one job. */
   private static final long CROWD_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** A crowd repeats this many reads within that time. One reader may repeat a few. */
+  private static final int CROWD_REPEATS = 8;
 
   /** After a crowd was seen, all blocks go through the page cache for this long. */
   private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
@@ -28,28 +35,51 @@ final class DirectReads {
   private final LongSupplier nanoTime;
   private volatile long pausedUntilNanos;
 
+  @GuardedBy("this")
+  private int repeats;
+
+  @GuardedBy("this")
+  private long firstRepeatNanos;
+
   DirectReads(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.pausedUntilNanos = nanoTime.getAsLong();
   }
 
+  /** Whether a read of this many bytes may be direct. Parts of a block are often read again. */
+  static boolean isWorthIt(Place place, int bytes) {
+    return bytes >= MIN_BYTES && bytes > place.length() / 2;
+  }
+
   /**
    * Counts a read of a block that the page cache lacks, and returns whether it should be direct.
    */
-  boolean admit(long fingerprint, int extent) {
+  boolean admit(long fingerprint, Place place) {
     long now = nanoTime.getAsLong();
-    Reads before = recent.getAndSet(extent % ENTRIES, null);
+    int index = Math.floorMod(place.isSmall() ? fingerprint : place.extent(), ENTRIES);
+    Reads before = recent.getAndSet(index, null);
     int count = 0;
     if (before != null && before.fingerprint == fingerprint) {
       count = before.count;
-      if (now - before.lastNanos < CROWD_NANOS) {
-        pausedUntilNanos = now + PAUSE_NANOS;
+      // A small file that all ranks read says nothing about the other blocks.
+      if (now - before.lastNanos < CROWD_NANOS && !place.isSmall()) {
+        noteRepeat(now);
       }
     }
     boolean isDirect = count < MAX_READS && now - pausedUntilNanos >= 0;
     if (isDirect) {
-      recent.set(extent % ENTRIES, new Reads(fingerprint, count + 1, now));
+      recent.set(index, new Reads(fingerprint, count + 1, now));
     }
     return isDirect;
+  }
+
+  private synchronized void noteRepeat(long now) {
+    if (repeats == 0 || now - firstRepeatNanos >= CROWD_NANOS) {
+      repeats = 0;
+      firstRepeatNanos = now;
+    }
+    if (++repeats >= CROWD_REPEATS) {
+      pausedUntilNanos = now + PAUSE_NANOS;
+    }
   }
 }

@@ -2,6 +2,8 @@ package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.StoredBytes;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
@@ -12,10 +14,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -274,6 +277,7 @@ final class Disk implements AutoCloseable {
   void abandon() {
     if (beginClosing()) {
       writers.refuseWaiting();
+      watch.end();
     }
   }
 
@@ -301,6 +305,7 @@ final class Disk implements AutoCloseable {
     } else {
       LOG.warn("{}: closed while it is in use; its files stay open", this);
     }
+    watch.end();
     release(isIdle);
   }
 
@@ -338,27 +343,34 @@ final class Disk implements AutoCloseable {
   }
 
   /**
-   * A pool of direct buffers for headers and cells. Virtual threads are too many for a buffer each.
-   * What does not fit back into the pool is left to the collector.
+   * A pool of direct buffers for headers and pieces. Virtual threads are too many for a buffer
+   * each. What does not fit back into the pool is left to the collector.
    */
   static final class ScratchBuffers {
-    /** Holds the largest header, and is a multiple of a cell. */
-    static final int BYTES = 128 * 1024;
+    /** Holds a piece or the largest header, and is a multiple of a cell. */
+    static final int BYTES = StoredBytes.PIECE_BYTES + BlockLoad.MARGIN_BYTES;
 
     private static final int POOLED = 64;
 
-    /** Takes no lock, because hits pass here. */
-    private final Queue<ByteBuffer> pool = new ConcurrentLinkedQueue<>();
+    /** Takes no lock, because hits pass here. The last buffer is still in the processor's cache. */
+    private final Deque<ByteBuffer> pool = new ConcurrentLinkedDeque<>();
+
+    private final AtomicInteger pooled = new AtomicInteger();
 
     /** A cleared buffer, the caller's until {@link #giveBack}. */
     ByteBuffer take() {
-      @Nullable ByteBuffer pooled = pool.poll();
-      return pooled == null ? ByteBuffer.allocateDirect(BYTES) : pooled.clear();
+      ByteBuffer last = pool.pollLast();
+      if (last == null) {
+        return ByteBudget.allocateAligned(BYTES);
+      }
+      pooled.decrementAndGet();
+      return last.clear();
     }
 
     void giveBack(ByteBuffer buffer) {
-      if (pool.size() < POOLED) {
-        pool.add(buffer);
+      if (pooled.get() < POOLED) {
+        pooled.incrementAndGet();
+        pool.addLast(buffer);
       }
     }
   }

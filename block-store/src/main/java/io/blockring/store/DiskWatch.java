@@ -31,6 +31,9 @@ final class DiskWatch {
   /** The loads that readers wait for. */
   final Set<BlockLoad> loads = ConcurrentHashMap.newKeySet();
 
+  /** A load that begins now would have no deadline. */
+  volatile boolean isEnded;
+
   private final Disk disk;
   private final DiskTrial trial;
   private final DeviceCalls trials = new DeviceCalls();
@@ -104,6 +107,12 @@ final class DiskWatch {
     return triedFor != null && isLonger(triedFor, disk.settings.retryAfter().multipliedBy(TRIALS))
         ? disk.health.trouble()
         : null;
+  }
+
+  /** Fails the loads of a disk that is closed, because no further {@link #look} will end them. */
+  void end() {
+    isEnded = true;
+    loads.forEach(load -> load.fail(new IOException(disk + " is closed")));
   }
 
   private void checkReads() throws IOException {

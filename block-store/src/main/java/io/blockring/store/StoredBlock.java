@@ -4,6 +4,7 @@ import static io.blockring.client.names.Blocks.CELL_BYTES;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.Place.Encoding;
 import io.blockring.store.compression.Lz4;
@@ -14,22 +15,19 @@ import java.nio.channels.FileChannel;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A lease on a block of one disk. Bytes that are in the page cache are copied and verified at once;
- * others are first brought there by the disk's own threads.
+ * others are read by the disk's own threads.
  */
 final class StoredBlock implements BlockLease {
-  /** This much is read at a time, so that cells are verified while in the processor's cache. */
-  private static final int PIECE_BYTES = 256 * 1024;
 
   private final Disk disk;
   private final BlockKey key;
   private final long fingerprint;
   private final Place place;
-  final DiskFile file;
+  private final DiskFile file;
   private final long position;
   private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -94,17 +92,13 @@ final class StoredBlock implements BlockLease {
   @Override
   public boolean isInPageCache(int offset, int length) {
     Objects.checkFromIndexSize(offset, length, length());
-    boolean isHeaderThere =
-        isHeaderVerified()
-            || file.isInPageCache(
-                disk.files.headerPosition(place), BlockHeader.bytes(place.length()));
-    if (!isHeaderThere || length == 0) {
-      return isHeaderThere;
-    }
-    if (isPlain()) {
-      return isVerified(offset, length) || file.isInPageCache(position + offset, length);
-    }
     try {
+      if (isPlain() || length == 0) {
+        return (length == 0
+                || isVerified(offset, length)
+                || file.isInPageCache(position + offset, length))
+            && header(false) != null;
+      }
       Pieces known = pieces(false);
       if (known == null) {
         return false;
@@ -145,11 +139,6 @@ final class StoredBlock implements BlockLease {
     return Objects.requireNonNull(header(true), "it may wait").home();
   }
 
-  /** Whether the header need not be read any more. */
-  boolean isHeaderVerified() {
-    return verifiedHeader() != null;
-  }
-
   /** Looks the header up only on first use, because sending verified bytes does not need it. */
   private @Nullable BlockHeader verifiedHeader() {
     if (header == null && usesRecentHeaders) {
@@ -171,10 +160,15 @@ final class StoredBlock implements BlockLease {
   @Override
   public void readVerified(int offset, ByteBuffer target) throws IOException {
     int start = target.position();
-    if (!readNonBlocking(offset, target, true)) {
-      awaitLoad(offset, target.position(start).remaining());
-      if (!readNonBlocking(offset, target, true)) {
-        copy(offset, target.position(start), true);
+    if (readNonBlocking(offset, target, true)) {
+      return;
+    }
+    // A disk that is late must not write into the caller's buffer, so the bytes are copied.
+    target.position(start);
+    while (target.hasRemaining()) {
+      int at = offset + target.position() - start;
+      try (Loaded piece = Loaded.await(load(at, target.remaining(), true, null))) {
+        target.put(piece.bytes());
       }
     }
   }
@@ -213,22 +207,13 @@ final class StoredBlock implements BlockLease {
     }
   }
 
-  /**
-   * Reads whole cells and verifies them. May wait for the disk.
-   *
-   * @param mayGoOn is asked before each piece
-   * @return false when it said no
-   */
-  boolean verify(int start, int end, BooleanSupplier mayGoOn) throws IOException {
+  /** Reads the whole block and verifies it. May wait for the disk. */
+  void verify() throws IOException {
     ByteBuffer bytes = disk.buffers.take();
     try {
-      for (int at = start; at < end; at += bytes.capacity()) {
-        if (!mayGoOn.getAsBoolean()) {
-          return false;
-        }
-        copy(at, bytes.clear().limit(Math.min(bytes.capacity(), end - at)), true);
+      for (int at = 0; at < length(); at += PIECE_BYTES) {
+        copy(at, bytes.clear().limit(Math.min(PIECE_BYTES, length() - at)), true);
       }
-      return true;
     } finally {
       disk.buffers.giveBack(bytes);
     }
@@ -272,10 +257,7 @@ final class StoredBlock implements BlockLease {
         if (cells == null) {
           return false;
         }
-        int bad = checksums.firstWrong(cells, start / CELL_BYTES);
-        if (bad >= 0) {
-          throw corrupt("cell " + bad + " does not match its checksum");
-        }
+        requireRight(checksums, cells, start);
         int count = Math.min(end, start + cells.limit()) - at;
         if (isInPlace) {
           target.position(target.position() + count);
@@ -325,7 +307,7 @@ final class StoredBlock implements BlockLease {
   }
 
   /** Where a compressed block's pieces are; null when it would have to wait. */
-  @Nullable Pieces pieces(boolean mayWait) throws IOException {
+  private @Nullable Pieces pieces(boolean mayWait) throws IOException {
     BlockHeader checksums = header(mayWait);
     Pieces known = pieces;
     if (known == null && checksums != null) {
@@ -349,25 +331,36 @@ final class StoredBlock implements BlockLease {
   /** The header, verified; null when it would have to wait. */
   private @Nullable BlockHeader header(boolean mayWait) throws IOException {
     BlockHeader known = verifiedHeader();
-    if (known == null) {
-      ByteBuffer bytes = disk.buffers.take();
-      try {
-        bytes.limit(BlockHeader.bytes(length()));
-        if (read(bytes, disk.files.headerPosition(place), mayWait) == null) {
-          return null;
-        }
-        String flaw = BlockHeader.flaw(bytes, key, place, disk.settings.extentBytes());
-        if (flaw != null) {
-          throw corrupt(flaw);
-        }
-        known = new BlockHeader(key, place, bytes);
-      } finally {
-        disk.buffers.giveBack(bytes);
-      }
-      disk.headers.put(known);
-      header = known;
+    if (known != null) {
+      return known;
     }
-    return known;
+    ByteBuffer bytes = disk.buffers.take().limit(BlockHeader.bytes(length()));
+    try {
+      return read(bytes, disk.files.headerPosition(place), mayWait) == null
+          ? null
+          : acceptHeader(bytes);
+    } finally {
+      disk.buffers.giveBack(bytes);
+    }
+  }
+
+  private BlockHeader acceptHeader(ByteBuffer bytes) throws IOException {
+    String flaw = BlockHeader.flaw(bytes, key, place, disk.settings.extentBytes());
+    if (flaw != null) {
+      throw corrupt(flaw);
+    }
+    BlockHeader verified = new BlockHeader(key, place, bytes);
+    disk.headers.put(verified);
+    header = verified;
+    return verified;
+  }
+
+  /** Verifies the cells that begin at this byte of the block, and consumes them. */
+  private void requireRight(BlockHeader checksums, ByteBuffer cells, int start) throws IOException {
+    int bad = checksums.firstWrong(cells, start / CELL_BYTES);
+    if (bad >= 0) {
+      throw corrupt("cell " + bad + " does not match its checksum");
+    }
   }
 
   /**
@@ -391,7 +384,7 @@ final class StoredBlock implements BlockLease {
   /**
    * Fills the target as far as the file goes. An error counts against the disk and drops the block.
    */
-  void readFromDisk(ByteBuffer target, long from, boolean isDirect) throws IOException {
+  private void readFromDisk(ByteBuffer target, long from, boolean isDirect) throws IOException {
     int wanted = target.remaining();
     try {
       if (isDirect) {
@@ -414,30 +407,74 @@ final class StoredBlock implements BlockLease {
   }
 
   @Override
-  public CompletableFuture<Void> load(int offset, int length) {
+  public CompletableFuture<Loaded> load(
+      int offset, int length, boolean isVerified, ByteBudget.@Nullable Loan loan) {
     Objects.checkFromIndexSize(offset, length, length());
     requireOpen();
-    return new BlockLoad(disk, this, place, () -> {}).start(offset, length, null);
+    return new BlockLoad(disk, this, place, loan).start(offset, length, isVerified);
   }
 
-  @Override
-  public @Nullable CompletableFuture<Void> readDirect(ByteBuffer target, Runnable released) {
-    requireOpen();
-    if (place.isSmall()
-        || length() % CELL_BYTES != 0
-        || !disk.directReads.admit(fingerprint, place.extent())) {
-      return null;
+  /**
+   * Reads a range into a buffer, and verifies it there. Waits for the disk.
+   *
+   * @param room aligned to a page, and {@link BlockLoad#MARGIN_BYTES} longer than the range. A
+   *     block with an extent to itself needs no more than its whole pages
+   * @return the part of the room that has the range
+   */
+  ByteBuffer readInto(ByteBuffer room, int offset, int length, boolean isVerified)
+      throws IOException {
+    if (!isPlain()) {
+      return unpackInto(room.slice(0, length), offset);
     }
-    return new BlockLoad(disk, this, place, released).start(0, length(), target.slice(0, length()));
+    int start = offset / CELL_BYTES * CELL_BYTES;
+    int cellBytes = Math.min(length(), Blocks.cells(offset + length) * CELL_BYTES) - start;
+    // A small block lies right behind its header, so one read brings both.
+    BlockHeader checksums = place.isSmall() && start == 0 ? null : header(true);
+    int headerBytes = checksums == null ? BlockHeader.bytes(length()) : 0;
+    boolean isDirect =
+        DirectReads.isWorthIt(place, cellBytes)
+            && !file.isCounted(position + start, cellBytes)
+            && disk.directReads.admit(fingerprint, place);
+
+    disk.verifiedCells.forget(place); // Even a direct read may fall back on the page cache.
+    VerifiedCells.OfBlock verified = isDirect ? null : disk.verifiedCells.of(place);
+    ByteBuffer bytes =
+        readPages(room, position + start - headerBytes, headerBytes + cellBytes, isDirect);
+    if (checksums == null) {
+      checksums = acceptHeader(bytes.slice(0, headerBytes));
+    }
+    // Pages that stay in the page cache are verified for the later readers too.
+    if (isVerified || verified != null) {
+      requireRight(checksums, bytes.position(headerBytes), start);
+    }
+    if (verified != null && cellBytes > 0) {
+      verified.add(start, cellBytes);
+    }
+    return bytes.slice(headerBytes + offset - start, length);
   }
 
-  /** Fills the target with the whole block, past the page cache, and verifies it. */
-  void verifyDirect(ByteBuffer target) throws IOException {
-    BlockHeader checksums = Objects.requireNonNull(header(true), "it may wait");
-    readFromDisk(target, position, true);
-    if (target.hasRemaining() || checksums.firstWrong(target.flip(), 0) >= 0) {
-      throw corrupt("its bytes are cut off, or do not match their checksums");
+  /** Reads the whole pages that hold a range of the file, and returns that range. */
+  private ByteBuffer readPages(ByteBuffer room, long from, int bytes, boolean isDirect)
+      throws IOException {
+    int before = (int) (from % ExtentFiles.PAGE_BYTES);
+    ByteBuffer pages = room.slice(0, ExtentFiles.wholePages(before + bytes));
+    readFromDisk(pages, from - before, isDirect);
+    if (pages.position() < before + bytes) {
+      throw corrupt("bytes are cut off: " + pages);
     }
+    return pages.slice(before, bytes);
+  }
+
+  private ByteBuffer unpackInto(ByteBuffer target, int offset) throws IOException {
+    Pieces known = Objects.requireNonNull(pieces(true), "it may wait");
+    if (target.hasRemaining()) {
+      // The pieces are read one by one, but the device is waited for only once.
+      int start = known.start(offset / Pieces.BYTES);
+      int end = known.end((offset + target.remaining() - 1) / Pieces.BYTES);
+      file.readAhead(position + start, end - start);
+    }
+    copy(offset, target, true);
+    return target.flip();
   }
 
   synchronized long waitedNanos() {

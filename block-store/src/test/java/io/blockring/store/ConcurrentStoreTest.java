@@ -2,7 +2,9 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.store.BlockStore.DropReason;
 import io.blockring.store.BlockStore.Reservation;
 import java.io.IOException;
@@ -81,7 +83,7 @@ class ConcurrentStoreTest {
       occupy(WRITE_THREADS, task -> disk.writers.tryRun(task, () -> {}), mayGoOn);
 
       try (BlockLease lease = Objects.requireNonNull(disk.lease(key, FingerprintMap.of(key)))) {
-        assertThat(lease.load(0, 1000))
+        assertThat(lease.load(0, 1000, true, null))
             .isCompletedExceptionally()
             .failsWithin(Duration.ZERO)
             .withThrowableThat()
@@ -102,12 +104,12 @@ class ConcurrentStoreTest {
   }
 
   @Test
-  void a_direct_read_keeps_its_buffer_until_the_disk_is_done_with_it() throws Exception {
+  void a_load_keeps_its_buffer_until_the_disk_is_done_with_it() throws Exception {
     StoreSettings settings = flushingEvery(Duration.ofHours(1));
     BlockKey key = TestBlocks.key(1);
     int length = TestBlocks.EXTENT_BYTES;
     CountDownLatch mayGoOn = new CountDownLatch(1);
-    CountDownLatch released = new CountDownLatch(1);
+    ByteBudget budget = new ByteBudget(4L * length, length);
     try (Disk disk =
         Disk.open(
             settings.disks().get(0),
@@ -118,16 +120,16 @@ class ConcurrentStoreTest {
       TestBlocks.commit(reserve(disk, key, length), TestBlocks.bytes(key, length));
       keepBusy(READ_THREADS, task -> disk.readers.tryRun(task, () -> {}), mayGoOn);
       try (BlockLease lease = Objects.requireNonNull(disk.lease(key, FingerprintMap.of(key)))) {
-        Objects.requireNonNull(
-                lease.readDirect(ByteBuffer.allocateDirect(length), released::countDown))
+        lease
+            .load(0, length, true, budget, Holder.SELF)
             .completeExceptionally(new TimeoutException());
       }
-      long whileTheDiskHangs = released.getCount();
+      long whileTheDiskHangs = budget.bytesInFlight();
       mayGoOn.countDown();
 
-      assertThat(whileTheDiskHangs).isOne();
-      assertThat(released.await(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(whileTheDiskHangs).isEqualTo(length);
     }
+    assertThat(budget.bytesInFlight()).isZero();
   }
 
   /** Every thread is busy before the queue is filled: none can take a task out of it any more. */

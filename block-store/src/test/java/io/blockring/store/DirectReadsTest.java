@@ -11,7 +11,7 @@ class DirectReadsTest {
 
   private boolean isDirectAfter(long seconds, int block) {
     nanos += Duration.ofSeconds(seconds).toNanos();
-    return reads.admit(FingerprintMap.mix(block), block);
+    return reads.admit(FingerprintMap.mix(block), Place.large(block, 1 << 20));
   }
 
   @Test
@@ -25,9 +25,20 @@ class DirectReadsTest {
 
   @Test
   void a_crowd_shares_the_page_cache_for_a_minute() {
-    assertThat(isDirectAfter(0, 1)).isTrue();
-    assertThat(isDirectAfter(1, 1)).isFalse();
+    for (int block = 11; block <= 18; block++) {
+      assertThat(isDirectAfter(0, block)).isTrue();
+      assertThat(isDirectAfter(0, block)).isEqualTo(block < 18);
+    }
     assertThat(isDirectAfter(59, 2)).isFalse();
     assertThat(isDirectAfter(1, 3)).isTrue();
+  }
+
+  @Test
+  void a_small_file_that_many_read_is_no_crowd() {
+    Place small = TestBlocks.small(1, 0, 100_000);
+    for (int read = 0; read < 30; read++) {
+      assertThat(reads.admit(7, small)).isEqualTo(read % 3 < 2);
+    }
+    assertThat(isDirectAfter(0, 2)).isTrue();
   }
 }

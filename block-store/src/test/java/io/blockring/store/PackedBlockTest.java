@@ -67,7 +67,7 @@ class PackedBlockTest {
     try (SsdBlockStore store = open(Compression.LZ4)) {
       TestBlocks.put(store, key, EXTENT);
       try (BlockLease lease = TestBlocks.lease(store, key)) {
-        lease.load(100_000, 4096).get(60, TimeUnit.SECONDS);
+        lease.load(100_000, 4096, true, null).get(60, TimeUnit.SECONDS);
         assertThat(lease.isInPageCache(100_000, 4096)).isTrue();
       }
     }

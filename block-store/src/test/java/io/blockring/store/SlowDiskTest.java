@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.store.BlockStore.Reservation;
 import io.blockring.store.DiskWatch.FailedRead;
 import io.blockring.store.StoreStatistics.DiskState;
@@ -132,7 +134,7 @@ class SlowDiskTest {
     open();
     holdUp();
     try (BlockLease lease = lease()) {
-      CompletableFuture<Void> loaded = lease.load(0, lease.length());
+      CompletableFuture<?> loaded = lease.load(0, lease.length(), true, null);
       waitInQueueForTooLong();
       assertThatThrownBy(loaded::get).hasMessageContaining("is busy");
     }
@@ -154,7 +156,7 @@ class SlowDiskTest {
     open();
     holdUp();
     try (BlockLease lease = lease()) {
-      CompletableFuture<Void> waiting = lease.load(0, lease.length());
+      CompletableFuture<?> waiting = lease.load(0, lease.length(), true, null);
       disk().readers.calls.advance(TOO_SLOW);
       disk().watch.look();
       assertThat(disk().health.state()).isEqualTo(DiskState.SUSPECT);
@@ -193,7 +195,7 @@ class SlowDiskTest {
           await(answers);
         });
     try (BlockLease lease = lease()) {
-      CompletableFuture<Void> waiting = lease.load(0, lease.length());
+      CompletableFuture<?> waiting = lease.load(0, lease.length(), true, null);
       for (int i = 0; i < TOO_SLOW.dividedBy(DiskWatch.INTERVAL); i++) {
         now.addAndGet(DiskWatch.INTERVAL.toNanos());
         disk().watch.look();
@@ -216,8 +218,8 @@ class SlowDiskTest {
     for (int i = 0; i < 3; i++) {
       assertThat(disk().health.state()).isEqualTo(DiskState.HEALTHY);
       synchronized (disk().table) {
-        CompletableFuture<Void> loaded =
-            new StoredBlock(disk(), key, fingerprint, place).load(0, 1);
+        CompletableFuture<?> loaded =
+            new StoredBlock(disk(), key, fingerprint, place).load(0, 1, true, null);
         while (!isReadWaitingForTable()) {
           Thread.yield();
         }
@@ -291,7 +293,7 @@ class SlowDiskTest {
     try (BlockLease lease = lease()) {
       assumeTrue(!lease.isInPageCache(0, 1), "this file system keeps its files in memory");
       assertThat(lease.isWorthWaitingFor(0, 1)).isTrue();
-      CompletableFuture<Void> loaded = lease.load(0, 1);
+      CompletableFuture<?> loaded = lease.load(0, 1, true, null);
       waitInQueueForTooLong();
       assertThat(loaded).isCompletedExceptionally();
       assertThat(lease.isWorthWaitingFor(0, 1)).isFalse();
@@ -306,12 +308,34 @@ class SlowDiskTest {
     open(Duration.ofMillis(2));
     holdUp();
     try (BlockLease lease = lease()) {
-      assertThatThrownBy(lease.load(0, 1)::get).hasCauseInstanceOf(TimeoutException.class);
-    }
-    while (!disk().watch.loads.isEmpty()) {
-      Thread.yield();
+      CompletableFuture<?> load = lease.load(0, 1, true, null);
+      while (!load.isDone()) {
+        disk().watch.loads.forEach(BlockLoad::failIfLate);
+      }
+      assertThatThrownBy(load::get).hasCauseInstanceOf(TimeoutException.class);
     }
     assertThat(disk().health.isAnswering()).isFalse();
+  }
+
+  @Test
+  void a_disk_that_is_given_up_fails_its_loads_and_keeps_their_buffers_until_it_answers()
+      throws Exception {
+    open();
+    holdUp();
+    ByteBudget budget = new ByteBudget(4L * TestBlocks.EXTENT_BYTES, TestBlocks.EXTENT_BYTES);
+    try (BlockLease lease = lease()) {
+      CompletableFuture<?> load = lease.load(0, lease.length(), true, budget, Holder.SELF);
+      disk().abandon();
+      assertThat(load).isCompletedExceptionally();
+      assertThat(lease.load(0, lease.length(), true, budget, Holder.SELF))
+          .isCompletedExceptionally();
+    }
+    assertThat(budget.bytesInFlight()).isEqualTo(TestBlocks.EXTENT_BYTES);
+    answers.countDown();
+    while (!disk().hasLeft()) {
+      Thread.yield();
+    }
+    assertThat(budget.bytesInFlight()).isZero();
   }
 
   private void failReads(int times, FailedRead read) {

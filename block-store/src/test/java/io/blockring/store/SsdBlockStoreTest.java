@@ -76,7 +76,7 @@ class SsdBlockStoreTest {
       TestBlocks.put(store, TestBlocks.key(1), TestBlocks.EXTENT_BYTES);
       try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(1))) {
         assertThat(lease.isInPageCache(0, TestBlocks.EXTENT_BYTES)).isTrue();
-        lease.load(0, TestBlocks.EXTENT_BYTES).get(60, TimeUnit.SECONDS);
+        lease.load(0, TestBlocks.EXTENT_BYTES, true, null).get(60, TimeUnit.SECONDS);
       }
     }
   }

@@ -30,6 +30,7 @@ import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadAhead;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
@@ -212,10 +213,10 @@ public final class CacheClient implements Namespace, AutoCloseable {
   }
 
   @Override
-  public boolean hint(BlockRange block, ReadScope scope) {
+  public Hint hint(BlockRange block, ReadScope scope) {
     int replicas = cluster.replicasOf(block.version().name().volume());
     List<Routes.Member> order = cluster.candidates(block.placementHash(), replicas);
-    return order.isEmpty() || peers.hint(order.getFirst(), block, scope);
+    return order.isEmpty() ? Hint.TAKEN : peers.hint(order.getFirst(), block, scope);
   }
 
   @Override

@@ -64,6 +64,7 @@ import io.blockring.node.write.UploadSpool;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.store.SsdBlockStore;
+import io.blockring.store.disk.DiskFile;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
@@ -146,7 +147,7 @@ final class NodeParts {
     NodeSettings withDeclared = declaredVolumes.withDeclared();
     int largestBlock = largestBlock(withDeclared);
     store = closing(LocalStore.open(withDeclared));
-    buffers = new ByteBudget(memoryPlan.inFlightBytes(), largestBlock);
+    buffers = new ByteBudget(memoryPlan.inFlightBytes(), largestBlock, DiskFile::newBlockBuffer);
     memory = new MemoryTier(memoryPlan.keptBytes(), (int) settings.memory().segment().bytes());
     background = Background.threads(settings.limits().threads(Pool.BACKGROUND));
 
@@ -160,7 +161,7 @@ final class NodeParts {
     follow(view -> volumes.bypass(view.bypasses()));
 
     // Bring blocks in, and find the versions of names.
-    tiers = new BlockTiers(routes, peers, volumes, store);
+    tiers = new BlockTiers(routes, peers, volumes, store, buffers);
     replicas = closing(new ReplicaCopies(volumes, routes, control::fill));
     fills = fills();
     metadata = closing(metadata());
@@ -171,7 +172,12 @@ final class NodeParts {
     localCopies = closing(localCopies());
     blocks =
         new NodeBlocks(
-            store, fills, volumes, readCounters, new ContentNames(volumes, metadata.client));
+            store,
+            buffers,
+            fills,
+            volumes,
+            readCounters,
+            new ContentNames(volumes, metadata.client));
     namespace = namespace();
 
     // Keep the volumes open, warm them up, and pass writes on.

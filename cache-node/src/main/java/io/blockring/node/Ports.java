@@ -122,10 +122,8 @@ final class Ports {
   private int openBlocks() throws StartException {
     BlockPortSettings limits =
         BlockPortSettings.sizedFor(
-            threads(Pool.BLOCK_LOOPS),
-            threads(Pool.VERIFIERS),
-            settings.limits().connections(),
-            hostNames());
+            threads(Pool.BLOCK_LOOPS), settings.limits().connections(), hostNames());
+
     BlockPort port =
         node.closing(
             new BlockPort(

@@ -22,6 +22,7 @@ public final class DiskFile implements AutoCloseable {
   /** What direct reads must be aligned to, on every disk and file system in use. */
   private static final int DIRECT_UNIT_BYTES = 4096;
 
+  private static final int HUGE_PAGE_BYTES = 2 << 20;
   private static final int DIRECT_BYTES = 128 * 1024;
 
   private static final int READ_AHEAD_BYTES = 128 * 1024;
@@ -29,9 +30,6 @@ public final class DiskFile implements AutoCloseable {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
   private static final int NEAR_DESCRIPTORS = 64;
   private static final int OWNER_ONLY = 0600;
-
-  /** Cleared once the kernel turns out to lack cachestat. A race only repeats the discovery. */
-  private static volatile boolean canCountPages = true;
 
   private final Path path;
   private final int fd;
@@ -43,6 +41,12 @@ public final class DiskFile implements AutoCloseable {
 
   /** Cleared once this file system turns out to lack {@code RWF_NOWAIT}. */
   private volatile boolean canReadWithoutWaiting = true;
+
+  /**
+   * Whether the kernel counts this file's pages. It cannot before Linux 6.5, or behind the seccomp
+   * filters of older container runtimes. On overlayfs the count is always 0.
+   */
+  private volatile boolean isCountRight;
 
   private volatile FileChannel channel;
   private boolean isClosed;
@@ -79,6 +83,18 @@ public final class DiskFile implements AutoCloseable {
       fd = Kernel.open(path.toString(), Kernel.O_RDONLY | Kernel.O_CLOEXEC, 0);
     }
     return new DiskFile(path, fd, true);
+  }
+
+  /**
+   * Allocates a buffer for a block, in huge pages if the kernel has some. The kernel then pins two
+   * pages for a direct read of 4 MiB, and not a thousand. The collector frees it.
+   */
+  public static ByteBuffer newBlockBuffer(int bytes) {
+    MemorySegment memory = Arena.ofAuto().allocate(bytes, HUGE_PAGE_BYTES);
+    MemorySegment whole = memory.asSlice(0, bytes - bytes % HUGE_PAGE_BYTES);
+    Kernel.advise(whole, Kernel.HUGEPAGE);
+    Kernel.advise(whole, Kernel.DONTNEED); // Java has zeroed it, in small pages.
+    return memory.asByteBuffer();
   }
 
   public Path path() {
@@ -137,6 +153,13 @@ public final class DiskFile implements AutoCloseable {
     return count + readAny(target.position(target.position() + count), position + count);
   }
 
+  /** Finds out whether the kernel counts pages, by one that was read or written a moment ago. */
+  private void tryCount(long position) {
+    if (!isCountRight && Kernel.cachedPages(fd, position, 1) > 0) {
+      isCountRight = true;
+    }
+  }
+
   private int readAligned(ByteBuffer buffer, ByteBuffer target, long position) throws IOException {
     int total = 0;
     int got = 1;
@@ -166,6 +189,7 @@ public final class DiskFile implements AutoCloseable {
       target.position(target.position() + (int) n);
       total += (int) n;
     }
+    tryCount(position);
     return total;
   }
 
@@ -218,6 +242,7 @@ public final class DiskFile implements AutoCloseable {
       source.position(source.position() + (int) n);
       at += n;
     }
+    tryCount(position);
   }
 
   /** Cuts the file off, or extends it by a hole. */
@@ -251,7 +276,7 @@ public final class DiskFile implements AutoCloseable {
 
   /** Whether a range can be read without the device now. */
   public boolean isInPageCache(long position, long length) {
-    return Kernel.isInCore(fd, position, length);
+    return (!isCountRight || isCounted(position, length)) && Kernel.isInCore(fd, position, length);
   }
 
   /**
@@ -267,6 +292,7 @@ public final class DiskFile implements AutoCloseable {
     if (canReadWithoutWaiting && isCounted(position, wanted)) {
       if (readWithoutWaiting(MemorySegment.ofBuffer(target), position) == wanted) {
         target.position(target.limit());
+        tryCount(position);
         return true;
       }
     }
@@ -278,9 +304,8 @@ public final class DiskFile implements AutoCloseable {
    * {@link #isInPageCache} from Linux 6.5 on.
    */
   public boolean isCounted(long position, long length) {
-    // On overlayfs, the root of most containers, the count is always 0.
-    long counted = cachedPages(position, length);
-    return counted <= 0 ? isInPageCache(position, length) : counted >= pages(position, length);
+    long counted = isCountRight ? Kernel.cachedPages(fd, position, length) : -1;
+    return counted < 0 ? Kernel.isInCore(fd, position, length) : counted >= pages(position, length);
   }
 
   private boolean readWhole(ByteBuffer target, long position) throws IOException {
@@ -294,19 +319,6 @@ public final class DiskFile implements AutoCloseable {
 
   private static long pages(long position, long length) {
     return (position + length - 1) / Kernel.PAGE_BYTES - position / Kernel.PAGE_BYTES + 1;
-  }
-
-  /** Counts the cached pages of a range; negative when the kernel cannot count them. */
-  private long cachedPages(long position, long length) {
-    if (!canCountPages) {
-      return -1;
-    }
-    long counted = Kernel.cachedPages(fd, position, length);
-    // EPERM is what seccomp filters of older container runtimes answer to unknown calls.
-    if (counted == -KernelException.ENOSYS || counted == -KernelException.EPERM) {
-      canCountPages = false;
-    }
-    return counted;
   }
 
   private long readWithoutWaiting(MemorySegment target, long position) {

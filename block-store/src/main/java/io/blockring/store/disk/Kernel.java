@@ -35,6 +35,8 @@ final class Kernel {
 
   static final int RANDOM = 1;
   static final int WILLNEED = 3;
+  static final int DONTNEED = 4;
+  static final int HUGEPAGE = 14;
 
   private static final int PROT_READ = 1;
   private static final int MAP_SHARED = 1;
@@ -69,6 +71,8 @@ final class Kernel {
       bind("preadv2", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT, JAVA_LONG, JAVA_INT);
   private static final MethodHandle MMAP =
       bind("mmap", JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG);
+  private static final MethodHandle MADVISE =
+      bind("madvise", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
   private static final MethodHandle MUNMAP = bind("munmap", JAVA_INT, JAVA_LONG, JAVA_LONG);
   private static final MethodHandle MINCORE =
       bind("mincore", JAVA_INT, JAVA_LONG, JAVA_LONG, ADDRESS);
@@ -136,6 +140,11 @@ final class Kernel {
   /** Tells the kernel how a range will be read. A length of 0 means up to the end. */
   static void advise(int fd, long position, long length, int advice) {
     result(state -> (int) FADVISE.invokeExact(state, fd, position, length, advice));
+  }
+
+  /** Tells the kernel how to keep some memory. */
+  static void advise(MemorySegment memory, int advice) {
+    result(state -> (int) MADVISE.invokeExact(state, memory, memory.byteSize(), advice));
   }
 
   /** Like {@link #pread}, but never waits for the device: it returns fewer bytes, or -EAGAIN. */

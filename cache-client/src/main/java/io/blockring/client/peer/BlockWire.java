@@ -87,6 +87,9 @@ public final class BlockWire {
    */
   public static final int HINT_REFUSED = 429;
 
+  /** The status of a hint for a block that is stored already. */
+  public static final int HINT_NEEDLESS = 200;
+
   /** The maximum length of a head: its first line and its headers. */
   public static final int MAX_HEAD_BYTES = 16 * 1024;
 

@@ -8,6 +8,7 @@ import io.blockring.client.names.Version;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
@@ -341,10 +342,13 @@ public final class PeerClient implements AutoCloseable {
    * Tells an owner that a block will be read soon, as {@link ReadAhead.Owners#hint} says. A hint
    * that fails is lost, because the read finds the fault too.
    */
-  public boolean hint(Routes.Member owner, BlockRange block, ReadScope scope) {
+  public Hint hint(Routes.Member owner, BlockRange block, ReadScope scope) {
     PeerAddress peer = addressOf(owner);
-    return health.isLeftAlone(peer)
-        || head(peer, BlockWire.Kind.READ, block, scope) != BlockWire.HINT_REFUSED;
+    return switch (health.isLeftAlone(peer) ? 0 : head(peer, BlockWire.Kind.READ, block, scope)) {
+      case BlockWire.HINT_REFUSED -> Hint.REFUSED;
+      case BlockWire.HINT_NEEDLESS -> Hint.NEEDLESS;
+      default -> Hint.TAKEN;
+    };
   }
 
   /** Whether a peer says that it has the block. */

@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,7 @@ public final class ByteBudget {
 
   private final int bufferBytes;
   private final int buffers;
+  private final IntFunction<ByteBuffer> allocator;
   private final Permits all;
   private final Permits spare;
   private final Permits hinted;
@@ -41,6 +43,14 @@ public final class ByteBudget {
    * @param bufferBytes the largest block of any volume
    */
   public ByteBudget(long totalBytes, int bufferBytes) {
+    this(totalBytes, bufferBytes, ByteBudget::allocateAligned);
+  }
+
+  /**
+   * @param allocator makes a direct buffer of a size, aligned to a page at least
+   */
+  public ByteBudget(long totalBytes, int bufferBytes, IntFunction<ByteBuffer> allocator) {
+    this.allocator = allocator;
     this.bufferBytes = bufferBytes;
     this.buffers = (int) Math.min(Integer.MAX_VALUE, totalBytes / bufferBytes);
     if (buffers < 4) {
@@ -142,13 +152,14 @@ public final class ByteBudget {
 
   private ByteBuffer take() {
     ByteBuffer buffer = idle.pollLast();
-    if (buffer != null) {
-      return buffer.clear();
-    }
-    // A disk can read past the page cache only into aligned memory.
-    return ByteBuffer.allocateDirect(bufferBytes + 2 * PAGE_BYTES)
+    return buffer != null ? buffer.clear() : allocator.apply(bufferBytes);
+  }
+
+  /** Allocates a direct buffer into which a disk can read past the page cache. */
+  public static ByteBuffer allocateAligned(int bytes) {
+    return ByteBuffer.allocateDirect(bytes + 2 * PAGE_BYTES)
         .alignedSlice(PAGE_BYTES)
-        .slice(0, bufferBytes);
+        .slice(0, bytes);
   }
 
   /** A borrowed buffer, which closing gives back. Closing twice is harmless. */

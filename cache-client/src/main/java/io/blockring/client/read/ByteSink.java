@@ -41,13 +41,28 @@ public interface ByteSink {
   }
 
   /**
-   * Sends bytes of a stored block without a copy, as far as this sink can, and waits until the
-   * kernel has them. A wrapper passes the call on, unless it must see the bytes.
+   * Delivers bytes of a stored block, as far as they are in the page cache and are right. A sink
+   * that has a socket needs no copy for that. A wrapper passes the call on, unless it must see the
+   * bytes.
    *
-   * @return how many bytes were sent; the caller commits the rest
+   * @return how many bytes were delivered; the caller loads the rest
    */
   default int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
-    return 0;
+    int done = 0;
+    while (done < range.length()) {
+      ByteBuffer room = claim(Math.min(range.length() - done, StoredBytes.PIECE_BYTES));
+      int count = room.remaining();
+      try {
+        if (!block.readNonBlocking(range.offset() + done, room.slice(), true)) {
+          break;
+        }
+      } catch (IOException e) {
+        break; // The load meets the same fault, and reports it.
+      }
+      commit(count, tier);
+      done += count;
+    }
+    return done;
   }
 
   /**

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A <em>window</em> is the blocks after a reader's current one. It doubles at each tick at
  *       which the reader waits, and loses a block at every other tick.
  *   <li>The owners get a <em>hint</em> for each block of the window, and fill it. The caller itself
- *       fetches only the first few blocks, up to {@link Read#advance}.
+ *       fetches only the first few blocks, up to {@link Read#advance}. While the owners have all
+ *       hinted blocks, only every eighth gets a hint.
  *   <li>Reads of one version that lie close together form a <em>run</em>, on any connection or
  *       handle. A run earns one byte ahead for each byte that it reads.
  *   <li>All windows together have at most the budget. Each may have an equal share, and what the
@@ -51,16 +52,27 @@ public final class ReadAhead {
   private static final int MAX_VERSIONS = 4_096;
   private static final int MAX_SENDERS = 4;
 
+  /** After this many needless hints in a row, only one of so many blocks gets a hint. */
+  private static final int WARM_BLOCKS = 8;
+
+  /** What became of a hint. */
+  public enum Hint {
+    /** The owner fills the block, or will never do that. */
+    TAKEN,
+    /** The owner has the block already. */
+    NEEDLESS,
+    /** The owner has no room now, and should be told again. */
+    REFUSED
+  }
+
   /** The owners of blocks, as a reader's process reaches them. */
   public interface Owners {
     /**
      * Tells the owner that a block will be read soon, so that it fills the block. Waits for the
      * owner's answer, but not for the fill. The traffic class lifts a fill that runs already.
-     *
-     * @return false when the owner has no room now, and should be told again
      */
-    default boolean hint(BlockRange block, ReadScope scope) {
-      return true;
+    default Hint hint(BlockRange block, ReadScope scope) {
+      return Hint.TAKEN;
     }
 
     /** Whether the block is known to be on this host's disks. Never waits. */
@@ -364,6 +376,12 @@ public final class ReadAhead {
     private int size = MIN_BLOCKS;
     private int claim;
     private int senders;
+
+    /** The hints in a row that were needless, and the first block without a hint since; else -1. */
+    private int needless;
+
+    private int firstSkipped = -1;
+
     private boolean isTicking;
     private boolean hasClaimed;
     private boolean isRefused;
@@ -445,9 +463,15 @@ public final class ReadAhead {
         synchronized (runs) {
           ahead = scope.ahead();
         }
-        boolean isTaken = owners.hint(BlockRange.whole(version, block), ahead);
+        Hint hint = owners.hint(BlockRange.whole(version, block), ahead);
         synchronized (runs) {
-          if (!isTaken) {
+          if (hint != Hint.NEEDLESS && firstSkipped >= 0) {
+            // The warm part has ended, perhaps before this block.
+            next = Math.min(next, Math.max(firstSkipped, block + 1 - WARM_BLOCKS));
+            firstSkipped = -1;
+          }
+          needless = hint == Hint.NEEDLESS ? needless + 1 : 0;
+          if (hint == Hint.REFUSED) {
             next = Math.min(next, block);
             isRefused = true;
           }
@@ -468,7 +492,15 @@ public final class ReadAhead {
       while (next < limit && owners.isResident(version.block(next))) {
         next++;
       }
-      return next < limit ? next++ : -1;
+      if (next >= limit) {
+        return -1;
+      }
+      int block = next++;
+      if (needless >= WARM_BLOCKS) {
+        firstSkipped = firstSkipped < 0 ? next : firstSkipped;
+        next = block + WARM_BLOCKS;
+      }
+      return block;
     }
   }
 }

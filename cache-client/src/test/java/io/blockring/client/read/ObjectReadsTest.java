@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
+import io.blockring.client.read.ReadAhead.Hint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -122,13 +123,13 @@ class ObjectReadsTest {
           }
 
           @Override
-          public boolean hint(BlockRange block, ReadScope s) {
+          public Hint hint(BlockRange block, ReadScope s) {
             if (s.trafficClass() == TrafficClass.READ_AHEAD
                 && hinted.add(block.blockIndex())
                 && hinted.size() == 124) {
               isFull.countDown();
             }
-            return true;
+            return Hint.TAKEN;
           }
         };
     ObjectReads reads = new ObjectReads(holding, budget, new ReadAhead(holding, 128), 1);

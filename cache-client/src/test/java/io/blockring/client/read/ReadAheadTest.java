@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
+import io.blockring.client.read.ReadAhead.Hint;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,6 +27,7 @@ class ReadAheadTest {
   private final List<BlockRange> hinted = new ArrayList<>();
   private final List<Integer> lifted = new ArrayList<>();
   private IntPredicate isResident = block -> false;
+  private int warmBlocks;
   private int room = Integer.MAX_VALUE;
   private ReadAhead ahead = withBudget(256);
 
@@ -37,11 +39,13 @@ class ReadAheadTest {
     ReadAhead.Owners owners =
         new ReadAhead.Owners() {
           @Override
-          public boolean hint(BlockRange block, ReadScope asked) {
+          public Hint hint(BlockRange block, ReadScope asked) {
             if (asked.trafficClass() == TrafficClass.READ) {
-              return lifted.add(block.blockIndex());
+              return lifted.add(block.blockIndex()) ? Hint.TAKEN : Hint.REFUSED;
             }
-            return hinted.size() < room && hinted.add(block);
+            return hinted.size() < room && hinted.add(block)
+                ? (block.blockIndex() < warmBlocks ? Hint.NEEDLESS : Hint.TAKEN)
+                : Hint.REFUSED;
           }
 
           @Override
@@ -263,5 +267,14 @@ class ReadAheadTest {
       ahead.noteHit(version, block * BLOCK, BLOCK, scope);
     }
     assertThat(hintedOf(version)).containsExactly(13, 15, 17, 19, 21, 23);
+  }
+
+  @Test
+  void a_warm_part_gets_few_hints_and_each_cold_block_behind_it_gets_one() {
+    warmBlocks = 200;
+    readInPieces(0, 300L * BLOCK);
+
+    assertThat(hintedOf(version)).filteredOn(block -> block < 200).hasSizeLessThan(40);
+    assertThat(hintedOf(version)).containsAll(blocks(200, 500));
   }
 }

@@ -1,6 +1,8 @@
 package io.blockring.mount.kernel;
 
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -10,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class FuseDevice implements KernelChannel, Passthrough {
   private static final String PATH = "/dev/fuse";
   private static final int OUT_HEADER_BYTES = 16;
+  private static final int HUGE_PAGE_BYTES = 2 << 20;
 
   /**
    * The buffer is larger than the kernel's minimum, so that a long list of forgotten inodes fits.
@@ -42,6 +45,23 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   /** Links the system calls, which takes time that other work of a start can overlap. */
   public static void prepare() {
     Libc.link();
+  }
+
+  /**
+   * Allocates a buffer for the answers to reads, in huge pages if the kernel has some. The
+   * collector frees it.
+   *
+   * @param bytes a multiple of 2 MiB
+   */
+  public static ByteBuffer newAnswerBuffer(int bytes) {
+    MemorySegment memory = Arena.ofAuto().allocate(bytes, HUGE_PAGE_BYTES);
+    try {
+      Libc.madvise(memory, Libc.MADV_HUGEPAGE);
+      Libc.madvise(memory, Libc.MADV_DONTNEED); // Java has zeroed it, in small pages.
+    } catch (SystemCallException e) {
+      // This kernel has no huge pages.
+    }
+    return memory.asByteBuffer();
   }
 
   /** Opens a device that is not mounted yet. */

@@ -28,6 +28,8 @@ final class Libc {
   static final int MS_NODEV = 4;
   static final int MS_BIND = 4096;
   static final int MNT_DETACH = 2;
+  static final int MADV_DONTNEED = 4;
+  static final int MADV_HUGEPAGE = 14;
 
   // The numbers are the same on all processors. glibc has these functions only from version 2.36.
   private static final long PIDFD_OPEN = 434;
@@ -55,6 +57,8 @@ final class Libc {
       call("mount", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
   private static final MethodHandle UMOUNT2 = call("umount2", JAVA_INT, ADDRESS, JAVA_INT);
   private static final MethodHandle STATFS = call("statfs", JAVA_INT, ADDRESS, ADDRESS);
+  private static final MethodHandle MADVISE =
+      call("madvise", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
   private static final MethodHandle EXECV = call("execv", JAVA_INT, ADDRESS, ADDRESS);
   private static final MethodHandle STRERROR =
       LINKER.downcallHandle(
@@ -171,6 +175,12 @@ final class Libc {
           }
           return (int) EXECV.invokeExact(state, words.get(ADDRESS, 0), words);
         });
+  }
+
+  static void madvise(MemorySegment memory, int advice) throws SystemCallException {
+    run(
+        "madvise",
+        (_, state) -> (int) MADVISE.invokeExact(state, memory, memory.byteSize(), advice));
   }
 
   static void link() {

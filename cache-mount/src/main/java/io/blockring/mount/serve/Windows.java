@@ -11,6 +11,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FuseDevice;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -52,7 +53,7 @@ final class Windows {
    */
   Windows(Namespace cluster, long memoryBytes) {
     this.cluster = cluster;
-    this.budget = new ByteBudget(memoryBytes, BYTES);
+    this.budget = new ByteBudget(memoryBytes, BYTES, FuseDevice::newAnswerBuffer);
   }
 
   /** Returns the size of this version's windows. A window never spans two blocks. */

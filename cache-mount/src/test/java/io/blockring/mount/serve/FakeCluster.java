@@ -12,6 +12,7 @@ import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
@@ -169,9 +170,9 @@ final class FakeCluster implements Namespace, Folders {
   }
 
   @Override
-  public boolean hint(BlockRange block, ReadScope scope) {
+  public Hint hint(BlockRange block, ReadScope scope) {
     hinted.add(block.blockIndex());
-    return true;
+    return Hint.TAKEN;
   }
 
   private static void await(CountDownLatch hang, ReadScope scope) throws ReadException {

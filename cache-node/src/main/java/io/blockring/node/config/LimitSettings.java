@@ -67,7 +67,6 @@ public record LimitSettings(
     REQUESTS("requests and fills (carriers of virtual threads)", "as many", 1, cpus -> cpus),
     BACKGROUND("warm-ups (nice carriers of virtual threads)", "half", 1, cpus -> cpus / 2),
     BLOCK_LOOPS("event loops of the block port", "half", 2, cpus -> cpus / 2),
-    VERIFIERS("verifying for readers that do not check themselves", "half", 2, cpus -> cpus / 2),
     S3_LOOPS("event loops of the S3 port", "half", 2, cpus -> cpus / 2),
     /** The server has this many threads, and all its clients share as many again. */
     CONTROL_LOOPS("event loops of the control port", "a quarter, at most 8", 1, atMost(8)),

@@ -6,7 +6,9 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
@@ -48,12 +50,13 @@ public final class BlockTiers implements FillTiers {
           .<BlockKey, String>build()
           .asMap();
 
-  public BlockTiers(Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store) {
+  public BlockTiers(
+      Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store, ByteBudget budget) {
     this.routes = routes;
     this.peers = peers;
     this.volumes = volumes;
     this.store = store;
-    this.ownDisks = new StoreSource(store);
+    this.ownDisks = new StoreSource(store, budget);
   }
 
   /**
@@ -151,9 +154,9 @@ public final class BlockTiers implements FillTiers {
   }
 
   /** Passes a hint on to the block's first owner, which is another member. */
-  boolean hintFirst(BlockRange block, ReadScope scope) {
+  Hint hintFirst(BlockRange block, ReadScope scope) {
     List<Routes.Member> owners = owners(block);
-    return owners.isEmpty() || peers.hint(owners.getFirst(), block, scope);
+    return owners.isEmpty() ? Hint.TAKEN : peers.hint(owners.getFirst(), block, scope);
   }
 
   /** Reads what the block's owners have stored. Causes no fill. */

@@ -6,7 +6,10 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
@@ -18,6 +21,7 @@ import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +34,7 @@ public final class NodeBlocks implements ServedBlocks {
   private static final int STEP_BYTES = 256 * 1024;
 
   private final BlockStore store;
+  private final ByteBudget budget;
   private final Fills fills;
   private final VolumeTable volumes;
   private final ReadCounters counters;
@@ -43,10 +48,16 @@ public final class NodeBlocks implements ServedBlocks {
   }
 
   public NodeBlocks(
-      BlockStore store, Fills fills, VolumeTable volumes, ReadCounters counters, NameCheck names) {
+      BlockStore store,
+      ByteBudget budget,
+      Fills fills,
+      VolumeTable volumes,
+      ReadCounters counters,
+      NameCheck names) {
     this.names = names;
     this.counters = counters;
     this.store = store;
+    this.budget = budget;
     this.fills = fills;
     this.volumes = volumes;
   }
@@ -75,6 +86,12 @@ public final class NodeBlocks implements ServedBlocks {
   }
 
   @Override
+  public CompletableFuture<Loaded> load(
+      BlockLease lease, int offset, int length, boolean isVerified, ReadScope scope) {
+    return lease.load(offset, length, isVerified, budget, scope.holder());
+  }
+
+  @Override
   public TierName tierOfResident(BlockKey key) {
     return fills.tierOfResident(key);
   }
@@ -86,8 +103,8 @@ public final class NodeBlocks implements ServedBlocks {
   }
 
   @Override
-  public boolean hint(BlockRange block, ReadScope scope) {
-    return volumes.isBypassed(block.version()) || fills.hint(block, scope);
+  public Hint hint(BlockRange block, ReadScope scope) {
+    return volumes.isBypassed(block.version()) ? Hint.TAKEN : fills.hint(block, scope);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Prefetch;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
@@ -33,7 +34,7 @@ public final class NodeReads implements BlockSource {
   private final BlockTiers tiers;
   private final Fills fills;
   private final LocalCopies copies;
-  private final ByteBudget budget;
+
   private final StoreSource ownDisks;
   private final ReadLog log = new ReadLog();
   private final List<Tier> copying;
@@ -59,8 +60,8 @@ public final class NodeReads implements BlockSource {
     this.volumes = volumes;
     this.store = store;
     this.tiers = tiers;
-    this.budget = budget;
-    this.ownDisks = new StoreSource(store, fills::tierOfResident);
+
+    this.ownDisks = new StoreSource(store, budget, fills::tierOfResident);
     Tier ssd = new Tier("own SSD", ownDisks);
     this.remembered =
         new Tier("memory", (range, sink, scope) -> memory.read(this::fetch, range, sink, scope));
@@ -84,9 +85,9 @@ public final class NodeReads implements BlockSource {
   }
 
   @Override
-  public boolean hint(BlockRange block, ReadScope scope) {
+  public Hint hint(BlockRange block, ReadScope scope) {
     if (volumes.isBypassed(block.version())) {
-      return true;
+      return Hint.TAKEN;
     }
     return tiers.isFirst(block) ? fills.hint(block, scope) : tiers.hintFirst(block, scope);
   }
@@ -99,7 +100,7 @@ public final class NodeReads implements BlockSource {
     }
     BlockLease lease = StoreSource.lease(store, range);
     if (lease != null) {
-      return ownDisks.hold(lease, range, budget, scope);
+      return ownDisks.prefetch(lease, range, scope);
     }
     boolean isCopied = shouldCopy(range, scope);
     boolean isKept = isCopied ? range.length() == range.blockLength() : tiers.isOwner(range);

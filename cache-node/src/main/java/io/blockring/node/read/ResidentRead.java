@@ -22,6 +22,7 @@ public final class ResidentRead {
   private final long begunNanos = System.nanoTime();
   private long position;
   private BlockRange range;
+  private TierName tier = TierName.SSD;
   private TierName deepest = TierName.MEMORY;
 
   /**
@@ -59,13 +60,13 @@ public final class ResidentRead {
     if (position == start) {
       reads.noteHit(version, start, end - start, scope);
     }
-    TierName tier = blocks.tierOfResident(range.key());
+    tier = blocks.tierOfResident(range.key());
     deepest = deepest.deeper(tier);
     return tier;
   }
 
   /** Moves on by the bytes that have left, which may be fewer than the range has. */
-  public void sent(int bytes, TierName tier) {
+  public void sent(int bytes) {
     position += bytes;
     blocks.counters().onDelivered(tier, scope.trafficClass(), bytes);
     if (position < end) {

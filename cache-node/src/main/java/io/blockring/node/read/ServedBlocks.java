@@ -8,11 +8,13 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.store.BlockLease;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,12 @@ public interface ServedBlocks extends ReadAhead.Owners {
    * caller must check the length that it claims.
    */
   @Nullable BlockLease lease(BlockRange range);
+
+  /** Starts a {@link BlockLease#load}, with a buffer of this node if the reader may have one. */
+  default CompletableFuture<Loaded> load(
+      BlockLease lease, int offset, int length, boolean isVerified, ReadScope scope) {
+    return lease.load(offset, length, isVerified, null);
+  }
 
   /**
    * The tier to report for a resident block, for requests of kind {@code read}. Call it once for

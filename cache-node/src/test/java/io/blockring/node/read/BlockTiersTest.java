@@ -10,6 +10,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
 import io.blockring.node.config.VolumeSettings.Freshness;
@@ -59,7 +60,7 @@ class BlockTiersTest {
         new VolumeTable(
             List.of(TestVolumes.of(volume(replicas), new FakeOrigin(), Freshness.FOREVER)));
     volumes.bypass(bypassed);
-    return new BlockTiers(new FixedRoutes(order), peers, volumes, store);
+    return new BlockTiers(new FixedRoutes(order), peers, volumes, store, new ByteBudget(4, 1));
   }
 
   private List<String> fillers(int replicas, Routes.Member... order) {

@@ -93,7 +93,7 @@ class LocalCopiesTest {
         fills(
             new ByteBudget(4L * BLOCK, BLOCK),
             ownersStore,
-            new BlockTiers(new FixedRoutes(SELF), peers, volumes, ownersStore));
+            new BlockTiers(new FixedRoutes(SELF), peers, volumes, ownersStore, budget));
     assertThat(
             ownersFills.bringIn(block.version(), 0, ReadScope.forReader(60_000)).get().isResident())
         .isTrue();
@@ -102,7 +102,12 @@ class LocalCopiesTest {
             BlockPortSettings.defaults(),
             new PeerAdmission.Everyone(),
             new NodeBlocks(
-                ownersStore, ownersFills, volumes, new ReadCounters(_ -> _ -> {}), (_, _) -> null),
+                ownersStore,
+                new ByteBudget(4L * BLOCK, BLOCK),
+                ownersFills,
+                volumes,
+                new ReadCounters(_ -> _ -> {}),
+                (_, _) -> null),
             () -> "",
             _ -> {});
     parts.push(port);
@@ -110,7 +115,7 @@ class LocalCopiesTest {
     Routes.Member owner =
         new Routes.Member("owner", "127.0.0.1", port.bind("127.0.0.1", 0), 1, false, true);
     store = store("reader");
-    tiers = new BlockTiers(new FixedRoutes(owner, SELF), peers, volumes, store);
+    tiers = new BlockTiers(new FixedRoutes(owner, SELF), peers, volumes, store, budget);
     fills = fills(budget, store, tiers);
     useMemory(0);
   }

@@ -95,7 +95,7 @@ class StoreSourceTest {
             read.position(read.position() + bytes);
           }
         };
-    return new StoreSource(store)
+    return new StoreSource(store, budget)
         .read(new BlockRange(version, 0, offset, length), sink, ReadScope.forReader(20_000));
   }
 
@@ -112,8 +112,7 @@ class StoreSourceTest {
   void a_full_store_keeps_a_block_that_is_read_ahead_until_its_reader_has_come() throws Exception {
     BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)));
     BlockRange whole = BlockRange.whole(version, 0);
-    try (Prefetch ahead =
-        Objects.requireNonNull(new StoreSource(store).hold(lease, whole, budget, scope))) {
+    try (Prefetch ahead = new StoreSource(store, budget).prefetch(lease, whole, scope)) {
       for (int i = 0; i < 100; i++) {
         storeHotBlock(i);
       }
@@ -167,7 +166,7 @@ class StoreSourceTest {
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       assertThat(lease.isVerified(0, BLOCK)).as("as written").isTrue();
       dropPages(lease);
-      lease.awaitLoad(5_000, 5_000);
+      lease.load(5_000, 5_000, true, null).get().close();
       assertThat(lease.isVerified(4_096, 8_192)).isTrue();
       assertThat(lease.isVerified(4_095, 2)).isFalse();
       assertThat(lease.isVerified(4_096, 8_193)).isFalse();
@@ -178,42 +177,36 @@ class StoreSourceTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void a_block_from_the_device_reaches_the_sink_without_a_copy(boolean isAhead) throws Exception {
-    BlockRange whole = BlockRange.whole(version, 0);
-    List<BlockRange> transferred = new ArrayList<>();
+  void a_block_from_the_device_reaches_the_sink_without_a_copy(boolean hasBuffer) throws Exception {
+    List<Integer> pieces = new ArrayList<>();
     ByteSink socket =
         new ByteSink() {
           @Override
           public ByteBuffer claim(int maxBytes) {
-            return ByteBuffer.allocateDirect(maxBytes);
+            throw new AssertionError("bytes are copied");
           }
 
           @Override
-          public void commit(int bytes, TierName tier) {
-            throw new AssertionError(bytes + " bytes were copied");
-          }
+          public void commit(int bytes, TierName tier) {}
 
           @Override
-          public int transfer(StoredBytes block, BlockRange range, TierName tier) {
-            boolean isSent =
-                block.isVerified(range.offset(), range.length()) && transferred.add(range);
-            return isSent ? range.length() : 0;
+          public void write(ByteBuffer source, TierName tier) {
+            pieces.add(source.remaining());
+            read.put(source);
           }
         };
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       dropPages(lease);
-      if (isAhead) {
-        // Without a buffer to spare, the block goes into the page cache.
-        List<ByteBudget.Loan> all =
-            Stream.generate(() -> budget.borrow(scope.holder(), 0)).limit(4).toList();
-        new StoreSource(store).prefetch(lease, whole, budget, scope).copyTo(socket, scope);
-        all.forEach(ByteBudget.Loan::close);
-        assertThat(lease.isVerified(0, BLOCK)).isTrue();
-      }
     }
-    assertThat(new StoreSource(store).read(whole, socket, ReadScope.forReader(20_000)))
+    while (!hasBuffer && budget.isQuiet()) {
+      assertThat(budget.borrow(scope.holder(), 0)).isNotNull();
+    }
+
+    assertThat(new StoreSource(store, budget).read(BlockRange.whole(version, 0), socket, scope))
         .isInstanceOf(Answer.Complete.class);
-    assertThat(transferred).containsExactly(whole);
+
+    assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(content));
+    assertThat(pieces).containsOnly(hasBuffer ? BLOCK : StoredBytes.PIECE_BYTES);
   }
 
   @ParameterizedTest
@@ -227,7 +220,7 @@ class StoreSourceTest {
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       dropPages(lease);
       try (Prefetch ahead =
-          new StoreSource(store).prefetch(lease, BlockRange.whole(version, 0), budget, scope)) {
+          new StoreSource(store, budget).prefetch(lease, BlockRange.whole(version, 0), scope)) {
         answer = ahead.copyTo(new ByteSink.IntoBuffer(read), scope);
       }
       assertThat(lease.isInPageCache(4_096, 1)).isFalse();
@@ -244,7 +237,8 @@ class StoreSourceTest {
     flipOneBit(BLOCK - 1);
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       dropPages(lease);
-      assertThat(lease.load(0, BLOCK)).failsWithin(60, TimeUnit.SECONDS);
+      assertThat(lease.load(0, BLOCK, true, budget, scope.holder()))
+          .failsWithin(60, TimeUnit.SECONDS);
       assertThat(lease.isVerified(BLOCK - 1, 1)).isFalse();
     }
     assertThat(store.contains(version.block(0))).isFalse();
@@ -261,7 +255,7 @@ class StoreSourceTest {
     }
     try (BlockLease lease = Objects.requireNonNull(store.lease(small.block(0)))) {
       dropPages(lease);
-      lease.awaitLoad(8_192, 1);
+      lease.load(8_192, 1, true, null).get().close();
       assertThat(lease.readNonBlocking(8_192, read.limit(1), true)).isTrue();
       assertThat(read.get(0)).isEqualTo(content[8_192]);
     }

@@ -13,6 +13,7 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.Prefetch;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
@@ -157,7 +158,9 @@ public final class Fills {
     if (view == null) {
       view = startIfRoom(block, scope);
     }
-    return view == null ? new Answer.Absent("no room now") : stream(view, block, sink, scope);
+    try (Fill.View own = view) {
+      return own == null ? new Answer.Absent("no room now") : send(own, block, sink, scope);
+    }
   }
 
   /**
@@ -201,28 +204,32 @@ public final class Fills {
    * Fills a block that a reader will need soon, if this node is its first owner. A fill that runs
    * already takes on the hint's traffic class. Never blocks.
    *
-   * @return false when there is no buffer for the holder now, or too many blocks wait for a reader
+   * @return a refusal when there is no buffer for the holder now, or too many blocks wait for a
+   *     reader
    */
-  public boolean hint(BlockRange wanted, ReadScope scope) {
+  public Hint hint(BlockRange wanted, ReadScope scope) {
     Fill known = running.get(wanted.key());
     if (known != null) {
       known.servesToo(scope.trafficClass());
-      return true;
+      return Hint.TAKEN;
     }
-    if (store.contains(wanted.key()) || !store.isWritable() || !tiers.isFirst(wanted)) {
-      return true;
+    if (store.contains(wanted.key())) {
+      return Hint.NEEDLESS;
+    }
+    if (!store.isWritable() || !tiers.isFirst(wanted)) {
+      return Hint.TAKEN;
     }
     Permits.Permit turn = budget.tryHinted(scope.holder(), tiers.maxHints(wanted));
     if (turn == null) {
-      return false;
+      return Hint.REFUSED;
     }
     if (!store.expect(wanted.key(), wanted.version().name().volume())) {
       turn.close();
-      return false;
+      return Hint.REFUSED;
     }
     BlockRange block = BlockRange.whole(wanted.version(), wanted.blockIndex());
     Thread.ofVirtual().name("hint-" + scope.traceId()).start(() -> fillHinted(block, turn, scope));
-    return true;
+    return Hint.TAKEN;
   }
 
   private void fillHinted(BlockRange block, Permits.Permit turn, ReadScope scope) {

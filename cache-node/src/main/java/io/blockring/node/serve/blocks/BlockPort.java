@@ -2,7 +2,6 @@ package io.blockring.node.serve.blocks;
 
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.flow.Permits;
-import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.peer.LocalSocket;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.TlsEngines;
@@ -25,7 +24,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -47,7 +45,7 @@ public final class BlockPort implements AutoCloseable {
 
   private final BlockPortSettings settings;
   private final BlockPortCounters counters = new BlockPortCounters();
-  private final WorkerPool verifier;
+
   private final PortContext context;
   private final @Nullable TlsEngines engines;
   private final HttpPort<Connection> http;
@@ -89,18 +87,13 @@ public final class BlockPort implements AutoCloseable {
         admission instanceof PeerAdmission.ByCertificate(PeerTls tls)
             ? TlsEngines.ofBlockPort(tls)
             : null;
-    this.verifier =
-        WorkerPool.onPlatformThreads(
-                "blockport-verify-", settings.verifyThreads(), settings.verifyQueue())
-            .endingIdleThreadsAfter(Duration.ofSeconds(10));
+
     this.context =
         new PortContext(
             settings,
             admission,
             service,
             counters,
-            verifier,
-            new Permits("block-checks", settings.verifyThreads() + settings.verifyQueue()),
             new SendQueue(settings.eventLoops(), settings.permitTimeout(), counters.queued),
             new ConnectionLimit("block", settings.maxConnections(), counters.shed),
             new ReadLog(),
@@ -182,7 +175,7 @@ public final class BlockPort implements AutoCloseable {
 
   /** Returns the pools, for metrics and status. */
   public List<Permits> pools() {
-    return List.of(context.queue().pool(), context.checks());
+    return List.of(context.queue().pool());
   }
 
   public BlockPortCounters counters() {
@@ -201,7 +194,7 @@ public final class BlockPort implements AutoCloseable {
   @Override
   public void close() {
     http.close(settings.drain());
-    verifier.shutdown(); // No interrupt: it would close the store's file.
+
     try {
       if (localLock != null) {
         localLock.close();

@@ -15,8 +15,6 @@ import java.time.Duration;
  * @param stallTimeout a reader that takes no byte for this long is reset
  * @param permitTimeout a reader that takes less than 256 KiB in this time loses its {@link
  *     SendQueue} permit
- * @param verifyThreads threads that verify large blocks for plain readers
- * @param verifyQueue how many such blocks may wait; further requests get 503
  * @param drain how long {@link BlockPort#close} lets replies end
  * @param hostNames checked where readers show no credentials
  */
@@ -27,18 +25,15 @@ public record BlockPortSettings(
     Duration headTimeout,
     Duration stallTimeout,
     Duration permitTimeout,
-    int verifyThreads,
-    int verifyQueue,
     Duration drain,
     HostNames hostNames) {
 
   public static BlockPortSettings defaults() {
-    return sizedFor(2, 2, 4096, HostNames.PRIVATE_ONLY);
+    return sizedFor(2, 4096, HostNames.PRIVATE_ONLY);
   }
 
-  /** The default limits for this many event loops, verifying threads and connections. */
-  public static BlockPortSettings sizedFor(
-      int loops, int verifiers, int connections, HostNames hostNames) {
+  /** The default limits for this many event loops and connections. */
+  public static BlockPortSettings sizedFor(int loops, int connections, HostNames hostNames) {
     return new BlockPortSettings(
         loops,
         connections,
@@ -46,8 +41,6 @@ public record BlockPortSettings(
         Duration.ofSeconds(5),
         Duration.ofSeconds(30),
         Duration.ofMillis(250),
-        verifiers,
-        256,
         Duration.ofSeconds(5),
         hostNames);
   }

@@ -1,11 +1,9 @@
 package io.blockring.node.serve.blocks;
 
-import io.blockring.client.flow.Permits;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.ReadLog;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.serve.http.ConnectionLimit;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -13,8 +11,6 @@ import java.util.function.Supplier;
  * What all connections of one port share.
  *
  * @param admission what a request must show
- * @param verifier verifies large ranges for plain readers: 4 MiB would hold up an event loop
- * @param checks shares the verifier's threads and queue among holders
  * @param ring this node's ring, as a fingerprint; empty while it has none
  * @param otherRing called for a reader's fingerprint that is not ours; must not block
  */
@@ -23,8 +19,6 @@ record PortContext(
     PeerAdmission admission,
     ServedBlocks service,
     BlockPortCounters counters,
-    Executor verifier,
-    Permits checks,
     SendQueue queue,
     ConnectionLimit connections,
     ReadLog log,

@@ -4,6 +4,7 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.TierName;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
@@ -72,8 +73,13 @@ final class ReplyHeads {
   }
 
   /** Writes the answer to a hint. */
-  static void hint(ByteBuf out, boolean isTaken, boolean isLast) {
-    String status = isTaken ? "202 Accepted" : BlockWire.HINT_REFUSED + " Too Many Requests";
+  static void hint(ByteBuf out, Hint hint, boolean isLast) {
+    String status =
+        switch (hint) {
+          case TAKEN -> "202 Accepted";
+          case NEEDLESS -> BlockWire.HINT_NEEDLESS + " OK";
+          case REFUSED -> BlockWire.HINT_REFUSED + " Too Many Requests";
+        };
     end(
         out,
         field(new StringBuilder("HTTP/1.1 " + status), "content-length").append(0),

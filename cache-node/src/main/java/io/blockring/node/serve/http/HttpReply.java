@@ -8,7 +8,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.StoredBytes;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.serve.http.BlockTransfer.Mode;
 import io.blockring.node.serve.http.RequestRunner.Step;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -23,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,9 +47,6 @@ public abstract class HttpReply implements ObjectResponse.Transport {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpReply.class);
   private static final long MAX_READ_BYTES = 256L * 1024 * 1024;
-
-  /** Up to this size, one write of a verified copy is cheaper than a head and a sendfile. */
-  private static final int COPY_BYTES = 16 * 1024;
 
   /** The policy keeps an HTML file in a bucket from reading other files through a browser. */
   private static final String FIXED_HEADERS =
@@ -334,7 +331,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   }
 
   /** Encodes the head. No other answer can begin afterwards. */
-  ByteBuf head() {
+  private ByteBuf head() {
     isBegun = true;
     isLast |=
         connection.isDraining()
@@ -395,7 +392,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   }
 
   /** Sends the head and the whole body, and releases the body. */
-  void endWith(ByteBuf body) throws IOException {
+  private void endWith(ByteBuf body) throws IOException {
     write(body, null, true);
     finish();
   }
@@ -452,29 +449,28 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     }
   }
 
-  /** Two segments or more leave straight from the caller's buffer. */
+  /** Two segments or more, or a whole body, leave straight from the caller's buffer. */
   @Override
   public void write(ByteBuffer source, TierName tier) throws IOException {
     int bytes = source.remaining();
-    if (bytes < 2 * SEGMENT_BYTES || bytes > length - committed || !source.isDirect()) {
+    if (bytes < Math.min(2 * SEGMENT_BYTES, length)
+        || bytes > length - committed
+        || !source.isDirect()) {
       ObjectResponse.Transport.super.write(source, tier);
       return;
     }
-    if (!sendAndWait(bytes, tier, end -> writeChunks(source, tier, end))) {
+    if (!sendAndWait(bytes, end -> writeChunks(source, tier, end))) {
       throw readerGone();
     }
   }
 
   /** On the event loop. Each chunk is counted when it has left, so a slow reader shows progress. */
   private void writeChunks(ByteBuffer source, TierName tier, Consumer<Boolean> end) {
-    // TLS keeps an encrypted copy of a chunk until the reader has taken it.
-    int most =
-        connection.isEncrypted()
-            ? BlockTransfer.SMALL_CHUNK_BYTES
-            : BlockTransfer.LARGE_CHUNK_BYTES;
-    int bytes = Math.min(most, source.remaining());
+    writeHeadIfFirst(tier);
+    ByteBuf chunk = BlockTransfer.chunkOf(connection, source, BlockTransfer.LARGE_CHUNK_BYTES);
+    int bytes = chunk.readableBytes();
     connection.write(
-        Unpooled.wrappedBuffer(source.slice(source.position(), bytes)),
+        chunk,
         true,
         isWritten -> {
           if (isWritten) {
@@ -489,64 +485,73 @@ public abstract class HttpReply implements ObjectResponse.Transport {
         });
   }
 
-  boolean isForSendfile(StoredBytes block, BlockRange range) {
-    return length > COPY_BYTES
-        && !connection.isEncrypted()
-        && block.isVerified(range.offset(), range.length());
-  }
-
-  /**
-   * With TLS the event loop copies and verifies each chunk, and encrypts it while it is at hand.
-   */
+  /** Sends what the page cache has. The caller reads the rest from the disk, and writes it. */
   @Override
   public int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
-    if (length <= COPY_BYTES || !block.isVerified(range.offset(), range.length())) {
-      return 0;
-    }
-    Mode mode = connection.isEncrypted() ? Mode.VERIFIED : Mode.SENDFILE_ONLY;
     long before = committed;
-    sendAndWait(
-        range.length(),
-        tier,
-        end ->
-            transferOf(block, tier, mode, BlockTransfer.LARGE_CHUNK_BYTES, end)
-                .send(range.offset(), range.length()));
+    sendAndWait(range.length(), end -> transferOnLoop(block, range, () -> tier, end));
     return (int) (committed - before);
   }
 
-  BlockTransfer transferOf(
-      StoredBytes block, TierName tier, Mode mode, int chunkBytes, Consumer<Boolean> end) {
-    return new BlockTransfer(
-        connection, block, () -> chunkBytes, mode, bytes -> sent(bytes, tier), end);
+  /**
+   * Sends a range as far as the page cache has it.
+   *
+   * @param tier is asked once, when the first bytes leave
+   */
+  void transferOnLoop(
+      StoredBytes block, BlockRange range, Supplier<TierName> tier, Consumer<Boolean> end) {
+    BlockTransfer.Reply part =
+        new BlockTransfer.Reply() {
+          private TierName reported = TierName.SSD;
+
+          @Override
+          public boolean begins() {
+            reported = tier.get();
+            writeHeadIfFirst(reported);
+            return true;
+          }
+
+          @Override
+          public void sent(int bytes) {
+            HttpReply.this.sent(bytes, reported);
+          }
+
+          @Override
+          public void ended(boolean isWhole) {
+            end.accept(isWhole);
+          }
+        };
+    new BlockTransfer(connection, block, range, true, part).start();
+  }
+
+  private void writeHeadIfFirst(TierName tier) {
+    if (!isBegun) {
+      connection.writeHead(header("x-cache", tier.label()).head());
+    }
   }
 
   /**
-   * Sends bytes that belong to the caller, behind the head and all earlier bytes. No interrupt ends
-   * the wait, because the bytes must stay until the kernel has them. A stall resets the connection.
+   * Sends bytes that belong to the caller, behind all earlier bytes. No interrupt ends the wait,
+   * because the bytes must stay until the kernel has them. A stall resets the connection.
    *
    * @param send runs on the event loop, and reports whether all bytes were sent
    */
-  private boolean sendAndWait(int bytes, TierName tier, Consumer<Consumer<Boolean>> send)
-      throws IOException {
+  private boolean sendAndWait(int bytes, Consumer<Consumer<Boolean>> send) throws IOException {
     sendSegment();
-    ByteBuf head = isBegun ? null : header("x-cache", tier.label()).head();
+
     boolean areLast = committed + bytes == length;
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     connection.onLoop(
-        () -> {
-          if (head != null) {
-            connection.writeHead(head);
-          }
-          send.accept(
-              isWhole -> {
-                isSent = isWhole && areLast;
-                ended.complete(isWhole);
-              });
-        });
+        () ->
+            send.accept(
+                isWhole -> {
+                  isSent = isWhole && areLast;
+                  ended.complete(isWhole);
+                }));
     return ended.join();
   }
 
-  void sent(int bytes, TierName tier) {
+  private void sent(int bytes, TierName tier) {
     committed += bytes;
     deepest = deepest.deeper(tier);
     connection.trace().sent(bytes, tier);

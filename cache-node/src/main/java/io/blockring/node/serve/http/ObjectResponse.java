@@ -7,15 +7,10 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TierName;
 import io.blockring.node.read.ResidentRead;
 import io.blockring.node.read.ServedObjects;
-import io.blockring.node.serve.http.BlockTransfer.Mode;
 import io.blockring.store.BlockLease;
-import io.netty.buffer.ByteBuf;
-import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import java.util.function.Consumer;
 
 /**
  * Sends one version of an object over HTTP, for every port. {@link #of} decides the status and the
@@ -27,11 +22,9 @@ import java.util.function.Consumer;
  * @param status 200 or 206; without bytes 304, 412 or 416
  */
 public record ObjectResponse(OpenObject object, int status, long offset, long length) {
-  /** The largest copy on the event loop. It takes no permit, so every connection may hold one. */
-  private static final int MAX_LOOP_COPY_BYTES = 64 * 1024;
 
-  /** A shorter block is packed with others, and the store never remembers it as verified. */
-  private static final int SMALL_BLOCK_BYTES = 1024 * 1024;
+  /** The event loop copies the end of a body up to this size. More needs a permit, or sendfile. */
+  private static final int MAX_LOOP_COPY_BYTES = 1024 * 1024;
 
   /** Carries a body to its reader. It sends the head with the first bytes. */
   public interface Transport extends ByteSink {
@@ -137,74 +130,31 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
     if (lease == null) {
       return false;
     }
-    if (reply.isForSendfile(lease, range)) {
-      transfer(namespace, read, reply, lease, Mode.SENDFILE_ONLY)
-          .sendVerified(range.offset(), range.length());
-      return true;
-    }
-    boolean isLast = reply.committed() + range.length() == length;
-    if (reply.isBegun()
-        && isLast
-        && range.length() < SMALL_BLOCK_BYTES
-        && lease.isInPageCache(range.offset(), range.length())) {
-      transfer(namespace, read, reply, lease, Mode.VERIFIED).send(range.offset(), range.length());
-      return true;
-    }
-    try (lease) {
-      return range.length() == length && length <= MAX_LOOP_COPY_BYTES && copy(read, reply, lease);
-    }
-  }
-
-  /** Sends the whole body as one verified copy. */
-  private static boolean copy(ResidentRead read, HttpReply reply, BlockLease lease) {
-    BlockRange range = read.range();
-    ByteBuf copy = null;
-    try {
-      copy = BlockTransfer.copy(reply.connection(), lease, range.offset(), range.length(), true);
-      if (copy == null) {
-        return false;
-      }
-      TierName tier = read.begin();
-      reply.header("x-cache", tier.label()).sent(range.length(), tier);
-      read.sent(range.length(), tier);
-      reply.endWith(copy.retain());
-      return true;
-    } catch (IOException e) {
-      return false; // The store has dropped the block, so the next attempt is a miss.
-    } finally {
-      ReferenceCountUtil.release(copy);
-    }
-  }
-
-  /** Returns the transfer of the next block, for the caller to start. It closes the lease. */
-  private BlockTransfer transfer(
-      Namespace namespace, ResidentRead read, HttpReply reply, BlockLease lease, Mode mode) {
-    TierName tier;
-    try {
-      tier = read.begin();
-      if (!reply.isBegun()) {
-        reply.connection().writeHead(reply.header("x-cache", tier.label()).head());
-      }
-    } catch (RuntimeException | Error e) {
-      lease.close();
-      throw e;
-    }
     long before = reply.committed();
+    boolean isShortEnd = before + range.length() == length && range.length() <= MAX_LOOP_COPY_BYTES;
+    if (!isShortEnd
+        && (reply.connection().isEncrypted()
+            || !lease.isVerified(range.offset(), range.length()))) {
+      lease.close();
+      return false;
+    }
     reply.runner.counters.active.increment();
-    Consumer<Boolean> end =
+    reply.transferOnLoop(
+        lease,
+        range,
+        read::begin,
         isWhole -> {
           lease.close();
           reply.runner.counters.active.decrement();
-          read.sent((int) (reply.committed() - before), tier);
+          read.sent((int) (reply.committed() - before));
           if (isWhole && reply.committed() < length) {
             // The loop serves its other connections first.
             reply.connection().later(() -> reply.run(() -> goOn(namespace, read, reply)), 0);
-          } else {
+          } else if (reply.isBegun()) {
             leaveLoop(namespace, reply);
           }
-        };
-    int chunkBytes = mode == Mode.VERIFIED ? MAX_LOOP_COPY_BYTES : BlockTransfer.LARGE_CHUNK_BYTES;
-    return reply.transferOf(lease, tier, mode, chunkBytes, end);
+        });
+    return reply.isBegun(); // The first chunk leaves within that call, or not at all.
   }
 
   private void goOn(Namespace namespace, ResidentRead read, HttpReply reply) {

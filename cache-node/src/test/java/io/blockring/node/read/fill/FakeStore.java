@@ -2,6 +2,7 @@ package io.blockring.node.read.fill;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import io.blockring.store.BlockStore.KeepAction;
@@ -214,8 +215,11 @@ public final class FakeStore implements BlockStore {
     }
 
     @Override
-    public CompletableFuture<Void> load(int offset, int length) {
-      return CompletableFuture.completedFuture(null);
+    public CompletableFuture<Loaded> load(
+        int offset, int length, boolean isVerified, ByteBudget.@Nullable Loan loan) {
+      return CompletableFuture.completedFuture(
+          new Loaded(
+              ByteBuffer.wrap(block).slice(offset, length), loan == null ? () -> {} : loan::close));
     }
 
     @Override

@@ -284,7 +284,7 @@ class FillsTest {
   void own_extent_that_is_not_worth_waiting_for_is_not_read() throws Exception {
     assertThat(read(1, 0, BLOCK)).isEqualTo(slice(BLOCK, BLOCK));
     await(() -> store.contains(version.block(1)));
-    StoreSource own = new StoreSource(store);
+    StoreSource own = new StoreSource(store, budget);
     BlockRange range = BlockRange.whole(version, 1);
     ByteBuffer target = ByteBuffer.allocate(BLOCK);
     store.isCold = true;
@@ -377,7 +377,7 @@ class FillsTest {
   }
 
   private Fills fills(Duration bufferWait) {
-    StoreSource own = new StoreSource(store);
+    StoreSource own = new StoreSource(store, budget);
     PersistentSource bucket =
         new PersistentSource(new OriginSource(origin, TierName.ORIGIN), origin.retries());
     return new Fills(
@@ -407,7 +407,7 @@ class FillsTest {
     ByteBuffer target = ByteBuffer.allocate(length);
     Answer answer =
         fills
-            .asSource(new StoreSource(store), Kind.READ)
+            .asSource(new StoreSource(store, budget), Kind.READ)
             .read(new BlockRange(version, block, offset, length), into(target), scope);
     assertThat(answer).isInstanceOf(Answer.Complete.class);
     return target.array();

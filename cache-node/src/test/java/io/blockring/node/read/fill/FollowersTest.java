@@ -13,6 +13,7 @@ import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Prefetch;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
@@ -50,7 +51,7 @@ class FollowersTest {
   FollowersTest() {
     origin.put("k", "\"1\"", content);
     version = origin.version(name, BLOCK);
-    StoreSource own = new StoreSource(store);
+    StoreSource own = new StoreSource(store, budget);
     OriginSource bucket = new OriginSource(origin, TierName.ORIGIN);
     fills =
         new Fills(
@@ -79,7 +80,7 @@ class FollowersTest {
     assertThat(counters.midBlock.sum()).isEqualTo(1);
     assertThat(origin.bytes).hasValue(BLOCK);
     Slow whole = new Slow(BLOCK, 0);
-    assertThat(new StoreSource(store).read(BlockRange.whole(version, 0), whole, scope))
+    assertThat(new StoreSource(store, budget).read(BlockRange.whole(version, 0), whole, scope))
         .isInstanceOf(Answer.Complete.class);
     assertThat(whole.bytes()).isEqualTo(slice(0, BLOCK));
   }
@@ -254,12 +255,12 @@ class FollowersTest {
             List.of());
     ReadScope other = scope.ahead().heldBy(new Permits.Holder("another key", "another host"));
 
-    assertThat(narrow.hint(BlockRange.whole(large, 1), scope.ahead())).isTrue();
-    assertThat(narrow.hint(BlockRange.whole(large, 2), scope.ahead())).isFalse();
-    assertThat(narrow.hint(BlockRange.whole(large, 3), other)).isTrue();
+    assertThat(narrow.hint(BlockRange.whole(large, 1), scope.ahead())).isEqualTo(Hint.TAKEN);
+    assertThat(narrow.hint(BlockRange.whole(large, 2), scope.ahead())).isEqualTo(Hint.REFUSED);
+    assertThat(narrow.hint(BlockRange.whole(large, 3), other)).isEqualTo(Hint.TAKEN);
 
     gate.countDown();
-    FillsTest.await(() -> narrow.hint(BlockRange.whole(large, 2), scope.ahead()));
+    FillsTest.await(() -> narrow.hint(BlockRange.whole(large, 2), scope.ahead()) == Hint.TAKEN);
     FillsTest.await(() -> store.contains(large.block(2)));
   }
 
@@ -270,13 +271,15 @@ class FollowersTest {
     origin.put("k", "\"2\"", FakeOrigin.content(6, 4 * BLOCK));
     Version large = origin.version(name, BLOCK);
 
-    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isTrue();
-    assertThat(fills.hint(BlockRange.whole(large, 2), scope.ahead())).isTrue();
-    assertThat(fills.hint(BlockRange.whole(large, 3), scope.ahead())).isFalse();
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isEqualTo(Hint.TAKEN);
+    assertThat(fills.hint(BlockRange.whole(large, 2), scope.ahead())).isEqualTo(Hint.TAKEN);
+    assertThat(fills.hint(BlockRange.whole(large, 3), scope.ahead())).isEqualTo(Hint.REFUSED);
     assertThat(ownFill.read(new BlockRange(large, 0, 0, 100), new Slow(100, 0), scope))
         .isInstanceOf(Answer.Complete.class);
     FillsTest.await(() -> origin.gets.get() == 3);
-    assertThat(fills.hint(BlockRange.whole(large, 1), scope)).as("it runs already").isTrue();
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope))
+        .as("it runs already")
+        .isEqualTo(Hint.TAKEN);
 
     gate.countDown();
     FillsTest.await(() -> fills.inFlight() == 0 && budget.bytesInFlight() == 0);
@@ -296,10 +299,10 @@ class FollowersTest {
     Version large = origin.version(name, BLOCK);
 
     store.maxExpected = 0;
-    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isFalse();
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isEqualTo(Hint.REFUSED);
     store.maxExpected = 2;
-    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isTrue();
-    assertThat(fills.hint(BlockRange.whole(large, 2), scope.ahead())).isTrue();
+    assertThat(fills.hint(BlockRange.whole(large, 1), scope.ahead())).isEqualTo(Hint.TAKEN);
+    assertThat(fills.hint(BlockRange.whole(large, 2), scope.ahead())).isEqualTo(Hint.TAKEN);
     FillsTest.await(() -> origin.gets.get() == 2);
     fills.fill(BlockRange.whole(large, 1), scope, Kind.READ).close();
     gate.countDown();

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
+import io.blockring.client.read.StoredBytes;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +168,7 @@ class BlockPortLimitsTest {
 
   @Test
   void a_reader_that_takes_nothing_is_reset() throws Exception {
-    try (PortFixture fixture = with(s -> PortFixture.settings(10, 60_000, 5_000, 300, 1))) {
+    try (PortFixture fixture = with(s -> PortFixture.settings(10, 60_000, 5_000, 300))) {
       fixture.blocks.store(OBJECT, 0);
       Version second = FakeBlocks.version("second.bin", FakeBlocks.BLOCK_BYTES);
       FakeFilling filling = new FakeFilling(FakeBlocks.content(second, 0));
@@ -206,7 +208,7 @@ class BlockPortLimitsTest {
 
   @Test
   void a_head_that_does_not_come_is_408() throws Exception {
-    try (PortFixture fixture = with(s -> PortFixture.settings(10, 60_000, 100, 30_000, 1));
+    try (PortFixture fixture = with(s -> PortFixture.settings(10, 60_000, 100, 30_000));
         RawReader reader = fixture.reader()) {
       assertThat(reader.send("GET /v1/blocks/").reply(false).status()).isEqualTo(408);
       assertThat(reader.isAtEnd()).isTrue();
@@ -215,7 +217,7 @@ class BlockPortLimitsTest {
 
   @Test
   void an_idle_connection_is_closed() throws Exception {
-    try (PortFixture fixture = with(s -> PortFixture.settings(10, 150, 100, 30_000, 1));
+    try (PortFixture fixture = with(s -> PortFixture.settings(10, 150, 100, 30_000));
         RawReader reader = fixture.reader()) {
       assertThat(reader.isAtEnd()).isTrue();
     }
@@ -224,7 +226,7 @@ class BlockPortLimitsTest {
   @Test
   void one_connection_too_many_is_told_503_and_a_place_that_gets_free_is_given_away()
       throws Exception {
-    try (PortFixture fixture = with(s -> PortFixture.settings(2, 60_000, 5_000, 30_000, 1))) {
+    try (PortFixture fixture = with(s -> PortFixture.settings(2, 60_000, 5_000, 30_000))) {
       fixture.blocks.store(OBJECT, 0);
       String request = PortFixture.request(OBJECT, 0, "range: bytes=0-9");
       List<RawReader> taken = new ArrayList<>();
@@ -291,6 +293,24 @@ class BlockPortLimitsTest {
       cold.loading.complete(null);
     }
     fixture.close();
+  }
+
+  @Test
+  void a_cold_block_is_read_once_whether_it_has_a_whole_buffer_or_only_pieces() throws Exception {
+    try (PortFixture fixture = new PortFixture(folder);
+        RawReader reader = fixture.reader()) {
+      FakeLease.Script script = fixture.blocks.store(OBJECT, 0);
+      script.isCold = true;
+      for (int loadBytes : new int[] {FakeBlocks.BLOCK_BYTES, StoredBytes.PIECE_BYTES}) {
+        for (String form : List.of("x-none: 1", BlockWire.FORM + ": verified")) {
+          script.loadBytes = loadBytes;
+          byte[] body = reader.send(PortFixture.request(OBJECT, 0, form)).reply(false).body();
+          assertThat(ByteBuffer.wrap(body).position(body.length - FakeBlocks.BLOCK_BYTES))
+              .isEqualTo(ByteBuffer.wrap(script.content));
+          assertThat(script.readBytes.getAndSet(0)).isEqualTo(FakeBlocks.BLOCK_BYTES);
+        }
+      }
+    }
   }
 
   private PortFixture with(UnaryOperator<BlockPortSettings> change) throws IOException {

@@ -27,7 +27,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -383,15 +382,12 @@ class BlockPortReadTest {
   }
 
   @Test
-  void a_disk_that_fails_is_a_miss_and_a_full_queue_is_busy() throws Exception {
+  void a_disk_that_fails_is_a_miss() throws Exception {
     FakeLease.Script script = fixture.blocks.store(LARGE, 0);
     script.isCold = true;
     script.loading = CompletableFuture.failedFuture(new IOException("EIO"));
     BlockRange range = BlockRange.whole(LARGE, 0);
     assertThat(read(Kind.PEEK, range, new Collected(9))).isInstanceOf(Answer.Absent.class);
-    script.loading = CompletableFuture.failedFuture(new RejectedExecutionException("full"));
-    assertThat(read(Kind.PEEK, range, new Collected(9))).isInstanceOf(Answer.Busy.class);
-    assertThat(fixture.port.counters().shed.sum()).isEqualTo(1);
   }
 
   @Test

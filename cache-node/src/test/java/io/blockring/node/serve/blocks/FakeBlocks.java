@@ -7,6 +7,7 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -118,8 +119,8 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
   }
 
   @Override
-  public boolean hint(BlockRange block, ReadScope scope) {
-    return takesHints;
+  public Hint hint(BlockRange block, ReadScope scope) {
+    return takesHints ? Hint.TAKEN : Hint.REFUSED;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.blockring.node.serve.blocks;
 
 import io.blockring.client.names.Blocks;
+import io.blockring.client.read.ByteBudget;
 import io.blockring.store.BlockLease;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /** A lease over a real file that counts its closings and misbehaves as its script says. */
 final class FakeLease implements BlockLease {
@@ -24,14 +26,10 @@ final class FakeLease implements BlockLease {
     volatile boolean isCorrupt;
     volatile boolean isHeaderCorrupt;
     volatile boolean isThrowing;
-    volatile boolean isLoadThrowing;
-    // Leaves the page cache between the question and the read.
-    volatile boolean isDropped;
-    // On the thread that asks for checksums.
-    volatile Runnable whenVerified = () -> {};
-    volatile Runnable whenRead = () -> {};
     // The file does not hold the content as it is.
     volatile boolean isPacked;
+    volatile int loadBytes = Integer.MAX_VALUE;
+    final AtomicInteger readBytes = new AtomicInteger();
     final CountDownLatch loadAsked = new CountDownLatch(1);
 
     Script(FileChannel file, long position, byte[] content) {
@@ -47,10 +45,11 @@ final class FakeLease implements BlockLease {
     }
   }
 
+  // Loaded, and not closed yet.
+  final AtomicInteger buffers = new AtomicInteger();
   final AtomicInteger closings = new AtomicInteger();
   private final Script script;
   private final Runnable drop;
-  private volatile boolean isLoaded;
 
   FakeLease(Script script, Runnable drop) {
     this.script = script;
@@ -70,6 +69,9 @@ final class FakeLease implements BlockLease {
   @Override
   public FileChannel channel() {
     requireOpen();
+    if (script.isCold) {
+      throw new IllegalStateException("sendfile would wait for the disk");
+    }
     if (script.isPacked) {
       throw new IllegalStateException("the file has no plain bytes");
     }
@@ -87,7 +89,7 @@ final class FakeLease implements BlockLease {
     if (script.isThrowing) {
       throw new IllegalStateException("scripted");
     }
-    return !script.isCold || isLoaded;
+    return !script.isCold;
   }
 
   @Override
@@ -96,20 +98,29 @@ final class FakeLease implements BlockLease {
   }
 
   @Override
-  public CompletableFuture<Void> load(int offset, int length) {
+  public CompletableFuture<Loaded> load(
+      int offset, int length, boolean isVerified, ByteBudget.@Nullable Loan loan) {
     requireOpen();
     script.loadAsked.countDown();
-    script.isDropped = false;
-    if (script.isLoadThrowing) {
-      throw new IllegalStateException("scripted");
-    }
-    return script.loading.thenRun(() -> isLoaded = true);
+    return script.loading.thenCompose(
+        _ -> {
+          if (script.isCorrupt || script.isHeaderCorrupt) {
+            return CompletableFuture.failedFuture(corrupt());
+          }
+          int bytes = Math.min(length, script.loadBytes);
+          script.readBytes.addAndGet(bytes);
+          buffers.incrementAndGet();
+          return CompletableFuture.completedFuture(
+              new Loaded(
+                  ByteBuffer.allocateDirect(bytes).put(0, script.content, offset, bytes),
+                  buffers::decrementAndGet));
+        });
   }
 
   @Override
   public void checksums(int firstCell, int cells, ByteBuffer target) throws IOException {
     requireOpen();
-    script.whenVerified.run();
+
     if (script.isHeaderCorrupt) {
       throw corrupt();
     }
@@ -124,7 +135,7 @@ final class FakeLease implements BlockLease {
   @Override
   public void readVerified(int offset, ByteBuffer target) throws IOException {
     requireOpen();
-    script.whenRead.run();
+
     if (script.isCorrupt) {
       throw corrupt();
     }
@@ -134,9 +145,10 @@ final class FakeLease implements BlockLease {
   @Override
   public boolean readNonBlocking(int offset, ByteBuffer target, boolean isVerified)
       throws IOException {
-    if (!isInPageCache(offset, target.remaining()) || script.isDropped) {
+    if (!isInPageCache(offset, target.remaining())) {
       return false;
     }
+    script.readBytes.addAndGet(target.remaining());
     if (isVerified || script.isPacked) {
       readVerified(offset, target);
       return true;

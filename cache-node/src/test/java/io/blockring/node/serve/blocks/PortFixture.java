@@ -44,7 +44,7 @@ final class PortFixture implements AutoCloseable {
     blocks = new FakeBlocks(folder);
     port =
         new BlockPort(
-            change.apply(settings(4096, 60_000, 30_000, 30_000, 1)),
+            change.apply(settings(4096, 60_000, 30_000, 30_000)),
             admission,
             blocks,
             () -> "ring-a",
@@ -55,23 +55,17 @@ final class PortFixture implements AutoCloseable {
   }
 
   static BlockPortSettings settings(
-      int connections, int idleMillis, int headMillis, int stallMillis, int verifyQueue) {
+      int connections, int idleMillis, int headMillis, int stallMillis) {
     return settings(
         connections,
         idleMillis,
         headMillis,
         stallMillis,
-        verifyQueue,
         BlockPortSettings.defaults().permitTimeout());
   }
 
   static BlockPortSettings settings(
-      int connections,
-      int idleMillis,
-      int headMillis,
-      int stallMillis,
-      int verifyQueue,
-      Duration permitTimeout) {
+      int connections, int idleMillis, int headMillis, int stallMillis, Duration permitTimeout) {
     BlockPortSettings defaults = BlockPortSettings.defaults();
     return new BlockPortSettings(
         1,
@@ -80,8 +74,6 @@ final class PortFixture implements AutoCloseable {
         Duration.ofMillis(headMillis),
         Duration.ofMillis(stallMillis),
         permitTimeout,
-        1,
-        verifyQueue,
         Duration.ofSeconds(2),
         defaults.hostNames());
   }
@@ -131,6 +123,7 @@ final class PortFixture implements AutoCloseable {
         "every lease closed",
         () -> blocks.leases.stream().allMatch(lease -> lease.closings.get() > 0));
     assertThat(blocks.leases).allSatisfy(lease -> assertThat(lease.closings).hasValue(1));
+    assertThat(blocks.leases).allSatisfy(lease -> assertThat(lease.buffers).hasValue(0));
     for (FakeFilling filling : blocks.running.values()) {
       eventually("every filling closed", () -> filling.closings.get() >= filling.openings.get());
       assertThat(filling.closings).hasValue(filling.openings.get());

@@ -24,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -87,30 +86,6 @@ class SendQueueTest {
       assertThat(other.getInputStream().readNBytes(12)).asString().startsWith("HTTP/1.1 20");
     }
     awaitQueued(owner, 1);
-  }
-
-  @Test
-  void plain_readers_at_one_address_leave_room_in_the_queue_of_the_verifier() throws Exception {
-    PortFixture owner =
-        new PortFixture(
-            folder, _ -> PortFixture.settings(100, HOUR_MILLIS, HOUR_MILLIS, HOUR_MILLIS, 7), true);
-    ports.add(owner);
-    CompletableFuture<Void> gate = new CompletableFuture<>();
-    owner.blocks.store(FILE, 0).whenRead = gate::join;
-    try {
-      for (int i = 0; i < 10; i++) {
-        ask(owner, BlockWire.DEADLINE + ": 600000");
-      }
-      PortFixture.eventually("3 are refused", () -> owner.port.counters().shed.sum() == 3);
-
-      try (Socket other = askFromAnotherAddress(owner)) {
-        PortFixture.eventually("it has arrived", () -> owner.blocks.leases.size() == 11);
-        gate.complete(null);
-        assertThat(other.getInputStream().readNBytes(12)).asString().startsWith("HTTP/1.1 20");
-      }
-    } finally {
-      gate.complete(null);
-    }
   }
 
   private static Socket askFromAnotherAddress(PortFixture owner) throws IOException {
@@ -237,7 +212,7 @@ class SendQueueTest {
     ports.add(
         new PortFixture(
             Files.createDirectory(folder.resolve("port-" + ports.size())),
-            _ -> PortFixture.settings(100, HOUR_MILLIS, HOUR_MILLIS, HOUR_MILLIS, 1, permitTimeout),
+            _ -> PortFixture.settings(100, HOUR_MILLIS, HOUR_MILLIS, HOUR_MILLIS, permitTimeout),
             true));
     return ports.getLast();
   }
