@@ -70,6 +70,7 @@
     <!-- Tests -->
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.6</assertj.version>
+    <async-profiler.version>4.1</async-profiler.version>
     <jmh.version>1.37</jmh.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <playwright.version>1.62.0</playwright.version>

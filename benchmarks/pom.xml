@@ -15,6 +15,7 @@
     <dependency><groupId>io.blockring</groupId><artifactId>demo</artifactId></dependency>
     <dependency><groupId>io.blockring</groupId><artifactId>cache-mount</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
+    <dependency><groupId>tools.profiler</groupId><artifactId>async-profiler</artifactId><version>${async-profiler.version}</version><scope>runtime</scope></dependency>
   </dependencies>
 
 </project>

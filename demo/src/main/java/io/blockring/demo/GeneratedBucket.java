@@ -7,9 +7,9 @@ import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
-import java.net.Socket;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -114,7 +114,7 @@ public final class GeneratedBucket implements CountedBucket {
   private final NavigableMap<String, SampleFile> files =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
   private final TrafficCounter traffic = new TrafficCounter();
-  private final InetAddress address;
+  private final InetAddress address = InetAddress.getLoopbackAddress();
   private final LoopbackServer server;
   private volatile Bodies bodies = this::body;
   private volatile Contents contents = key -> files.tailMap(key, true).values().iterator();
@@ -126,12 +126,12 @@ public final class GeneratedBucket implements CountedBucket {
   /** Gives each body its limit, or null for none. */
   private volatile Supplier<@Nullable TokenBucket> limits = () -> null;
 
-  private GeneratedBucket(String name, Collection<SampleFile> files, InetAddress address)
-      throws IOException {
+  private GeneratedBucket(String name, Collection<SampleFile> files) throws IOException {
     this.name = name;
-    this.address = address;
     files.forEach(this::put);
-    this.server = LoopbackServer.start(address, 0, this::serve);
+    this.server =
+        LoopbackServer.start(
+            address, 0, reader -> serve(reader.getInputStream(), reader.getOutputStream()));
   }
 
   /**
@@ -141,12 +141,7 @@ public final class GeneratedBucket implements CountedBucket {
    */
   public static GeneratedBucket start(String name, Collection<SampleFile> files)
       throws IOException {
-    return new GeneratedBucket(name, files, InetAddress.getLoopbackAddress());
-  }
-
-  /** Listens on a free port of an IPv4 address in a private network namespace, without objects. */
-  public static GeneratedBucket start(String name, InetAddress address) throws IOException {
-    return new GeneratedBucket(name, List.of(), address);
+    return new GeneratedBucket(name, files);
   }
 
   /** Lets these send, pace and count each later body. */
@@ -232,9 +227,10 @@ public final class GeneratedBucket implements CountedBucket {
     server.close();
   }
 
-  private void serve(Socket reader) throws IOException {
-    HttpInput in = new HttpInput(reader.getInputStream());
-    OutputStream out = new BufferedOutputStream(reader.getOutputStream(), 2 * PIECE_BYTES);
+  /** Answers the requests of one connection, which another server may have accepted. */
+  public void serve(InputStream requests, OutputStream answers) throws IOException {
+    HttpInput in = new HttpInput(requests);
+    OutputStream out = new BufferedOutputStream(answers, 2 * PIECE_BYTES);
     for (HttpHead head = in.head(); head != null; head = in.head()) {
       try {
         answer(head, in, out);

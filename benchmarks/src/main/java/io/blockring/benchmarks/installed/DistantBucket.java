@@ -1,24 +1,34 @@
 package io.blockring.benchmarks.installed;
 
+import io.blockring.client.credentials.CertificateAuthority;
+import io.blockring.client.credentials.Role;
 import io.blockring.demo.CountedWrites;
 import io.blockring.demo.GeneratedBucket;
+import io.blockring.demo.LoopbackServer;
 import io.blockring.demo.SampleFile;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /**
- * A bucket that answers after 40 ms and sends or takes 90 MB/s a stream, as Amazon's S3 does. All
- * objects repeat one array of random bytes, so that the bucket leaves the processors to its
- * readers.
+ * A bucket that speaks HTTPS, answers after 40 ms and sends or takes 90 MB/s a stream, as Amazon's
+ * S3 does. All objects repeat one array of random bytes, so that the bucket leaves the processors
+ * to its readers.
  */
 final class DistantBucket implements AutoCloseable {
   static final String NAME = "bucket";
@@ -37,28 +47,59 @@ final class DistantBucket implements AutoCloseable {
   private record Block(String key, long index) {}
 
   private final GeneratedBucket bucket;
+  private final Path ca;
+  private final LoopbackServer server;
   private final CountedWrites writes;
   private final byte[] content = new byte[PERIOD_BYTES];
   private final LongAdder sent = new LongAdder();
   private final Map<Thread, Block> trickling = new ConcurrentHashMap<>();
   private volatile long trickleFrom = Long.MAX_VALUE;
 
-  DistantBucket() throws IOException {
+  /** Makes an authority and its own certificate in a folder. */
+  DistantBucket(Path folder) throws IOException {
     new SplittableRandom(1).nextBytes(content);
-    bucket = GeneratedBucket.start(NAME, InetAddress.getByName(ADDRESS));
+    bucket = GeneratedBucket.start(NAME, List.of());
     bucket.answerAfter(DELAY);
     bucket.sendBodies(this::send);
     writes = new CountedWrites(bucket, DELAY, BYTES_PER_SECOND);
+    CertificateAuthority authority = new CertificateAuthority(folder);
+    ca = authority.init(Instant.now().plus(Duration.ofDays(3)));
+    Path own =
+        authority.issue(
+            Role.MEMBER, NAME, List.of(ADDRESS), Instant.now().plus(Duration.ofDays(2)));
+    SslContext tls =
+        SslContextBuilder.forServer(own.toFile(), authority.key(NAME).toFile())
+            .sslProvider(SslProvider.OPENSSL)
+            .build();
+    server =
+        LoopbackServer.start(
+            InetAddress.getByName(ADDRESS),
+            0,
+            socket -> {
+              try (TlsStreams streams = new TlsStreams(tls, socket)) {
+                bucket.serve(streams.input(), streams.output());
+              }
+            });
   }
 
   URI endpoint() {
-    return bucket.endpoint();
+    return URI.create("https://" + ADDRESS + ":" + server.port());
+  }
+
+  /** The certificate that its clients must trust. */
+  Path ca() {
+    return ca;
   }
 
   /** Adds an object, and returns its key. */
   String put(String key, long bytes) {
     bucket.put(SampleFile.ofBytes(key, bytes, 1));
     return key;
+  }
+
+  /** Adds objects whose keys end with their numbers, and returns the keys. */
+  List<String> put(String prefix, int count, long bytes) {
+    return IntStream.range(0, count).mapToObj(i -> put(prefix + i, bytes)).toList();
   }
 
   /** Returns the CRC32C of the first bytes of any object. */
@@ -134,6 +175,7 @@ final class DistantBucket implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    server.close();
     bucket.close();
   }
 }

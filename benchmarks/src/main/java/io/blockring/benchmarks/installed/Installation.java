@@ -29,12 +29,13 @@ record Installation(Path folder, List<Server> servers) implements AutoCloseable 
     Path config = folder.resolve("config");
     Programs.run(
         ("%s init --no-check --dir=%s --bucket=s3://%s --endpoint=%s --path-style --region=us-east-1"
-                + " --bucket-key=%s --disks=%s %s")
+                + " --bucket-ca=%s --bucket-key=%s --disks=%s %s")
             .formatted(
                 launcher,
                 config,
                 DistantBucket.NAME,
                 bucket.endpoint(),
+                bucket.ca(),
                 key,
                 disks,
                 members.length == 0 ? "" : "--members=" + String.join(",", members))
@@ -49,6 +50,11 @@ record Installation(Path folder, List<Server> servers) implements AutoCloseable 
   /** The server on which the readers run. */
   Server first() {
     return servers.getFirst();
+  }
+
+  /** Brings a folder of the bucket into the running nodes. */
+  void warm(String prefix) throws IOException {
+    first().run(first().cachectl("warmup /models/" + prefix + " --wait"));
   }
 
   /** Stops all programs, and starts the nodes. Returns them when each sees all the others. */

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * One server: a mount namespace with the folders of an installation, and in a fleet also a network
@@ -135,7 +136,12 @@ final class Server implements AutoCloseable {
   }
 
   /** A program that serves a directory, which this process reaches under that path. */
-  record Mount(String name, Process process, Path directory) {}
+  record Mount(String name, Process process, Path directory) {
+    /** Returns the nodes behind this mount, and its own program. */
+    List<Process> with(List<Process> nodes) {
+      return Stream.concat(nodes.stream(), Stream.of(process)).toList();
+    }
+  }
 
   /** Mounts the volume with the options of {@code init}. */
   Mount mount(String javaOptions) throws IOException, InterruptedException {

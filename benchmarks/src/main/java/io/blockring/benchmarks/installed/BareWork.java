@@ -1,0 +1,143 @@
+package io.blockring.benchmarks.installed;
+
+import static io.blockring.benchmarks.installed.Bench.GIB;
+
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.CRC32C;
+
+/**
+ * The probe: what any Java program must do to move 1 GiB between a disk and a TLS connection. It
+ * uses none of the product's code, so it stays the same from release to release.
+ */
+public final class BareWork {
+  static final String READY = "ready";
+
+  private static final int CELL_BYTES = 4 << 10;
+  private static final int BLOCK_BYTES = 4 << 20;
+  private static final int PART_BYTES = 16 << 20;
+  private static final int FILL_STREAMS = 26;
+  private static final int SAVE_STREAMS = 16;
+
+  private final List<BareConnection> connections = new ArrayList<>();
+  private final List<ByteBuffer> buffers = new ArrayList<>();
+  private final int[] checksums = new int[(int) (GIB / CELL_BYTES)];
+  private final ExecutorService disk =
+      Executors.newFixedThreadPool(2, Thread.ofPlatform().daemon().factory());
+  private final FileChannel file;
+
+  private BareWork(Path ca, URI bucket, FileChannel file) throws IOException, InterruptedException {
+    this.file = file;
+    var loop =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("loop", true), EpollIoHandler.newFactory());
+    SslContext tls =
+        SslContextBuilder.forClient()
+            .sslProvider(SslProvider.OPENSSL)
+            .trustManager(ca.toFile())
+            .build();
+    for (int stream = 0; stream < FILL_STREAMS; stream++) {
+      connections.add(new BareConnection(loop, tls, bucket));
+      buffers.add(
+          Arena.global()
+              .allocate(stream < SAVE_STREAMS ? PART_BYTES : BLOCK_BYTES, CELL_BYTES)
+              .asByteBuffer());
+    }
+  }
+
+  /**
+   * Arguments: the bucket's authority, the URL of an object, the beginning of the parts' URLs, and
+   * a file. Each line of the input is {@code fill} or {@code save}.
+   */
+  public static void main(String[] arguments) throws Exception {
+    URI object = URI.create(arguments[1]);
+    try (FileChannel file =
+        FileChannel.open(
+            Path.of(arguments[3]),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE,
+            direct())) {
+      BareWork work = new BareWork(Path.of(arguments[0]), object, file);
+      for (String line = IO.readln(READY + "\n"); line != null; line = IO.readln(READY + "\n")) {
+        switch (line) {
+          case "fill" -> work.fill(object);
+          case "save" -> work.save(arguments[2]);
+          default -> throw new IllegalArgumentException("'" + line + "' is neither fill nor save");
+        }
+      }
+    }
+  }
+
+  /** Naming this option in the source draws a warning that cannot be suppressed. */
+  private static OpenOption direct() throws ReflectiveOperationException {
+    return (OpenOption)
+        Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+  }
+
+  /** Receives signed ranges, computes a CRC for each cell, and writes each block once. */
+  private void fill(URI object) throws IOException, InterruptedException {
+    AtomicLong next = new AtomicLong();
+    Together.run(
+        Thread.ofVirtual(),
+        FILL_STREAMS,
+        stream -> {
+          ByteBuffer block = buffers.get(stream);
+          for (long at = next.getAndAdd(BLOCK_BYTES); at < GIB; at = next.getAndAdd(BLOCK_BYTES)) {
+            long offset = at;
+            connections.get(stream).get(object, offset, block.clear().limit(BLOCK_BYTES));
+            expect(BLOCK_BYTES, disk.submit(() -> store(block.flip(), offset)).get());
+          }
+        });
+  }
+
+  private int store(ByteBuffer block, long offset) throws IOException {
+    CRC32C crc = new CRC32C();
+    ByteBuffer cell = block.duplicate();
+    for (int at = 0; at < block.limit(); at += CELL_BYTES) {
+      crc.reset();
+      crc.update(cell.limit(at + CELL_BYTES));
+      checksums[(int) ((offset + at) / CELL_BYTES)] = (int) crc.getValue();
+    }
+    return file.write(block, offset);
+  }
+
+  /** Reads what a fill wrote, and sends it in signed parts, each with its CRC. */
+  private void save(String parts) throws IOException, InterruptedException {
+    AtomicLong next = new AtomicLong();
+    Together.run(
+        Thread.ofVirtual(),
+        SAVE_STREAMS,
+        stream -> {
+          ByteBuffer part = buffers.get(stream);
+          for (long at = next.getAndAdd(PART_BYTES); at < GIB; at = next.getAndAdd(PART_BYTES)) {
+            long offset = at;
+            expect(PART_BYTES, disk.submit(() -> file.read(part.clear(), offset)).get());
+            connections.get(stream).put(URI.create(parts + offset), part.flip());
+          }
+        });
+  }
+
+  private static void expect(int bytes, int moved) throws IOException {
+    if (moved != bytes) {
+      throw new IOException("the disk moved " + moved + " bytes of " + bytes);
+    }
+  }
+}
