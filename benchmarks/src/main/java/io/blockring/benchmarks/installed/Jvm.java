@@ -2,6 +2,7 @@ package io.blockring.benchmarks.installed;
 
 import com.sun.tools.attach.AttachNotSupportedException;
 import com.sun.tools.attach.VirtualMachine;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +51,10 @@ record Jvm(ProcessHandle process) {
       try (var answer =
           (InputStream)
               machine.getClass().getMethod("executeJCmd", String.class).invoke(machine, line)) {
-        return new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+        // This stream overruns an array that it reads into at an offset, as readAllBytes does.
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        answer.transferTo(text);
+        return text.toString(StandardCharsets.UTF_8);
       } finally {
         machine.detach();
       }
