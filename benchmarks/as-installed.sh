@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A release with the settings that `cachectl init` writes, before a bucket that speaks HTTPS, answers after 40 ms and sends or takes 90 MB/s a stream.
-#   RELEASE=/opt/blockring benchmarks/as-installed.sh [--profile[=FOLDER]] [ROW…]     all rows by default: about 25 minutes
+#   RELEASE=/opt/blockring benchmarks/as-installed.sh [--profile[=FOLDER]] [ROW…]     all rows by default: about half an hour
 #     flight   blocks in flight over a trickling bucket, for one GET, a mount's reader and a warm-up; the JVMs are told of 128 cores and 2 TB
 #     stop     bytes fetched for a reader of a mount, or of the Java client, that stops early; the client is the source tree's
 #     cold     one cold stream through a mount on one machine, beside s3fs and, if it is installed, JuiceFS

@@ -32,7 +32,7 @@ record BusyRow(Bench bench, Duration length) {
       fleet.warm("busy");
       Server.Mount mount = server.mount("");
       Process job = startJob(server, keys);
-      // The mount's first process only supervises its daemon.
+      // Where a mount has a supervisor, the daemon that reads is its child.
       Blames ofMount = Blames.start(Jvm.of(List.of(mount.process())).getLast());
       Blames ofJob = Blames.start(new Jvm(job.toHandle()));
       List<Process> spinners = occupyProcessors(server, nodes);
