@@ -35,6 +35,9 @@ public final class DataSetBenchmark {
         inOneCluster(release, setup, files, chosen);
       }
     }
+    if (chosen.contains("small")) {
+      SmallFolders.run(folder.resolve("small"), setup, files / 5);
+    }
     if (chosen.contains("many")) {
       ManyNames.run(folder.resolve("many"), setup, names, files);
     }
