@@ -64,6 +64,11 @@ public final class BudgetedOrigin implements Origin {
   }
 
   @Override
+  public boolean listsTreesCheaply() {
+    return origin.listsTreesCheaply();
+  }
+
+  @Override
   public ListPage list(
       String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {

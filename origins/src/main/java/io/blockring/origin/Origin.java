@@ -70,6 +70,14 @@ public interface Origin extends AutoCloseable {
       throws OriginException;
 
   /**
+   * Whether a page without a delimiter costs one request, wherever it starts and however many
+   * folders it crosses.
+   */
+  default boolean listsTreesCheaply() {
+    return false;
+  }
+
+  /**
    * The MD5 of the current object, if the origin knows it. S3 keeps it as the ETag of an object
    * that was uploaded in one piece and is not encrypted with a customer's key.
    *

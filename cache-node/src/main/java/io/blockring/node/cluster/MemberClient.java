@@ -1,5 +1,7 @@
 package io.blockring.node.cluster;
 
+import io.blockring.wire.v1.SweepReply;
+import io.blockring.wire.v1.SweepRequest;
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
@@ -214,6 +216,12 @@ public final class MemberClient extends ControlClient {
             .build();
     return callWatched(
         node, scope, (stub, reply) -> stub.fetchFirst(scoped, reply), FirstReply::getIsWorking);
+  }
+
+  /** Tells the owner of a folder's parent that the folder needs a check. */
+  public SweepReply sweep(ControlAddress node, SweepRequest request, ReadScope scope)
+      throws ControlException {
+    return callWatched(node, scope, (stub, reply) -> stub.sweep(request, reply), SweepReply::getIsWorking);
   }
 
   /**

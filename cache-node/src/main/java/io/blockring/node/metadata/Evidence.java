@@ -94,6 +94,12 @@ final class Evidence {
         .toList();
   }
 
+  /** Whether a listing can confirm a fact. Without a strong ETag, it cannot confirm a version. */
+  static boolean isConfirmedByListing(Fact fact) {
+    ListPage.Entry entry = fact.entry();
+    return entry == null || entry.isPrefix() || entry.identity() != null;
+  }
+
   /** Collects facts about names of any folders. */
   static final class Facts {
     private final Map<Folder, List<Fact>> byFolder = new HashMap<>();

@@ -56,6 +56,7 @@ public final class MetadataCache implements AutoCloseable {
   public final Quorum quorum;
   public final Leases leases;
   public final Resolver resolver;
+  public final Sweeps sweeps;
 
   /** This node's own readers ask here. */
   public final MetadataClient client;
@@ -105,9 +106,10 @@ public final class MetadataCache implements AutoCloseable {
     renewals = client.newRenewalTask();
     marked = new MarkedKeys(store, pages, leases, quorum, clock);
     OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
-    refresher = new Refresher(pages, lookups, clock, counters);
+    sweeps = new Sweeps(volumes, pages, clock, control, members.calls());
+    refresher = new Refresher(pages, lookups, sweeps, clock, counters);
     Resolver.Rules rules = new Resolver.Rules(volumes, freshness, marked, quorum, leases);
-    resolver = new Resolver(pages, lookups, refresher, rules, clock, counters);
+    resolver = new Resolver(pages, lookups, sweeps, refresher, rules, clock, counters);
     listings = new Listings(volumes, client, pages, clock);
     notes = new Notes(pages, members.calls(), this::ask, clock);
     members.cluster().onChange(this::follow);

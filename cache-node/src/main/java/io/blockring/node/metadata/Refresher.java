@@ -1,19 +1,18 @@
 package io.blockring.node.metadata;
 
+import io.blockring.wire.v1.SweepReply;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.TokenBucket;
-import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.KeyOrder;
-import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -37,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Checks the names that are in use again before they expire, so that no reader waits. Pages in
  * which several names are used are listed, up to 1,000 names with one request. A single name gets a
  * request of its own. A name counts as in use only if it is used again well after its last check,
- * so a key that is read now and then causes nothing here. Safe for many threads.
+ * so a key that is read now and then causes nothing here. A small folder is first left to {@link Sweeps}. Safe for many threads.
  *
  * <p>Shuffled readers reach a page by chance, and may miss it for a whole period. So pages that
  * were worth a listing are listed a few more times, whether they are used or not. Among many such
@@ -81,7 +80,6 @@ final class Refresher implements AutoCloseable {
     private final Map<String, Long> singles = new HashMap<>();
 
     private int namesInCopies;
-    private boolean needsListing;
     private int idleListingsLeft;
     private boolean wasBusy;
 
@@ -90,6 +88,9 @@ final class Refresher implements AutoCloseable {
 
     /** The shortest freshness of the names in use. */
     private long freshness = Validity.IMMUTABLE;
+
+    /** The freshness of the listing, if that is in use. */
+    private long listingFreshness = Validity.IMMUTABLE;
 
     private long dueAt = Long.MAX_VALUE;
 
@@ -123,7 +124,7 @@ final class Refresher implements AutoCloseable {
     boolean isWorthListing() {
       boolean isKnown = listedAt != 0 || size >= NAMES_FOR_BLIND_LISTING;
       int enough = isKnown ? NAMES_FOR_LISTING : NAMES_FOR_BLIND_LISTING;
-      return needsListing || isInDataSet || idleListingsLeft > 0 || namesUsed() >= enough;
+      return listingFreshness < Validity.IMMUTABLE || isInDataSet || idleListingsLeft > 0 || namesUsed() >= enough;
     }
   }
 
@@ -132,6 +133,7 @@ final class Refresher implements AutoCloseable {
 
   private final OwnedPages pages;
   private final OriginLookups lookups;
+  private final Sweeps sweeps;
   private final EvidenceClock clock;
   private final MetadataCounters counters;
   private final PeriodicTask task = PeriodicTask.onVirtualThread("refresher", TICK, this::step);
@@ -156,9 +158,10 @@ final class Refresher implements AutoCloseable {
   private int count;
 
   Refresher(
-      OwnedPages pages, OriginLookups lookups, EvidenceClock clock, MetadataCounters counters) {
+      OwnedPages pages, OriginLookups lookups, Sweeps sweeps, EvidenceClock clock, MetadataCounters counters) {
     this.pages = pages;
     this.lookups = lookups;
+ this.sweeps = sweeps;
     this.clock = clock;
     this.counters = counters;
   }
@@ -228,7 +231,7 @@ final class Refresher implements AutoCloseable {
     use.count(used);
     String name = used.name();
     if (name == null) {
-      use.needsListing = true;
+      use.listingFreshness = used.freshness();
     } else if (used.left() > 0 && use.names.contains(name)) {
       use.singles.put(name, dueAt);
     }
@@ -264,7 +267,7 @@ final class Refresher implements AutoCloseable {
                       () -> rates.getOrDefault(name, 1), Duration.ofSeconds(1), clock::nanoTime));
       if (volume.health().outage() == null && budget.tryTake(1) == 0) {
         begin(check);
-        threads.submit(() -> run(check));
+        threads.submit(() -> run(check, budget));
       } else if (volume.health().outage() == null && isExpired(check.due())) {
         counters.noteOverBudget("/" + volume.name() + "/" + check.due().range.folder().prefix());
       }
@@ -358,7 +361,8 @@ final class Refresher implements AutoCloseable {
     count = uses.values().stream().mapToInt(Map::size).sum();
   }
 
-  private void run(Check check) {
+  /** The check has taken one request from the budget, and pays for what it really causes. */
+  private void run(Check check, TokenBucket budget) {
     Use due = check.due();
     Volume volume = due.volume;
     ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, TIMEOUT);
@@ -366,7 +370,14 @@ final class Refresher implements AutoCloseable {
     try {
       String position = name != null ? name : Folder.justAfter(due.range.after());
       Page known = pages.readStored(due.range, position, "", 1).getFirst();
+      if (known.listed().sent() == due.listedAt) {
+        SweepReply sweep = sweeps.ask(volume, known.folder(), Math.min(due.freshness, due.listingFreshness), scope);
+        budget.take(sweep.getRequests());
+        counters.checks.add(sweep.getRequests());
+        known = pages.readStored(due.range, position, "", 1).getFirst();
+      }
       boolean isListedMeanwhile = known.listed().sent() != due.listedAt;
+      budget.giveBack(isListedMeanwhile ? 1 : 0);
       if (name == null) {
         if (!isListedMeanwhile) {
           list(check.run(), known, scope);
@@ -405,7 +416,7 @@ final class Refresher implements AutoCloseable {
           lookups.listing(
               volume, known, new Shard(folder, after, through), folder.prefix(), maxNames, scope);
       Page page = listed.page();
-      if (!listed.checksInBulk() || (page.size() > 0 && !confirms(page.fact(0)))) {
+      if (!listed.checksInBulk() || (page.size() > 0 && !Evidence.isConfirmedByListing(page.fact(0)))) {
         singly.put(run.getFirst().range.folder(), true);
       }
       after = page.through();
@@ -466,12 +477,6 @@ final class Refresher implements AutoCloseable {
       }
     }
     return all;
-  }
-
-  /** Whether a listing can confirm a fact. Without a strong ETag, it cannot confirm a version. */
-  private static boolean confirms(Fact fact) {
-    ListPage.Entry entry = fact.entry();
-    return entry == null || entry.isPrefix() || entry.identity() != null;
   }
 
   @Override

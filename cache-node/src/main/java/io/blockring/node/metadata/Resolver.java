@@ -67,6 +67,7 @@ public final class Resolver {
 
   private final OwnedPages pages;
   private final OriginLookups lookups;
+  private final Sweeps sweeps;
   private final Refresher refresher;
   private final Rules rules;
   private final EvidenceClock clock;
@@ -75,13 +76,14 @@ public final class Resolver {
 
   Resolver(
       OwnedPages pages,
-      OriginLookups lookups,
+      OriginLookups lookups, Sweeps sweeps,
       Refresher refresher,
       Rules rules,
       EvidenceClock clock,
       MetadataCounters counters) {
     this.pages = pages;
     this.lookups = lookups;
+ this.sweeps = sweeps;
     this.refresher = refresher;
     this.rules = rules;
     this.clock = clock;
@@ -326,10 +328,15 @@ public final class Resolver {
     }
 
     private boolean isFresh(Known known) {
+      return left(known) > 0;
+    }
+
+    /** The result is negative only if nothing but its age speaks against what is known. */
+    private long left(Known known) {
       Page page = known.first();
       return isListing
-          ? known.validity().leftOfListing(page) > 0
-          : known.validity().left(page, page.fact(name), needsDetails) > 0;
+          ? known.validity().leftOfListing(page)
+          : known.validity().left(page, page.fact(name), needsDetails);
     }
 
     private PageReply fresh(Known known) {
@@ -439,7 +446,7 @@ public final class Resolver {
           new FutureTask<>(
               () -> {
                 // Another request may have ended since the caller looked.
-                boolean isAnswered = mayJoin && !isFresh(before) && isFresh(known());
+                boolean isAnswered = mayJoin && !isFresh(before) && (isFresh(known()) || isFreshAfterSweep(before));
                 return new Outcome(isAnswered ? null : ask(before, isFirst), null);
               });
       Subject subject = new Subject(folder, name, isListing ? request.getPrefix() : null, maxNames);
@@ -454,6 +461,24 @@ public final class Resolver {
         Thread.ofVirtual().name("resolve-" + scope.traceId()).start(run);
       }
       return running;
+    }
+
+    /** A missing key causes no sweep, which would hide it for longer from those who poll. */
+    private boolean isFreshAfterSweep(Known before) {
+      Fact fact = before.first().fact(name);
+      boolean exists = isListing || (fact != null && fact.entry() != null);
+      if (!exists || left(before) == 0 || !scope.trafficClass().isForReader()) {
+        return false;
+      }
+      Validity validity = before.validity();
+      long freshness = isListing ? validity.listingFreshness() : validity.freshness(name);
+      long now = System.nanoTime();
+      long waitNanos = (scope.deadlineNanos() - now) / 4; // The rest is for a request of its own.
+      if (!sweeps.ask(volume, folder, freshness, scope.until(now + waitNanos)).getIsSwept()) {
+        return false;
+      }
+      Known known = known();
+      return isFresh(known) && !mayBeGone(known);
     }
 
     private Page ask(Known before, boolean isFirst) throws OriginException {

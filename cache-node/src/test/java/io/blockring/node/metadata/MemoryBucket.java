@@ -31,6 +31,7 @@ final class MemoryBucket implements Origin {
   volatile @Nullable Kind refusal;
 
   volatile boolean deniesListing;
+  volatile boolean listsTreesCheaply = true;
   volatile boolean hasVersionIds;
 
   /** The next request runs this before it looks at the objects, or after it has. */
@@ -86,6 +87,11 @@ final class MemoryBucket implements Origin {
   public Body getRange(
       String key, Identity identity, long size, long offset, int length, long deadlineNanos) {
     throw new UnsupportedOperationException();
+  }
+
+  @Override
+  public boolean listsTreesCheaply() {
+    return listsTreesCheaply;
   }
 
   @Override

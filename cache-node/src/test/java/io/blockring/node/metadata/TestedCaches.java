@@ -235,7 +235,7 @@ final class TestedCaches implements AutoCloseable {
 
     /** No member reaches its names, and it gets no vote. Mounts still reach it. */
     void cutOff() {
-      refused = Set.of("MarkWrite", "GetVote", "Fence", "OfferPages", "FetchFirst");
+      refused = Set.of("MarkWrite", "GetVote", "Fence", "OfferPages", "FetchFirst", "Sweep");
     }
 
     private <Q, R> ServerCall.Listener<Q> unlessRefused(

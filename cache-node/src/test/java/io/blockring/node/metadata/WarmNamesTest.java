@@ -38,6 +38,7 @@ class WarmNamesTest {
   private void start(int nodes, String... settings) throws Exception {
     caches = new TestedCaches(folder, settings).add(nodes);
     bucket = caches.bucket;
+    bucket.listsTreesCheaply = false; // SweepsTest counts what sweeps save.
   }
 
   @AfterEach

@@ -183,6 +183,11 @@ final class CloudOrigin implements Origin {
   }
 
   @Override
+  public boolean listsTreesCheaply() {
+    return listings.canSeek();
+  }
+
+  @Override
   public ListPage list(
       String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {

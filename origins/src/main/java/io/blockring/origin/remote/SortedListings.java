@@ -76,6 +76,11 @@ public final class SortedListings {
     this.windowNames = windowNames;
   }
 
+  /** Whether a page can begin at any name without a scan, as far as the answers have shown. */
+  public boolean canSeek() {
+    return source.canSeek() && !isUnordered;
+  }
+
   /** Returns one page, see {@link io.blockring.origin.Origin#list}. */
   public ListPage page(Query query, int maxKeys, long deadlineNanos) throws OriginException {
     if (!isUnordered || query.wantsAnyName()) {

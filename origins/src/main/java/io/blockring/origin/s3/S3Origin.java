@@ -265,6 +265,11 @@ public final class S3Origin implements Origin {
   }
 
   @Override
+  public boolean listsTreesCheaply() {
+    return listings.canSeek();
+  }
+
+  @Override
   public ListPage list(
       String listPrefix,
       String delimiter,

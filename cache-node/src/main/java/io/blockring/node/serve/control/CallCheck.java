@@ -1,5 +1,6 @@
 package io.blockring.node.serve.control;
 
+import io.blockring.wire.v1.SweepReply;
 import com.google.protobuf.Message;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.cluster.WriteClient;
@@ -83,7 +84,8 @@ final class CallCheck implements ServerInterceptor {
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
           LIST,
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
-          NamesGrpc.getAskOriginMethod().getFullMethodName());
+          NamesGrpc.getSweepMethod().getFullMethodName(),
+NamesGrpc.getAskOriginMethod().getFullMethodName());
 
   /** The callers of these methods give up on a node that sends no keep-alives. */
   private static final Map<String, Message> KEEP_ALIVES =
@@ -94,6 +96,7 @@ final class CallCheck implements ServerInterceptor {
           OfferReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
           FirstReply.newBuilder().setIsWorking(true).build(),
+NamesGrpc.getSweepMethod().getFullMethodName(),SweepReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getAskOriginMethod().getFullMethodName(),
           OriginAnswer.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getMarkWriteMethod().getFullMethodName(),

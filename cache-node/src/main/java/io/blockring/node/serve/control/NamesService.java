@@ -1,5 +1,7 @@
 package io.blockring.node.serve.control;
 
+import io.blockring.wire.v1.SweepReply;
+import io.blockring.wire.v1.SweepRequest;
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.ObjectName;
@@ -171,6 +173,14 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
                 request.hasListed() ? ControlWire.version(request.getListed()) : null,
                 ControlService.scope(
                     request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis())));
+  }
+
+  @Override
+  public void sweep(SweepRequest request, StreamObserver<SweepReply> reply) {
+    answerWithKeepAlives(reply, () -> {
+          checked(request.getFolder());
+return metadata.sweeps.answer(request);
+        });
   }
 
   @Override
