@@ -57,6 +57,7 @@ record S3Connection(
     overrides.addExecutionInterceptor(new PathTraversalGuard());
     overrides.addExecutionInterceptor(clock);
     overrides.addExecutionInterceptor(new BucketDetails.XmlCapture());
+    overrides.addExecutionInterceptor(new ListingReader());
     if (settings.options().flag("requesterPays")) {
       overrides.putHeader("x-amz-request-payer", "requester");
     }

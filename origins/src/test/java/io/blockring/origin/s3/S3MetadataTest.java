@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
@@ -275,6 +276,29 @@ class S3MetadataTest extends ScriptedBucketTests {
     origin.close();
 
     assertFails(Kind.UNAVAILABLE, () -> getRange(0, 5000), "dir/key");
+  }
+
+  @Test
+  void a_listing_is_read_past_unknown_fields_and_never_in_part() throws Exception {
+    String page =
+        """
+        <ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">
+          <Prefix>prod/</Prefix>
+          <Contents>
+            <Key>prod/a+%2520</Key><Size>7</Size><Owner><Key>other</Key><ID/></Owner>
+            <ETag>&quot;e&#34;</ETag><LastModified>1970-01-01T00:00:01.002Z</LastModified>
+            <StorageClass>COLD</StorageClass>
+          </Contents>
+          <CommonPrefixes><Prefix><![CDATA[prod/b]]>%2F</Prefix></CommonPrefixes>
+          <EncodingType>url</EncodingType>
+        """;
+    bucket.then(ScriptedBucket.text(200, page + "</ListBucketResult>"));
+    bucket.then(ScriptedBucket.text(200, page));
+    assertThat(origin.list("", "/", null, 10, in(60_000)).entries())
+        .containsExactly(
+            new ListPage.Entry("a %20", false, 7, "\"e\"", 1_002, "COLD"),
+            new ListPage.Entry("b/", true, 0, "", 0));
+    assertFails(Kind.UNAVAILABLE, () -> origin.list("", "/", null, 10, in(60_000)));
   }
 
   @Test
