@@ -9,6 +9,7 @@
 #     warmup    a warm-up's requests in flight on modelled clusters; this row measures the source tree, not the release
 # FILES is 100000, NAMES 10000000, and PERIOD, the freshness in seconds, 30. `quick` makes them 10000, 1000000 and 10.
 # Sixteen readers read in shuffled order for three periods, and check every byte. The first period is not counted, except in "small" and "many".
+# At the S3 port, "folders" and "flat" are measured after one whole pass, in which the nodes make their local copies.
 # A reader of the mount drops each file from the page cache, so that the mount is asked every time. The nodes' health probes are not counted.
 # A read has "waited" for each GET and HEAD at the bucket, and for each wait for the origin that a node counted. If the nodes have no such
 # counter, each LIST counts instead. Readers that share one wait count once, so the reads of 40 ms or more are printed too.

@@ -51,6 +51,15 @@ final class Readers implements AutoCloseable {
     return reads.sum();
   }
 
+  /** Returns when as many reads have ended as there are files, or after a time. */
+  void awaitPass(Duration longest) throws InterruptedException {
+    long start = System.nanoTime();
+    while (reads() + failures.get() < order.size()
+        && System.nanoTime() - start < longest.toNanos()) {
+      Thread.sleep(Duration.ofMillis(10));
+    }
+  }
+
   /** Returns how many of them took at least as long as an answer of the bucket. */
   long slowReads() {
     return slowReads.sum();

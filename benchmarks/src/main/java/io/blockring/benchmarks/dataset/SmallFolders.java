@@ -8,7 +8,6 @@ import io.blockring.benchmarks.dataset.Release.Setup;
 import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.OriginTraffic;
 import java.nio.file.Path;
-import java.time.Duration;
 
 /** The row "small": one epoch over warm folders of four files, whose names have all expired. */
 final class SmallFolders {
@@ -28,17 +27,18 @@ final class SmallFolders {
         Thread.sleep(setup.period().multipliedBy(2));
         OriginTraffic before = bucket.traffic();
         long start = System.nanoTime();
-        long maxNanos = MAX_PERIODS * setup.period().toNanos();
         Readers readers = Readers.start(row, files, release.readers(port, bucket.name()));
         try (readers) {
-          while (readers.reads() < count && System.nanoTime() - start < maxNanos) {
-            Thread.sleep(Duration.ofMillis(10));
-          }
+          readers.awaitPass(setup.period().multipliedBy(MAX_PERIODS));
         }
         OriginTraffic asked = bucket.traffic().since(before);
         say(
             "%s: %,d reads of %,d files in %.1f s, %s",
-            row, readers.reads(), count, (System.nanoTime() - start) / 1e9, WarmSet.requests(asked));
+            row,
+            readers.reads(),
+            count,
+            (System.nanoTime() - start) / 1e9,
+            WarmSet.requests(asked));
         Goal.atMost(
             row + ": requests for each read", (double) asked.allRequests() / readers.reads(), 0.05);
       }

@@ -25,6 +25,7 @@ import java.util.function.Supplier;
 final class WarmSet {
   private static final String WAITS = "blockring_metadata_origin_waits_total";
   private static final int COUNTED_PERIODS = 2;
+  private static final Duration LONGEST_PASS = Duration.ofMinutes(10);
 
   /**
    * The counters at one moment, or their growth between two.
@@ -85,11 +86,15 @@ final class WarmSet {
     }
   }
 
-  /** Reads each set for a period, so that code is compiled and the nodes make local copies. */
+  /**
+   * Reads each set for a period, so that code is compiled. At the S3 port a whole pass comes first:
+   * it makes the local copies, and is several times slower than later ones with any freshness.
+   */
   void settle(Port port) throws InterruptedException {
     for (GeneratedBucket bucket : List.of(immutableBucket, ttlBucket)) {
       String row = bucket.name() + ", " + port + ", settling";
       try (Readers readers = Readers.start(row, files, release.readers(port, bucket.name()))) {
+        readers.awaitPass(port == Port.S3 ? LONGEST_PASS : Duration.ZERO);
         Thread.sleep(period);
         say("%s: %,d reads", row, readers.reads());
       }
