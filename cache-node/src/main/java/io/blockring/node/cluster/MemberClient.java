@@ -1,7 +1,5 @@
 package io.blockring.node.cluster;
 
-import io.blockring.wire.v1.SweepReply;
-import io.blockring.wire.v1.SweepRequest;
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
@@ -42,6 +40,8 @@ import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.SweepReply;
+import io.blockring.wire.v1.SweepRequest;
 import io.blockring.wire.v1.VoteReply;
 import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.Warmup;
@@ -221,7 +221,8 @@ public final class MemberClient extends ControlClient {
   /** Tells the owner of a folder's parent that the folder needs a check. */
   public SweepReply sweep(ControlAddress node, SweepRequest request, ReadScope scope)
       throws ControlException {
-    return callWatched(node, scope, (stub, reply) -> stub.sweep(request, reply), SweepReply::getIsWorking);
+    return callWatched(
+        node, scope, (stub, reply) -> stub.sweep(request, reply), SweepReply::getIsWorking);
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.blockring.node.metadata;
 
-import io.blockring.wire.v1.SweepReply;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -17,6 +16,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.Volume;
+import io.blockring.wire.v1.SweepReply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * Checks the names that are in use again before they expire, so that no reader waits. Pages in
  * which several names are used are listed, up to 1,000 names with one request. A single name gets a
  * request of its own. A name counts as in use only if it is used again well after its last check,
- * so a key that is read now and then causes nothing here. A small folder is first left to {@link Sweeps}. Safe for many threads.
+ * so a key that is read now and then causes nothing here. A small folder is first left to {@link
+ * Sweeps}. Safe for many threads.
  *
  * <p>Shuffled readers reach a page by chance, and may miss it for a whole period. So pages that
  * were worth a listing are listed a few more times, whether they are used or not. Among many such
@@ -124,7 +125,10 @@ final class Refresher implements AutoCloseable {
     boolean isWorthListing() {
       boolean isKnown = listedAt != 0 || size >= NAMES_FOR_BLIND_LISTING;
       int enough = isKnown ? NAMES_FOR_LISTING : NAMES_FOR_BLIND_LISTING;
-      return listingFreshness < Validity.IMMUTABLE || isInDataSet || idleListingsLeft > 0 || namesUsed() >= enough;
+      return listingFreshness < Validity.IMMUTABLE
+          || isInDataSet
+          || idleListingsLeft > 0
+          || namesUsed() >= enough;
     }
   }
 
@@ -158,10 +162,14 @@ final class Refresher implements AutoCloseable {
   private int count;
 
   Refresher(
-      OwnedPages pages, OriginLookups lookups, Sweeps sweeps, EvidenceClock clock, MetadataCounters counters) {
+      OwnedPages pages,
+      OriginLookups lookups,
+      Sweeps sweeps,
+      EvidenceClock clock,
+      MetadataCounters counters) {
     this.pages = pages;
     this.lookups = lookups;
- this.sweeps = sweeps;
+    this.sweeps = sweeps;
     this.clock = clock;
     this.counters = counters;
   }
@@ -371,7 +379,9 @@ final class Refresher implements AutoCloseable {
       String position = name != null ? name : Folder.justAfter(due.range.after());
       Page known = pages.readStored(due.range, position, "", 1).getFirst();
       if (known.listed().sent() == due.listedAt) {
-        SweepReply sweep = sweeps.ask(volume, known.folder(), Math.min(due.freshness, due.listingFreshness), scope);
+        SweepReply sweep =
+            sweeps.ask(
+                volume, known.folder(), Math.min(due.freshness, due.listingFreshness), scope);
         budget.take(sweep.getRequests());
         counters.checks.add(sweep.getRequests());
         known = pages.readStored(due.range, position, "", 1).getFirst();
@@ -416,7 +426,8 @@ final class Refresher implements AutoCloseable {
           lookups.listing(
               volume, known, new Shard(folder, after, through), folder.prefix(), maxNames, scope);
       Page page = listed.page();
-      if (!listed.checksInBulk() || (page.size() > 0 && !Evidence.isConfirmedByListing(page.fact(0)))) {
+      if (!listed.checksInBulk()
+          || (page.size() > 0 && !Evidence.isConfirmedByListing(page.fact(0)))) {
         singly.put(run.getFirst().range.folder(), true);
       }
       after = page.through();

@@ -76,14 +76,15 @@ public final class Resolver {
 
   Resolver(
       OwnedPages pages,
-      OriginLookups lookups, Sweeps sweeps,
+      OriginLookups lookups,
+      Sweeps sweeps,
       Refresher refresher,
       Rules rules,
       EvidenceClock clock,
       MetadataCounters counters) {
     this.pages = pages;
     this.lookups = lookups;
- this.sweeps = sweeps;
+    this.sweeps = sweeps;
     this.refresher = refresher;
     this.rules = rules;
     this.clock = clock;
@@ -446,7 +447,8 @@ public final class Resolver {
           new FutureTask<>(
               () -> {
                 // Another request may have ended since the caller looked.
-                boolean isAnswered = mayJoin && !isFresh(before) && (isFresh(known()) || isFreshAfterSweep(before));
+                boolean isAnswered =
+                    mayJoin && !isFresh(before) && (isFresh(known()) || isFreshAfterSweep(before));
                 return new Outcome(isAnswered ? null : ask(before, isFirst), null);
               });
       Subject subject = new Subject(folder, name, isListing ? request.getPrefix() : null, maxNames);

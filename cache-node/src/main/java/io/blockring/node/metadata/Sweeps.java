@@ -1,6 +1,5 @@
 package io.blockring.node.metadata;
 
-import io.blockring.node.volumes.VolumeTable;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -22,6 +21,7 @@ import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.SweepReply;
 import io.blockring.wire.v1.SweepRequest;
 import java.time.Duration;
@@ -93,7 +93,12 @@ public final class Sweeps {
           .executor(Runnable::run)
           .build();
 
-  Sweeps(VolumeTable volumes, OwnedPages pages, EvidenceClock clock, MemberClient control, OwnerCalls calls) {
+  Sweeps(
+      VolumeTable volumes,
+      OwnedPages pages,
+      EvidenceClock clock,
+      MemberClient control,
+      OwnerCalls calls) {
     this.volumes = volumes;
     this.pages = pages;
     this.clock = clock;
@@ -128,7 +133,10 @@ public final class Sweeps {
             .setFreshnessMicros(freshness)
             .build();
     Routes.Member owner =
-        calls.candidates(shardAbove(folder)).stream().filter(calls::mayAsk).findFirst().orElse(null);
+        calls.candidates(shardAbove(folder)).stream()
+            .filter(calls::mayAsk)
+            .findFirst()
+            .orElse(null);
     try {
       return owner == null || owner.isSelf()
           ? answer(volume, request, scope)
@@ -140,7 +148,8 @@ public final class Sweeps {
 
   /** Only the clock of a name's own owner tells for certain whether a listing followed a write. */
   private boolean maySweep(Volume volume) {
-    return volume.origin().listsTreesCheaply() && !volumes.showsWrites(volume)
+    return volume.origin().listsTreesCheaply()
+        && !volumes.showsWrites(volume)
         && volume.settings().checksPerSecond() > 0
         && volume.health().outage() == null;
   }
@@ -155,7 +164,8 @@ public final class Sweeps {
    * @param keysInChild 0 to guess that each folder inside has as many files as this one
    */
   private int keysIfSmall(Folder folder, int keysInChild) {
-    List<Page> own = listed(new Shard(folder, "", Folder.END), Folder.justAfter(""), MAX_KEYS_IN_FOLDER);
+    int maxNames = MAX_KEYS_IN_FOLDER / Math.max(1, keysInChild);
+    List<Page> own = listed(new Shard(folder, "", Folder.END), Folder.justAfter(""), maxNames);
     if (own.isEmpty() || !own.getLast().through().equals(Folder.END)) {
       return 0;
     }

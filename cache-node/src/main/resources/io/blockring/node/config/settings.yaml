@@ -300,7 +300,7 @@ volumes:
     staleIfError: 24h
 
     # How many requests a second each node may send to check the names in use before they expire. One request checks up to
-    # 1,000 names of one folder. When that does not suffice, readers wait for the bucket. 0: names are never checked ahead.
+    # 1,000 names. When that does not suffice, readers wait for the bucket. 0: names are never checked ahead.
     checksPerSecond: 100        # 0 to 10000
 
     # What the cluster may take from the bucket; of a mirror, from the source region. Each node has a share, by weight.

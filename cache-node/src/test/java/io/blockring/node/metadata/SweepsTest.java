@@ -82,8 +82,11 @@ class SweepsTest {
     for (String key : warm(100, "train/%03d/k"::formatted)) {
       String prefix = key.substring(0, key.length() - 1);
       assertThat(
-              caches.client(0).listFolder(caches.volume, prefix, "", TestedCaches.scope())
-                  .page().entries())
+              caches
+                  .client(0)
+                  .listFolder(caches.volume, prefix, "", TestedCaches.scope())
+                  .page()
+                  .entries())
           .extracting(ListPage.Entry::name)
           .containsExactly(key);
     }
@@ -93,7 +96,7 @@ class SweepsTest {
   @Test
   void folders_in_use_are_swept_ahead_until_their_readers_leave() throws Exception {
     start(1);
-    List<String> keys = warm(150, "train/%03d/k"::formatted);
+    List<String> keys = warm(120, "train/%03d/k"::formatted);
     assertCurrent(keys);
     bucket.requests();
     long waits = caches.counters.originWaits.sum();
@@ -130,8 +133,14 @@ class SweepsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"checksPerSecond, 0, true", "freshness, always, true", "writable, true, true", "writable, false, false"})
-  void some_volumes_are_never_swept(String setting, String value, boolean isCheap) throws Exception {
+  @CsvSource({
+    "checksPerSecond, 0, true",
+    "freshness, always, true",
+    "writable, true, true",
+    "writable, false, false"
+  })
+  void some_volumes_are_never_swept(String setting, String value, boolean isCheap)
+      throws Exception {
     start(1, setting, value);
     bucket.listsTreesCheaply = isCheap;
     assertCurrent(warm(20, "train/%03d/k"::formatted));

@@ -1,6 +1,5 @@
 package io.blockring.node.serve.control;
 
-import io.blockring.wire.v1.SweepReply;
 import com.google.protobuf.Message;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.cluster.WriteClient;
@@ -16,6 +15,7 @@ import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.OfferReply;
 import io.blockring.wire.v1.OriginAnswer;
 import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.SweepReply;
 import io.blockring.wire.v1.WriteMarkReply;
 import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.Attributes;
@@ -85,7 +85,7 @@ final class CallCheck implements ServerInterceptor {
           LIST,
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
           NamesGrpc.getSweepMethod().getFullMethodName(),
-NamesGrpc.getAskOriginMethod().getFullMethodName());
+          NamesGrpc.getAskOriginMethod().getFullMethodName());
 
   /** The callers of these methods give up on a node that sends no keep-alives. */
   private static final Map<String, Message> KEEP_ALIVES =
@@ -96,7 +96,8 @@ NamesGrpc.getAskOriginMethod().getFullMethodName());
           OfferReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
           FirstReply.newBuilder().setIsWorking(true).build(),
-NamesGrpc.getSweepMethod().getFullMethodName(),SweepReply.newBuilder().setIsWorking(true).build(),
+          NamesGrpc.getSweepMethod().getFullMethodName(),
+          SweepReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getAskOriginMethod().getFullMethodName(),
           OriginAnswer.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getMarkWriteMethod().getFullMethodName(),

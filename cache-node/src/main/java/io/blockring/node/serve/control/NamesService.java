@@ -1,7 +1,5 @@
 package io.blockring.node.serve.control;
 
-import io.blockring.wire.v1.SweepReply;
-import io.blockring.wire.v1.SweepRequest;
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.ObjectName;
@@ -31,6 +29,8 @@ import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.RevocationRequest;
 import io.blockring.wire.v1.Revoked;
+import io.blockring.wire.v1.SweepReply;
+import io.blockring.wire.v1.SweepRequest;
 import io.blockring.wire.v1.VoteReply;
 import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.WriteMark;
@@ -177,9 +177,11 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
 
   @Override
   public void sweep(SweepRequest request, StreamObserver<SweepReply> reply) {
-    answerWithKeepAlives(reply, () -> {
+    answerWithKeepAlives(
+        reply,
+        () -> {
           checked(request.getFolder());
-return metadata.sweeps.answer(request);
+          return metadata.sweeps.answer(request);
         });
   }
 
