@@ -40,6 +40,8 @@ import io.blockring.wire.v1.RoomRequest;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.SweepReply;
+import io.blockring.wire.v1.SweepRequest;
 import io.blockring.wire.v1.VoteReply;
 import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.Warmup;
@@ -214,6 +216,13 @@ public final class MemberClient extends ControlClient {
             .build();
     return callWatched(
         node, scope, (stub, reply) -> stub.fetchFirst(scoped, reply), FirstReply::getIsWorking);
+  }
+
+  /** Tells the owner of a folder's parent that the folder needs a check. */
+  public SweepReply sweep(ControlAddress node, SweepRequest request, ReadScope scope)
+      throws ControlException {
+    return callWatched(
+        node, scope, (stub, reply) -> stub.sweep(request, reply), SweepReply::getIsWorking);
   }
 
   /**

@@ -15,6 +15,7 @@ import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.OfferReply;
 import io.blockring.wire.v1.OriginAnswer;
 import io.blockring.wire.v1.PageReply;
+import io.blockring.wire.v1.SweepReply;
 import io.blockring.wire.v1.WriteMarkReply;
 import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.Attributes;
@@ -83,6 +84,7 @@ final class CallCheck implements ServerInterceptor {
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
           LIST,
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
+          NamesGrpc.getSweepMethod().getFullMethodName(),
           NamesGrpc.getAskOriginMethod().getFullMethodName());
 
   /** The callers of these methods give up on a node that sends no keep-alives. */
@@ -94,6 +96,8 @@ final class CallCheck implements ServerInterceptor {
           OfferReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getFetchFirstMethod().getFullMethodName(),
           FirstReply.newBuilder().setIsWorking(true).build(),
+          NamesGrpc.getSweepMethod().getFullMethodName(),
+          SweepReply.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getAskOriginMethod().getFullMethodName(),
           OriginAnswer.newBuilder().setIsWorking(true).build(),
           NamesGrpc.getMarkWriteMethod().getFullMethodName(),

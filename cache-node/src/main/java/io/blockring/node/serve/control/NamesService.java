@@ -29,6 +29,8 @@ import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.RevocationRequest;
 import io.blockring.wire.v1.Revoked;
+import io.blockring.wire.v1.SweepReply;
+import io.blockring.wire.v1.SweepRequest;
 import io.blockring.wire.v1.VoteReply;
 import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.WriteMark;
@@ -171,6 +173,16 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
                 request.hasListed() ? ControlWire.version(request.getListed()) : null,
                 ControlService.scope(
                     request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis())));
+  }
+
+  @Override
+  public void sweep(SweepRequest request, StreamObserver<SweepReply> reply) {
+    answerWithKeepAlives(
+        reply,
+        () -> {
+          checked(request.getFolder());
+          return metadata.sweeps.answer(request);
+        });
   }
 
   @Override
