@@ -241,7 +241,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Node {{ $labels.instance }} got bytes from peers that failed their checksum'
-          description: 'Bytes were damaged on the way or in a peer''s memory. They were not used.'
+          description: 'Bytes were damaged on the way, or on a peer''s disk or in its memory. They were not used.'
           runbook_url: docs/operate/runbook.md#blockringpeerchecksums
       - alert: BlockringS3Refused
         expr: >-

@@ -93,16 +93,23 @@ final class BlockLoad {
   }
 
   private void run(int offset, int length, boolean isVerified) {
-    ByteBuffer room = loan == null ? disk.buffers.take() : loan.buffer();
-    Runnable release = loan == null ? () -> disk.buffers.giveBack(room) : loan::close;
+    Runnable release = this::closeLoan;
     boolean isHandedOver = false;
     try {
       if (done.isDone()) {
         disk.readers.cameTooLate();
         return;
       }
+      ByteBuffer room = loan == null ? disk.buffers.take() : loan.buffer();
+      if (loan == null) {
+        release = () -> disk.buffers.giveBack(room);
+      }
       beganNanos = reads.waitedNanos();
-      ByteBuffer bytes = block.readInto(room, offset, fitting(length, room), isVerified);
+      int fitting = fitting(length, room);
+      ByteBuffer bytes =
+          fitting == length
+              ? block.readInto(room, offset, length, isVerified)
+              : block.readFirstInto(room.slice(0, fitting), offset, length);
       disk.watch.loads.remove(this);
       block.addWait(reads.waitedNanos() - beganNanos);
       isHandedOver = done.complete(new Loaded(bytes, release));

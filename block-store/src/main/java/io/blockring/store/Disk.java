@@ -18,7 +18,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,7 +50,7 @@ final class Disk implements AutoCloseable {
 
   final DiskHealth health;
   final DiskWatch watch;
-  final ScratchBuffers buffers = new ScratchBuffers();
+  final ScratchBuffers buffers = ScratchBuffers.OF_ALL_DISKS;
   final BlockHeader.Recent headers = new BlockHeader.Recent();
   final VerifiedCells verifiedCells = new VerifiedCells();
 
@@ -344,34 +343,26 @@ final class Disk implements AutoCloseable {
 
   /**
    * A pool of direct buffers for headers and pieces. Virtual threads are too many for a buffer
-   * each. What does not fit back into the pool is left to the collector.
+   * each. A buffer is made only when none is here, so the threads and connections bound their
+   * number.
    */
   static final class ScratchBuffers {
     /** Holds a piece or the largest header, and is a multiple of a cell. */
     static final int BYTES = StoredBytes.PIECE_BYTES + BlockLoad.MARGIN_BYTES;
 
-    private static final int POOLED = 64;
+    private static final ScratchBuffers OF_ALL_DISKS = new ScratchBuffers();
 
     /** Takes no lock, because hits pass here. The last buffer is still in the processor's cache. */
     private final Deque<ByteBuffer> pool = new ConcurrentLinkedDeque<>();
 
-    private final AtomicInteger pooled = new AtomicInteger();
-
     /** A cleared buffer, the caller's until {@link #giveBack}. */
     ByteBuffer take() {
       ByteBuffer last = pool.pollLast();
-      if (last == null) {
-        return ByteBudget.allocateAligned(BYTES);
-      }
-      pooled.decrementAndGet();
-      return last.clear();
+      return last == null ? ByteBudget.allocateAligned(BYTES) : last.clear();
     }
 
     void giveBack(ByteBuffer buffer) {
-      if (pooled.get() < POOLED) {
-        pooled.incrementAndGet();
-        pool.addLast(buffer);
-      }
+      pool.addLast(buffer);
     }
   }
 

@@ -86,7 +86,7 @@ final class Scrub {
     try {
       BlockKey key = keyOf(block, file);
       new StoredBlock(disk, key, block.fingerprint(), place, file, /* usesRecentHeaders= */ false)
-          .verify();
+          .verify(0, place.length());
       disk.health.reads.succeeded();
       disk.counters.scrubbedBytes.add(place.length());
     } catch (IOException e) {

@@ -42,6 +42,8 @@ final class StoredBlock implements BlockLease {
   /** How long the finished loads of this lease waited for the device. */
   private long waitedNanos;
 
+  private volatile boolean hasCachedRest;
+
   /** Creates a lease on an extent that the caller holds already. */
   StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place) {
     this(disk, key, fingerprint, place, disk.files.of(place.extent()), true);
@@ -159,18 +161,16 @@ final class StoredBlock implements BlockLease {
 
   @Override
   public void readVerified(int offset, ByteBuffer target) throws IOException {
-    int start = target.position();
-    if (readNonBlocking(offset, target, true)) {
-      return;
-    }
-    // A disk that is late must not write into the caller's buffer, so the bytes are copied.
-    target.position(start);
-    while (target.hasRemaining()) {
-      int at = offset + target.position() - start;
+    for (int at = offset; !readNonBlocking(at, target.slice(), true); ) {
+      // A disk that is late must not write into the caller's buffer, so the bytes are copied.
       try (Loaded piece = Loaded.await(load(at, target.remaining(), true, null))) {
-        target.put(piece.bytes());
+        at += piece.bytes().remaining();
+        if (!target.put(piece.bytes()).hasRemaining()) {
+          return;
+        }
       }
     }
+    target.position(target.limit());
   }
 
   @Override
@@ -207,12 +207,12 @@ final class StoredBlock implements BlockLease {
     }
   }
 
-  /** Reads the whole block and verifies it. May wait for the disk. */
-  void verify() throws IOException {
+  /** Reads the bytes up to an end, and verifies them. May wait for the disk. */
+  void verify(int start, int end) throws IOException {
     ByteBuffer bytes = disk.buffers.take();
     try {
-      for (int at = 0; at < length(); at += PIECE_BYTES) {
-        copy(at, bytes.clear().limit(Math.min(PIECE_BYTES, length() - at)), true);
+      for (int at = start; at < end; at += PIECE_BYTES) {
+        copy(at, bytes.clear().limit(Math.min(PIECE_BYTES, end - at)), true);
       }
     } finally {
       disk.buffers.giveBack(bytes);
@@ -424,7 +424,7 @@ final class StoredBlock implements BlockLease {
   ByteBuffer readInto(ByteBuffer room, int offset, int length, boolean isVerified)
       throws IOException {
     if (!isPlain()) {
-      return unpackInto(room.slice(0, length), offset);
+      return readFirstInto(room.slice(0, length), offset, length);
     }
     int start = offset / CELL_BYTES * CELL_BYTES;
     int cellBytes = Math.min(length(), Blocks.cells(offset + length) * CELL_BYTES) - start;
@@ -465,15 +465,29 @@ final class StoredBlock implements BlockLease {
     return pages.slice(before, bytes);
   }
 
-  private ByteBuffer unpackInto(ByteBuffer target, int offset) throws IOException {
-    Pieces known = Objects.requireNonNull(pieces(true), "it may wait");
-    if (target.hasRemaining()) {
-      // The pieces are read one by one, but the device is waited for only once.
-      int start = known.start(offset / Pieces.BYTES);
-      int end = known.end((offset + target.remaining() - 1) / Pieces.BYTES);
-      file.readAhead(position + start, end - start);
+  /**
+   * Fills a buffer with the first bytes of a range, and flips it. The rest is verified into the
+   * page cache, so that its reader meets no fault and no queue halfway. Waits for the disk.
+   */
+  ByteBuffer readFirstInto(ByteBuffer target, int offset, int length) throws IOException {
+    // If the page cache has not kept the rest once, it would be read again for each piece.
+    int end = offset + (hasCachedRest ? target.remaining() : length);
+    hasCachedRest |= length > target.remaining();
+    if (end == offset) {
+      return target;
     }
+    disk.verifiedCells.forget(place);
+    VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
+    // The pieces are read one by one, but the device is waited for only once.
+    Pieces packed = isPlain() ? null : pieces(true);
+    int from = packed == null ? offset : packed.start(offset / Pieces.BYTES);
+    int to = packed == null ? end : packed.end((end - 1) / Pieces.BYTES);
+    file.readAhead(position + from, to - from);
     copy(offset, target, true);
+    verify(offset + target.position(), end);
+    if (verified != null) {
+      verified.add(offset, end - offset);
+    }
     return target.flip();
   }
 

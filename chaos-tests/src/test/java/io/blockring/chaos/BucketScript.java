@@ -41,8 +41,8 @@ final class BucketScript implements Observer.Script {
           "large/z",
           "still/3/50-x");
 
-  /** A mount treats files of up to 128 KiB differently. */
-  private static final int LARGE_BYTES = 140_000;
+  /** A mount treats files of up to 1 MiB differently. */
+  private static final int LARGE_BYTES = 1_100_000;
 
   /** A version's first 16 bytes are its ETag. */
   static final int MIN_BYTES = 16;

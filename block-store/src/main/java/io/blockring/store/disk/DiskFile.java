@@ -90,7 +90,9 @@ public final class DiskFile implements AutoCloseable {
    * pages for a direct read of 4 MiB, and not a thousand. The collector frees it.
    */
   public static ByteBuffer newBlockBuffer(int bytes) {
-    MemorySegment memory = Arena.ofAuto().allocate(bytes, HUGE_PAGE_BYTES);
+    MemorySegment memory =
+        Arena.ofAuto()
+            .allocate(bytes, bytes < HUGE_PAGE_BYTES ? DIRECT_UNIT_BYTES : HUGE_PAGE_BYTES);
     MemorySegment whole = memory.asSlice(0, bytes - bytes % HUGE_PAGE_BYTES);
     Kernel.advise(whole, Kernel.HUGEPAGE);
     Kernel.advise(whole, Kernel.DONTNEED); // Java has zeroed it, in small pages.

@@ -5,6 +5,7 @@ import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.flow.Permits.Permit;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -32,6 +33,7 @@ public final class ByteBudget {
   private final Permits all;
   private final Permits spare;
   private final Permits hinted;
+  private final Permits loads;
 
   private final Deque<ByteBuffer> idle = new ConcurrentLinkedDeque<>();
 
@@ -61,6 +63,7 @@ public final class ByteBudget {
     this.all = new Permits("buffers", buffers);
     this.spare = new Permits("buffers-spare", buffers - buffers / 4);
     this.hinted = new Permits("buffers-hinted", buffers / 2);
+    this.loads = new Permits("buffers-loads", buffers / 3);
   }
 
   /**
@@ -70,7 +73,7 @@ public final class ByteBudget {
    */
   public @Nullable Loan borrow(Holder holder, long waitMillis) {
     Permit permit = await(all, holder, waitMillis);
-    return permit == null ? null : new Loan(take(), permit, null);
+    return permit == null ? null : new Loan(take(), List.of(permit));
   }
 
   /**
@@ -94,6 +97,23 @@ public final class ByteBudget {
   }
 
   /**
+   * Like {@link #borrowIfQuiet}, for a stored block on its way to a reader. Readers may be slow, so
+   * such blocks get a third of the buffers at most.
+   */
+  public @Nullable Loan borrowForLoad(Holder holder) {
+    List<Permit> permits = new ArrayList<>(3);
+    for (Permits pool : List.of(loads, spare, all)) {
+      Permit permit = isQuiet() ? pool.tryAcquire(holder) : null;
+      if (permit == null) {
+        permits.forEach(Permit::close);
+        return null;
+      }
+      permits.add(permit);
+    }
+    return new Loan(take(), permits);
+  }
+
+  /**
    * Returns the right to borrow a buffer for a block that is far ahead of its reader, or null. Such
    * blocks get half of the buffers at most.
    *
@@ -108,7 +128,7 @@ public final class ByteBudget {
       turn.close();
       return null;
     }
-    return new Loan(take(), permit, turn);
+    return new Loan(take(), List.of(turn, permit));
   }
 
   private @Nullable Permit await(Permits pool, Holder holder, long waitMillis) {
@@ -130,7 +150,7 @@ public final class ByteBudget {
 
   /** Returns the pools, for metrics and status. */
   public List<Permits> pools() {
-    return List.of(all, spare, hinted);
+    return List.of(all, spare, hinted, loads);
   }
 
   public long totalBytes() {
@@ -166,12 +186,10 @@ public final class ByteBudget {
   public final class Loan implements AutoCloseable {
     private final AtomicReference<@Nullable ByteBuffer> buffer;
 
-    private final Permit permit;
-    private final @Nullable Permit spareTurn;
+    private final List<Permit> permits;
 
-    private Loan(ByteBuffer buffer, Permit permit, @Nullable Permit spareTurn) {
-      this.permit = permit;
-      this.spareTurn = spareTurn;
+    private Loan(ByteBuffer buffer, List<Permit> permits) {
+      this.permits = permits;
       this.buffer = new AtomicReference<>(buffer);
     }
 
@@ -190,10 +208,7 @@ public final class ByteBudget {
         return;
       }
       idle.addLast(lent);
-      if (spareTurn != null) {
-        spareTurn.close();
-      }
-      permit.close();
+      permits.forEach(Permit::close);
     }
   }
 }

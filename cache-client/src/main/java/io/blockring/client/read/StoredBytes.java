@@ -45,7 +45,8 @@ public interface StoredBytes {
    *
    * @param isVerified false if the reader compares the checksums itself, so that the load need not
    * @param loan the buffer for the whole range, which the load takes over. Without one, only the
-   *     first {@link #PIECE_BYTES} are read
+   *     first {@link #PIECE_BYTES} are returned, and the first such load of a lease verifies the
+   *     rest into the page cache
    */
   CompletableFuture<Loaded> load(
       int offset, int length, boolean isVerified, ByteBudget.@Nullable Loan loan);
@@ -56,7 +57,7 @@ public interface StoredBytes {
   default CompletableFuture<Loaded> load(
       int offset, int length, boolean isVerified, ByteBudget budget, Permits.Holder holder) {
     return load(
-        offset, length, isVerified, length > PIECE_BYTES ? budget.borrowIfQuiet(holder) : null);
+        offset, length, isVerified, length > PIECE_BYTES ? budget.borrowForLoad(holder) : null);
   }
 
   /**
@@ -81,7 +82,6 @@ public interface StoredBytes {
      *
      * @throws InterruptedIOException after an interrupt; the load then releases its buffer itself
      */
-    @SuppressWarnings("FutureReturnValueIgnored") // A load that fails has no buffer.
     public static Loaded await(CompletableFuture<Loaded> load) throws IOException {
       try {
         return load.get();

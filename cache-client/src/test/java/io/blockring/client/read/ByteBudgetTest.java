@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.Permits.Holder;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -73,5 +74,17 @@ class ByteBudgetTest {
         loans.forEach(ByteBudget.Loan::close);
       }
     }
+  }
+
+  @Test
+  void slow_readers_of_stored_blocks_leave_buffers_to_fills_and_hints() {
+    ByteBudget large = new ByteBudget(63L * BUFFER, BUFFER);
+    for (int host = 0; host < 63; host++) {
+      large.borrowForLoad(new Holder("reader", "host-" + host));
+    }
+
+    assertThat(large.bytesInFlight()).isBetween(16L * BUFFER, 21L * BUFFER);
+    assertThat(large.borrowSpare(Holder.SELF, 0)).isNotNull();
+    assertThat(large.tryHinted(Holder.SELF, 1)).isNotNull();
   }
 }

@@ -375,7 +375,7 @@ public final class FileSystem {
     }
     Version version = Objects.requireNonNull(file.version());
     ReadScope scope = scope();
-    if (smallFiles.isSmall(file.size())) {
+    if (smallFiles.isReadWhole(file, asked)) {
       smallFiles.bringIn(file, scope);
       if (smallFiles.answer(file, asked, pending)) {
         return;

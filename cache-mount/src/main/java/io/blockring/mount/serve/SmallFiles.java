@@ -74,7 +74,7 @@ final class SmallFiles {
 
   /**
    * @param largestBytes at most {@link #LARGEST_BYTES}
-   * @param memoryBytes the buffers of large files. An eighth of that is kept here
+   * @param memoryBytes the buffers of large files. A quarter of that is kept here
    */
   SmallFiles(
       Namespace cluster,
@@ -88,11 +88,16 @@ final class SmallFiles {
     this.inodes = inodes;
     this.readers = new Runs(folders, listings, MAX_AHEAD);
     this.largestBytes = largestBytes;
-    this.maxKeptBytes = Math.max(MIN_KEPT_BYTES, memoryBytes / 8);
+    this.maxKeptBytes = Math.max(MIN_KEPT_BYTES, memoryBytes / 4);
   }
 
   boolean isSmall(long size) {
     return size <= largestBytes;
+  }
+
+  /** Whether a read should fetch all of its file. A short read at a random place should not. */
+  boolean isReadWhole(OpenObject file, FuseRequest.Read asked) {
+    return isSmall(file.size()) && (asked.offset() == 0 || asked.size() >= file.size() / 8);
   }
 
   /** Returns a small file's version, if it is current and needs no fetch. Does not block. */

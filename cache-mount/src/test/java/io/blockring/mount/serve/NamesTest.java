@@ -271,7 +271,7 @@ class NamesTest {
   }
 
   @Test
-  void open_files_that_were_pushed_out_are_fetched_again_with_their_own_bytes() throws Exception {
+  void open_files_that_were_pushed_out_fetch_only_the_bytes_of_a_short_read() throws Exception {
     long[] handles = new long[24];
     for (int i = 0; i < handles.length; i++) {
       cluster.put(i + "/f", SmallFiles.LARGEST_BYTES, "e" + i);
@@ -281,7 +281,10 @@ class NamesTest {
       assertThat(kernel.read(handles[i], 4_096, 1).bytes().get(0))
           .isEqualTo(FakeCluster.at("\"e" + i + "\"", 4_096));
     }
-    assertThat(cluster.fetches).hasSizeGreaterThan(handles.length);
+    assertThat(cluster.fetches)
+        .hasSizeGreaterThan(handles.length)
+        .filteredOn(fetch -> fetch.length() == SmallFiles.LARGEST_BYTES)
+        .hasSize(handles.length);
   }
 
   private static String name(int number) {

@@ -474,9 +474,8 @@ public final class Resolver {
       }
       Validity validity = before.validity();
       long freshness = isListing ? validity.listingFreshness() : validity.freshness(name);
-      long now = System.nanoTime();
-      long waitNanos = (scope.deadlineNanos() - now) / 4; // The rest is for a request of its own.
-      if (!sweeps.ask(volume, folder, freshness, scope.until(now + waitNanos)).getIsSwept()) {
+
+      if (!sweeps.ask(volume, folder, freshness, scope).getIsSwept()) {
         return false;
       }
       Known known = known();

@@ -108,10 +108,11 @@ public final class Sweeps {
 
   /**
    * Reports that a folder of this owner needs a check. If that leads to a sweep, it waits for the
-   * sweep, or until the scope's deadline.
+   * sweep, or for a quarter of the scope's time. The rest is for a request of the caller's own.
    */
   SweepReply ask(Volume volume, Folder folder, long freshness, ReadScope scope) {
-    return ask(volume, folder, 0, freshness, scope);
+    long now = System.nanoTime();
+    return ask(volume, folder, 0, freshness, scope.until(now + (scope.deadlineNanos() - now) / 4));
   }
 
   private SweepReply ask(

@@ -125,10 +125,14 @@ public final class StoreSource implements BlockSource {
     TierName tier = reportedTier.apply(range.key());
     int end = range.offset() + range.length();
     int at = range.offset();
-    if (begun == null && lease.isInPageCache(at, range.length())) {
-      at += sink.transfer(lease, range, tier);
-    }
+
     for (var load = begun; at < end; load = null) {
+      if (load == null && lease.isInPageCache(at, end - at)) {
+        at += sink.transfer(lease, range.after(at - range.offset()), tier);
+        if (at == end) {
+          break;
+        }
+      }
       Loaded loaded;
       try {
         loaded =

@@ -190,6 +190,15 @@ class StoreSourceTest {
           public void commit(int bytes, TierName tier) {}
 
           @Override
+          public int transfer(StoredBytes block, BlockRange range, TierName tier)
+              throws IOException {
+            assertThat(block.isVerified(range.offset(), range.length()))
+                .as("fit for sendfile")
+                .isTrue();
+            return block.channel().read(read, block.position() + range.offset());
+          }
+
+          @Override
           public void write(ByteBuffer source, TierName tier) {
             pieces.add(source.remaining());
             read.put(source);
@@ -206,7 +215,7 @@ class StoreSourceTest {
         .isInstanceOf(Answer.Complete.class);
 
     assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(content));
-    assertThat(pieces).containsOnly(hasBuffer ? BLOCK : StoredBytes.PIECE_BYTES);
+    assertThat(pieces).containsExactly(hasBuffer ? BLOCK : StoredBytes.PIECE_BYTES);
   }
 
   @ParameterizedTest
@@ -232,12 +241,13 @@ class StoreSourceTest {
     Eventually.within(Duration.ofSeconds(60), () -> budget.bytesInFlight() == 0, budget::pools);
   }
 
-  @Test
-  void a_load_of_damaged_bytes_fails_and_verifies_nothing() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_load_of_damaged_bytes_fails_and_verifies_nothing(boolean hasBuffer) throws Exception {
     flipOneBit(BLOCK - 1);
     try (BlockLease lease = Objects.requireNonNull(store.lease(version.block(0)))) {
       dropPages(lease);
-      assertThat(lease.load(0, BLOCK, true, budget, scope.holder()))
+      assertThat(lease.load(0, BLOCK, true, hasBuffer ? budget.borrow(scope.holder(), 0) : null))
           .failsWithin(60, TimeUnit.SECONDS);
       assertThat(lease.isVerified(BLOCK - 1, 1)).isFalse();
     }

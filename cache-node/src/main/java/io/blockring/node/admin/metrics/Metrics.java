@@ -54,7 +54,7 @@ public final class Metrics implements AutoCloseable {
         () ->
             pools.stream()
                 .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getMemoryUsed)
+                .mapToLong(BufferPoolMXBean::getTotalCapacity)
                 .sum());
     gauge(NodeMeter.JVM_THREADS, () -> ManagementFactory.getThreadMXBean().getThreadCount());
     List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();

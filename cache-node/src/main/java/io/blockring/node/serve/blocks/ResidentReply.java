@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A reply from the store: it waits for its turn, and puts a head and the checksums before a {@link
  * BlockTransfer}. It holds the lease until that has ended.
  */
-final class ResidentReply extends Reply implements BlockTransfer.Reply {
+final class ResidentReply extends Reply implements BlockTransfer.Listener {
   private final BlockLease lease;
   private final TierName tier;
   private SendQueue.@Nullable Ticket ticket;
@@ -56,10 +56,12 @@ final class ResidentReply extends Reply implements BlockTransfer.Reply {
 
   /**
    * Half a block counts as a whole one: a reader that lagged behind a fill asks for the rest. A
-   * peek never waits. Background traffic takes no permit, because {@code tc} may slow it down.
+   * peek and a small file never wait. Background traffic takes no permit, because {@code tc} may
+   * slow it down.
    */
   private boolean needsTurn() {
-    return range.length() >= BlockTransfer.LARGE_CHUNK_BYTES
+    return range.length() > BlockTransfer.SMALL_CHUNK_BYTES
+        && range.version().size() >= BlockTransfer.LARGE_CHUNK_BYTES
         && range.length() >= range.blockLength() / 2
         && request.kind() != BlockWire.Kind.PEEK
         && request.scope().trafficClass().isForReader();
@@ -98,13 +100,16 @@ final class ResidentReply extends Reply implements BlockTransfer.Reply {
 
   /** Behind the head, a slow disk can have no keep-alives, and wrong bytes cannot become a miss. */
   private boolean isAtHand() {
-    return request.isVerified() || range.length() <= BlockTransfer.SMALL_CHUNK_BYTES
+    return (request.isVerified() || range.length() <= BlockTransfer.SMALL_CHUNK_BYTES)
         ? lease.isInPageCache(range.offset(), range.length())
         : lease.isVerified(range.offset(), range.length());
   }
 
   @Override
   public CompletableFuture<Loaded> load(int offset, int length) {
+    if (ticket != null) {
+      ticket.loads();
+    }
     exchange.waits();
     return port.service().load(lease, offset, length, isVerifiedHere(), request.scope());
   }

@@ -27,6 +27,9 @@ final class SendQueue {
   /** A reply waits this many permit timeouts at most, however many slow readers are ahead of it. */
   private static final int LONGEST_WAIT = 20;
 
+  /** A reply keeps its permit for this long while its disk reads. */
+  private static final long LOAD_NANOS = 25_000_000;
+
   private static final int COPIES_PER_BLOCK = 16;
 
   /** A small range is seldom alone: more are expected for this long. */
@@ -136,6 +139,13 @@ final class SendQueue {
     /** A chunk begins to leave. The reader has one permit timeout for each small chunk in it. */
     void sends(int chunkBytes) {
       dueNanos = System.nanoTime() + timeoutNanos * (chunkBytes / BlockTransfer.SMALL_CHUNK_BYTES);
+    }
+
+    /** The reply waits for its disk. A slow disk must not hold up the blocks of the others. */
+    void loads() {
+      stopWaiting();
+      dueNanos = System.nanoTime() + Math.min(timeoutNanos, LOAD_NANOS);
+      releaseIfStalled();
     }
 
     void close() {

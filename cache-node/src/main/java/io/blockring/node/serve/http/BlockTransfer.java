@@ -48,7 +48,7 @@ public final class BlockTransfer {
   private static final int VERIFIED_COPY_BYTES = 16 * 1024;
 
   /** The reply that a transfer is part of. It is called on the event loop. */
-  public interface Reply {
+  public interface Listener {
     /** Starts to read from the disk, or returns null to end the transfer here. */
     default @Nullable CompletableFuture<Loaded> load(int offset, int length) {
       return null;
@@ -80,7 +80,7 @@ public final class BlockTransfer {
   private final HttpConnection connection;
   private final StoredBytes block;
   private final boolean isVerifiedHere;
-  private final Reply reply;
+  private final Listener reply;
   private final int start;
   private final int end;
   private int position;
@@ -97,7 +97,7 @@ public final class BlockTransfer {
       StoredBytes block,
       BlockRange range,
       boolean isVerifiedHere,
-      Reply reply) {
+      Listener reply) {
     this.connection = connection;
     this.block = block;
     this.isVerifiedHere = isVerifiedHere;
@@ -115,10 +115,7 @@ public final class BlockTransfer {
     sendChunk();
   }
 
-  /**
-   * Begins on a disk thread, which reads all that fits into its buffer before the first byte
-   * leaves.
-   */
+  /** Begins on a disk thread, which reads the whole range before its first byte leaves. */
   public void startFromDisk() {
     load();
   }

@@ -500,8 +500,8 @@ public abstract class HttpReply implements ObjectResponse.Transport {
    */
   void transferOnLoop(
       StoredBytes block, BlockRange range, Supplier<TierName> tier, Consumer<Boolean> end) {
-    BlockTransfer.Reply part =
-        new BlockTransfer.Reply() {
+    BlockTransfer.Listener part =
+        new BlockTransfer.Listener() {
           private TierName reported = TierName.SSD;
 
           @Override

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +87,23 @@ class SendQueueTest {
       assertThat(other.getInputStream().readNBytes(12)).asString().startsWith("HTTP/1.1 20");
     }
     awaitQueued(owner, 1);
+  }
+
+  @Test
+  void replies_that_wait_for_a_slow_disk_do_not_hold_up_the_others() throws Exception {
+    PortFixture owner = port(Duration.ofHours(1));
+    FakeLease.Script slow = owner.blocks.store(FILE, 0);
+    slow.isCold = true;
+    slow.loading = new CompletableFuture<>();
+    try {
+      for (int i = 0; i < 20; i++) {
+        askVerified(owner);
+      }
+      PortFixture.eventually("all have come", () -> owner.blocks.leases.size() == 20);
+      awaitQueued(owner, 0);
+    } finally {
+      slow.loading.complete(null);
+    }
   }
 
   private static Socket askFromAnotherAddress(PortFixture owner) throws IOException {
