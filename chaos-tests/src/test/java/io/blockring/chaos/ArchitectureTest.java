@@ -53,6 +53,7 @@ class ArchitectureTest {
               List.of(
                   "client.names",
                   "client.read.StoredBytes",
+                  "client.read.ByteBudget",
                   "client.flow",
                   "client.units",
                   "client.credentials"),
