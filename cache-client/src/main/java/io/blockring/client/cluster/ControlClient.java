@@ -150,7 +150,8 @@ public class ControlClient implements AutoCloseable {
         call(
             node,
             remaining(scope),
-            NamesGrpc::newStub,
+            // A keep-alive that waited for a virtual thread would make a healthy node look silent.
+            channel -> NamesGrpc.newStub(channel).withExecutor(Runnable::run),
             stub -> WatchedCall.ask(reply -> send.accept(stub, reply), isKeepAlive, allowed));
     known.add(node);
     return answer;
