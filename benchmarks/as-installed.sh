@@ -1,9 +1,13 @@
 #!/usr/bin/env bash
 # A release with the settings that `cachectl init` writes, before a bucket that speaks HTTPS, answers after 40 ms and sends or takes 90 MB/s a stream.
-#   RELEASE=/opt/blockring benchmarks/as-installed.sh [--profile[=FOLDER]] [ROW…]     all rows by default: about half an hour
+#   RELEASE=/opt/blockring benchmarks/as-installed.sh [--profile[=FOLDER]] [ROW…]     all rows by default: about an hour
 #     flight   blocks in flight over a trickling bucket, for one GET, a mount's reader and a warm-up; the JVMs are told of 128 cores and 2 TB
+#     window   the same for a mount's reader after 1 GiB, with unchanged JVMs: three servers with TLS beside one machine
 #     stop     bytes fetched for a reader of a mount, or of the Java client, that stops early; the client is the source tree's
 #     cold     one cold stream through a mount on one machine, beside s3fs and, if it is installed, JuiceFS
+#     fill     three servers with TLS: one cold stream through a mount, and a warm-up of 1 GiB a round, each in turns with the probe
+#     cold-small   cold files of 110 KB, 500 in a folder: 16 threads read 1,500 a round, shuffled and unlisted, through a mount on one machine,
+#              beside JuiceFS; then three servers with TLS warm 6,000 a round, beside the probe with 2,000 on 16 connections
 #     save     1 GiB saved through a writable mount on one machine, until close returns and until the bucket has it, beside the same two
 #     probe    the bare work of one transfer under TLS: a fill and a save by a program that does nothing else; tls includes it
 #     tls      three servers with TLS: the first read from the warm cluster, through a mount and through the S3 port, after a restart
@@ -13,24 +17,28 @@
 #     ssd      one GET of an object from the SSD of one machine, beside nginx
 #     start    a start on sparse stores: 8 disks of 7.68 TB whose budgets of 80 % are full, and 30 million small blocks
 # Each server has namespaces of its own, so the files of `init` are used unchanged. The page cache is dropped before each read.
-# A figure is the median of three rounds, after 4 GiB have passed (cold and save: 1 GiB). CPU is that of the serving processes, until they are idle again.
+# A figure is the median of three rounds, after 4 GiB have passed (save: 1 GiB). CPU is that of the serving processes, until they are idle again.
+# In cold-small, one round passes on each side. Before it, the rest of 39,500 files (4 GiB) passes through our mount on 128 threads, through
+# the three servers in one warm-up, and through the probe on 26 connections. JuiceFS has no compiler to wait for, and gets only the one round.
+# A warm-up's time includes the start of cachectl, whose own CPU is printed and does not count.
 # Bytes of files are counted twice: at the disk, and, in the last round that passes, as what pread, pwrite and sendfile return. A goal takes the larger.
 # --profile adds a round that does not count, and prints each JVM's CPU by kind of work. FOLDER keeps the collapsed stacks.
 # Prints one "goal:" line per goal; results/ keeps those of earlier versions.
-# Needs root, /dev/fuse, s3fs, nginx, curl, perf, 20 GiB of disk and a JDK 25; local and small also need juicefs.
+# Needs root, /dev/fuse, s3fs, nginx, curl, perf, 30 GiB of disk and a JDK 25; local, small and cold-small also need juicefs.
 launcher=${RELEASE:+$(readlink -f -- "$RELEASE/bin/cachectl")}
 profiles=
 [[ ${1-} != --profile=?* ]] || { profiles=$(readlink -m -- "${1#*=}"); shift; }
 . "$(dirname "$0")/java.sh"
 [ "${1-}" != --profile ] || { profiles=$folder/profiles; shift; }
 
-[ $# -gt 0 ] || set -- flight stop cold save tls local small busy ssd start
+[ $# -gt 0 ] || set -- flight window stop cold fill cold-small save tls local small busy ssd start
 for row; do
   case $row in
-    flight | stop | cold | save | busy | start) ;;
-    probe | tls | ssd) needs perf ;;
+    flight | window | stop | save | busy | start) ;;
+    cold | fill | probe | tls | ssd) needs perf ;;
+    cold-small) needs juicefs ;;
     local | small) needs perf juicefs ;;
-    *) fail 64 "'$row' is none of flight, stop, cold, save, probe, tls, local, small, busy, ssd and start" ;;
+    *) fail 64 "'$row' is none of flight, window, stop, cold, fill, cold-small, save, probe, tls, local, small, busy, ssd and start" ;;
   esac
 done
 [ -x "$launcher" ] || fail 64 "RELEASE must be the folder of an unpacked release"

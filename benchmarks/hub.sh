@@ -2,7 +2,8 @@
 # The time until a job has a real model: from the Hub itself, through a node of a release, and from its mount.
 #   RELEASE=/opt/blockring HUB_CLIENTS_VENV=/tmp/clients benchmarks/hub.sh [MODEL]      that environment has sentence-transformers and hf_xet
 # A job starts with an empty cache of its own, asks for the model's weights, configuration and tokenizer, and reads every byte.
-# The time leaves out Python's start. A warm row is the median of five jobs. Needs root, /dev/fuse, and the ports 7070 to 7074.
+# The time leaves out Python's start. A warm row is the median of five jobs.
+# The cold row is the median of three, each through a new node with empty state. Needs root, /dev/fuse, and the ports 7070 to 7074.
 launcher=${RELEASE:+$(readlink -f -- "$RELEASE/bin/cachectl")}
 . "$(dirname "$0")/java.sh"
 
@@ -25,17 +26,30 @@ print(f"{time.monotonic() - start:.2f}")' "$model"
   done | sort -n | sed -n "$((($1 + 1) / 2))p"
 }
 
-"$launcher" serve --node.stateDir="$folder/node" --volumes.hub.origin.url=hf:// --timeouts.shutdownDelay=0s >"$folder/log" 2>&1 &
-node=$!
-trap 'umount -l "$folder/mount" 2>/dev/null; kill $node; wait $node; rm -rf "$folder"' EXIT
-curl -fs --retry 60 --retry-delay 1 --retry-all-errors -o /dev/null http://127.0.0.1:7073/readyz || fail 70 "$(cat "$folder/log")"
+# goal NAME SECONDS LIMIT compares a time with that of the Hub itself.
+goal() {
+  awk -v name="$1" -v seconds="$2" -v limit="$3" -v direct="$direct" \
+    'BEGIN { ratio = seconds / direct; printf "goal: %s = %.2f (<= %.2f) %s\n", name, ratio, limit, ratio <= limit ? "met" : "short" }'
+}
+
+stop_node() { [ -z "$node" ] || { kill "$node" && wait "$node"; } || true; }
+
+node='' endpoint=HF_ENDPOINT=http://127.0.0.1:7074
+trap 'umount -l "$folder/mount" 2>/dev/null || true; stop_node; rm -rf "$folder"' EXIT
+direct=$(load 5)
+for round in 1 2 3; do
+  stop_node
+  "$launcher" serve --node.stateDir="$folder/node$round" --volumes.hub.origin.url=hf:// --timeouts.shutdownDelay=0s >"$folder/log" 2>&1 &
+  node=$!
+  curl -fs --retry 60 --retry-delay 1 --retry-all-errors -o /dev/null http://127.0.0.1:7073/readyz || fail 70 "$(cat "$folder/log")"
+  load 1 $endpoint >>"$folder/cold"
+done
 mkdir "$folder/mount"
 "$launcher" mount /hub "$folder/mount" >/dev/null
 
-endpoint=HF_ENDPOINT=http://127.0.0.1:7074
-direct=$(load 5) cold=$(load 1 $endpoint) warm=$(load 5 $endpoint)
+cold=$(sort -n "$folder/cold" | sed -n 2p) warm=$(load 5 $endpoint)
 first=$(load 1 HF_HUB_CACHE="$folder/mount" HF_HUB_OFFLINE=1) again=$(load 5 HF_HUB_CACHE="$folder/mount" HF_HUB_OFFLINE=1)
 printf '%-38s %6s s\n' 'from the Hub' "$direct" 'endpoint of a new node, cold' "$cold" 'endpoint, warm' "$warm" \
   'mount, first job' "$first" 'mount, later jobs (page cache)' "$again"
-awk -v ratio="$(awk "BEGIN { print $warm / $direct }")" \
-  'BEGIN { printf "goal: a warm endpoint beside the Hub = %.2f (<= 1.00) %s\n", ratio, ratio <= 1 ? "met" : "short" }'
+goal 'a warm endpoint beside the Hub' "$warm" 1
+goal "${model##*/} through a node that has never seen it, beside the Hub itself" "$cold" 1.5

@@ -22,8 +22,11 @@ public final class AsInstalledBenchmark {
         long start = System.nanoTime();
         switch (row) {
           case "flight" -> new ReadAheadRows(bench).blocksInFlight();
+          case "window" -> new ReadAheadRows(bench).window();
           case "stop" -> new ReadAheadRows(bench).readersThatStop();
           case "cold" -> new BucketRows(bench).coldStream();
+          case "fill" -> new FillRow(bench).run();
+          case "cold-small" -> new ColdSmallRow(bench).run();
           case "save" -> new BucketRows(bench).save();
           case "probe" -> new TlsRow(bench).probe();
           case "tls" -> new TlsRow(bench).run();

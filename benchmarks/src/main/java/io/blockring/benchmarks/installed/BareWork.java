@@ -24,17 +24,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
 
 /**
- * The probe: what any Java program must do to move 1 GiB between a disk and a TLS connection. It
+ * The probe: what any Java program must do to move bytes between a disk and a TLS connection. It
  * uses none of the product's code, so it stays the same from release to release.
  */
 public final class BareWork {
   static final String READY = "ready";
+  static final int SMALL_BYTES = 110_000;
+
+  /** In one round of {@code small}. */
+  static final int SMALL_FILES = 2_000;
+
+  /** So many small files have a little more than 4 GiB. */
+  static final int PASSING_FILES = 39_500;
 
   private static final int CELL_BYTES = 4 << 10;
   private static final int BLOCK_BYTES = 4 << 20;
   private static final int PART_BYTES = 16 << 20;
   private static final int FILL_STREAMS = 26;
   private static final int SAVE_STREAMS = 16;
+  private static final int SMALL_STREAMS = 16;
 
   private final List<BareConnection> connections = new ArrayList<>();
   private final List<ByteBuffer> buffers = new ArrayList<>();
@@ -64,7 +72,8 @@ public final class BareWork {
 
   /**
    * Arguments: the bucket's authority, the URL of an object, the beginning of the parts' URLs, and
-   * a file. Each line of the input is {@code fill} or {@code save}.
+   * a file. Each line of the input is {@code fill}, {@code save}, {@code small}, or {@code
+   * pass-small}, which lets the compilers work before the first {@code small}.
    */
   public static void main(String[] arguments) throws Exception {
     URI object = URI.create(arguments[1]);
@@ -78,9 +87,12 @@ public final class BareWork {
       BareWork work = new BareWork(Path.of(arguments[0]), object, file);
       for (String line = IO.readln(READY + "\n"); line != null; line = IO.readln(READY + "\n")) {
         switch (line) {
-          case "fill" -> work.fill(object);
+          case "fill" -> work.fill(object, FILL_STREAMS, GIB / BLOCK_BYTES, BLOCK_BYTES);
+          case "small" -> work.fill(object, SMALL_STREAMS, SMALL_FILES, SMALL_BYTES);
+          case "pass-small" ->
+              work.fill(object, FILL_STREAMS, PASSING_FILES - SMALL_FILES, SMALL_BYTES);
           case "save" -> work.save(arguments[2]);
-          default -> throw new IllegalArgumentException("'" + line + "' is neither fill nor save");
+          default -> throw new IllegalArgumentException("there is no work '" + line + "'");
         }
       }
     }
@@ -92,18 +104,24 @@ public final class BareWork {
         Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
   }
 
-  /** Receives signed ranges, computes a CRC for each cell, and writes each block once. */
-  private void fill(URI object) throws IOException, InterruptedException {
+  /**
+   * Receives signed ranges, computes a CRC for each cell, and writes each range once, in whole
+   * cells. After 1 GiB it begins at the front again.
+   */
+  private void fill(URI object, int streams, long ranges, int bytes)
+      throws IOException, InterruptedException {
+    int padded = Math.ceilDiv(bytes, CELL_BYTES) * CELL_BYTES;
     AtomicLong next = new AtomicLong();
     Together.run(
         Thread.ofVirtual(),
-        FILL_STREAMS,
+        streams,
         stream -> {
           ByteBuffer block = buffers.get(stream);
-          for (long at = next.getAndAdd(BLOCK_BYTES); at < GIB; at = next.getAndAdd(BLOCK_BYTES)) {
-            long offset = at;
-            connections.get(stream).get(object, offset, block.clear().limit(BLOCK_BYTES));
-            expect(BLOCK_BYTES, disk.submit(() -> store(block.flip(), offset)).get());
+          for (long i = next.getAndIncrement(); i < ranges; i = next.getAndIncrement()) {
+            long offset = (i % (GIB / padded)) * padded;
+            connections.get(stream).get(object, offset, block.clear().limit(bytes));
+            expect(bytes, block.position());
+            expect(padded, disk.submit(() -> store(block.clear().limit(padded), offset)).get());
           }
         });
   }
@@ -137,7 +155,7 @@ public final class BareWork {
 
   private static void expect(int bytes, int moved) throws IOException {
     if (moved != bytes) {
-      throw new IOException("the disk moved " + moved + " bytes of " + bytes);
+      throw new IOException("the probe moved " + moved + " bytes of " + bytes);
     }
   }
 }

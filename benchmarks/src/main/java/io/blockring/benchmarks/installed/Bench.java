@@ -27,7 +27,12 @@ record Bench(Path work, String launcher, DistantBucket bucket, @Nullable Profile
 
   /** Adds an object of 1 GiB for each round of {@link #measure}, and returns their keys. */
   List<String> objects(String prefix, int passing) {
-    return bucket.put(prefix, passing + Rounds.COUNTED + (profiler == null ? 0 : 1), GIB);
+    return bucket.put(prefix, rounds(passing), GIB);
+  }
+
+  /** How often {@link #measure} runs a side at most. */
+  int rounds(int passing) {
+    return passing + Rounds.COUNTED + (profiler == null ? 0 : 1);
   }
 
   /**

@@ -57,11 +57,16 @@ record CheckedReader(DistantBucket bucket) {
    */
   void readAll(Path directory, List<String> keys, long bytes)
       throws IOException, InterruptedException {
+    readAll(directory, keys, bytes, 16);
+  }
+
+  void readAll(Path directory, List<String> keys, long bytes, int threads)
+      throws IOException, InterruptedException {
     long expected = bucket.checksum(bytes);
     Queue<String> left = new ConcurrentLinkedQueue<>(keys);
     Together.run(
         Thread.ofPlatform(),
-        16,
+        threads,
         _ -> {
           ByteBuffer piece = ByteBuffer.allocateDirect(64 << 10);
           for (String key = left.poll(); key != null; key = left.poll()) {

@@ -116,6 +116,11 @@ final class DistantBucket implements AutoCloseable {
     return sent.sum();
   }
 
+  /** The requests of every kind so far. */
+  long requests() {
+    return bucket.traffic().allRequests();
+  }
+
   CountedWrites.Stored stored() {
     return writes.stored();
   }

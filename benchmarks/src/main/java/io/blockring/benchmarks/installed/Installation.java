@@ -52,9 +52,15 @@ record Installation(Path folder, List<Server> servers) implements AutoCloseable 
     return servers.getFirst();
   }
 
-  /** Brings a folder of the bucket into the running nodes. */
+  /** Brings a folder or a file into the running nodes, and prints the CPU of the command itself. */
   void warm(String prefix) throws IOException {
-    first().run(first().cachectl("warmup /models/" + prefix + " --wait"));
+    String printed =
+        first().run(first().cachectl("warmup /models/" + prefix + " --wait") + " && times");
+    System.out.println(
+        "warm-up of "
+            + prefix
+            + ", cachectl's own CPU (user, system): "
+            + printed.lines().toList().getLast());
   }
 
   /** Stops all programs, and starts the nodes. Returns them when each sees all the others. */

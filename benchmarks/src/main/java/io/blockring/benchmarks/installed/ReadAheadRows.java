@@ -14,9 +14,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 
-/** The rows {@code flight} and {@code stop}: how far reads run ahead of their readers. */
+/**
+ * The rows {@code flight}, {@code window} and {@code stop}: how far reads run ahead of their
+ * readers.
+ */
 record ReadAheadRows(Bench bench) {
   private static final String LARGE_HOST = "-XX:ActiveProcessorCount=128 -XX:MaxRAM=2t";
+  private static final String READ = "dd bs=1M of=/dev/null if=";
   private static final Duration TRICKLE = Duration.ofSeconds(15);
 
   void blocksInFlight() throws Exception {
@@ -26,16 +30,42 @@ record ReadAheadRows(Bench bench) {
     try (Installation lone = bench.lone(Installation.DISK)) {
       Server server = lone.first();
       lone.restart(LARGE_HOST);
-      peak("one GET", server, 0, server.get(get) + " -o /dev/null");
+      goal("one GET", server, 0, server.get(get) + " -o /dev/null");
       lone.restart(LARGE_HOST);
       Path path = server.mount(LARGE_HOST).directory().resolve(file);
-      peak("a mount's reader after 1 GiB", server, GIB, "dd bs=1M of=/dev/null if=" + path);
+      goal("a mount's reader after 1 GiB", server, GIB, READ + path);
       lone.restart(LARGE_HOST);
-      peak("a warm-up", server, 0, server.cachectl("warmup /models/" + warmed + " --wait"));
+      goal("a warm-up", server, 0, server.cachectl("warmup /models/" + warmed + " --wait"));
     }
   }
 
-  private void peak(String name, Server server, long trickleFrom, String command) throws Exception {
+  private void goal(String name, Server server, long trickleFrom, String command) throws Exception {
+    Goal.atLeast("blocks in flight for " + name, peak(name, server, trickleFrom, command), 128);
+  }
+
+  void window() throws Exception {
+    String file = bench.bucket().put("window/file", 5 * GIB);
+    int one = peakOfMount(bench.lone(Installation.DISK), file);
+    int three = peakOfMount(bench.fleet(), file);
+    System.out.println("blocks in flight: " + one + " on one node, " + three + " on three");
+    Goal.atLeast(
+        "requests in flight over a trickling bucket, three nodes beside one",
+        (double) three / one,
+        1);
+  }
+
+  /** Closes the installation. */
+  private int peakOfMount(Installation installation, String file) throws Exception {
+    try (installation) {
+      installation.restart("");
+      Server server = installation.first();
+      return peak(
+          "a mount's reader", server, GIB, READ + server.mount("").directory().resolve(file));
+    }
+  }
+
+  /** Returns the most blocks that trickled at once. Two requests for one block count as one. */
+  private int peak(String name, Server server, long trickleFrom, String command) throws Exception {
     Await.until(
         "no body trickles",
         TRICKLE,
@@ -53,7 +83,7 @@ record ReadAheadRows(Bench bench) {
     }
     reader.destroyForcibly();
     bench.bucket().trickleFrom(Long.MAX_VALUE);
-    Goal.atLeast("blocks in flight for " + name, peak, 128);
+    return peak;
   }
 
   void readersThatStop() throws Exception {

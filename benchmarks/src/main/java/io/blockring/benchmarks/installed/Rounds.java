@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class Rounds {
   static final int COUNTED = 3;
 
-  /** So many rounds of 1 GiB pass before a warm read counts, so that the compilers have worked. */
+  /** So many rounds of 1 GiB pass before a read counts, so that the compilers have worked. */
   static final int PASSING = 4;
 
   private final Side side;
@@ -25,6 +25,7 @@ final class Rounds {
 
   private @Nullable FileCalls calls;
   private long bucketBytes;
+  private long bucketRequests;
 
   /**
    * @param passing the rounds that do not count; the last is traced, unless it is also the first
@@ -38,8 +39,10 @@ final class Rounds {
     Cost.Read read = () -> side.work().run(round);
     if (round == 0 || round >= passing) {
       long sent = bucket.sentBytes();
+      long asked = bucket.requests();
       timed.add(Cost.of(side.programs(), side.bytes(), read));
       bucketBytes += round == 0 ? 0 : bucket.sentBytes() - sent;
+      bucketRequests += round == 0 ? 0 : bucket.requests() - asked;
       return;
     }
     Cost.dropPageCache();
@@ -78,6 +81,21 @@ final class Rounds {
   /** What the bucket sent in all counted rounds. */
   double bucketBytes() {
     return (double) bucketBytes;
+  }
+
+  /** What the bucket was asked in the counted rounds, for each file of this size. */
+  double requestsPerFile(long bytes) {
+    return (double) bucketRequests * bytes / (COUNTED * side.bytes());
+  }
+
+  /** Prints the medians for files of this size. */
+  void printPerFile(long bytes) {
+    System.out.printf(
+        Locale.ROOT,
+        "%s: %,.0f files/s and %.2f ms of CPU for each%n",
+        side.name(),
+        speed() * 1e9 / bytes,
+        cpu() * bytes / 1e6);
   }
 
   private Spread spread(Function<Cost, Double> figure) {

@@ -6,7 +6,6 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
 
@@ -70,14 +69,8 @@ record SmallRow(Bench bench) {
   }
 
   private static void goals(long bytes, Rounds ours, Rounds theirs) {
-    System.out.printf(
-        Locale.ROOT,
-        "%s: %,.0f files/s and %.2f ms of CPU for each; JuiceFS %,.0f and %.2f%n",
-        name(bytes),
-        ours.speed() * 1e9 / bytes,
-        ours.cpu() * bytes / 1e6,
-        theirs.speed() * 1e9 / bytes,
-        theirs.cpu() * bytes / 1e6);
+    ours.printPerFile(bytes);
+    theirs.printPerFile(bytes);
     Goal.atMost(name(bytes) + ", CPU for a file / JuiceFS", ours.cpu() / theirs.cpu(), 1.5);
     Goal.atMost(
         name(bytes) + ", bytes from the bucket", ours.bucketBytes() + theirs.bucketBytes(), 0);

@@ -3,10 +3,7 @@ package io.blockring.benchmarks.installed;
 import static io.blockring.benchmarks.installed.Bench.GIB;
 
 import io.blockring.benchmarks.Goal;
-import io.blockring.demo.Programs;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
@@ -67,24 +64,10 @@ record TlsRow(Bench bench) {
 
   /** Measures {@link BareWork} as the product is measured. */
   Transfer probe() throws IOException, InterruptedException {
-    DistantBucket bucket = bench.bucket();
-    String url = bucket.endpoint() + "/" + DistantBucket.NAME + "/" + bucket.put("probe", GIB);
-    Path file = bench.work().resolve("probe");
-    Process probe =
-        Programs.startJava(
-            List.of(
-                "--enable-native-access=ALL-UNNAMED",
-                "-Dlogback.configurationFile=demo-logback.xml"),
-            BareWork.class,
-            "" + bucket.ca(),
-            url,
-            url + "-part-",
-            "" + file);
-    try {
-      awaitReady(probe);
+    try (Probe probe = Probe.start(bench)) {
       List<Rounds> both =
-          bench.measure(Rounds.PASSING, List.of(side(probe, "fill"), side(probe, "save")));
-      bench.reader().read(file, GIB);
+          bench.measure(Rounds.PASSING, List.of(probe.side("fill", GIB), probe.side("save", GIB)));
+      bench.reader().read(probe.file(), GIB);
       Transfer transfer =
           new Transfer(
               both.stream().mapToDouble(Rounds::cpu).sum(),
@@ -95,27 +78,6 @@ record TlsRow(Bench bench) {
           transfer.cpu,
           transfer.heapPerByte);
       return transfer;
-    } finally {
-      probe.destroyForcibly();
-      Files.deleteIfExists(file);
-    }
-  }
-
-  private static Side side(Process probe, String work) {
-    return new Side(
-        "probe, " + work,
-        List.of(probe),
-        GIB,
-        _ -> {
-          probe.outputWriter().append(work).append('\n').flush();
-          awaitReady(probe);
-        });
-  }
-
-  private static void awaitReady(Process probe) throws IOException {
-    String line = probe.inputReader().readLine();
-    if (!BareWork.READY.equals(line)) {
-      throw new IOException(line == null ? "the probe has ended" : "the probe said: " + line);
     }
   }
 }

@@ -1,0 +1,55 @@
+package io.blockring.benchmarks.installed;
+
+import static io.blockring.benchmarks.installed.Bench.GIB;
+
+import io.blockring.demo.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/** A process that runs {@link BareWork}, and the file that it fills. Closing removes both. */
+record Probe(Process process, Path file) implements AutoCloseable {
+  static Probe start(Bench bench) throws IOException {
+    DistantBucket bucket = bench.bucket();
+    String url = bucket.endpoint() + "/" + DistantBucket.NAME + "/" + bucket.put("probe", GIB);
+    Path file = bench.work().resolve("probe");
+    Process process =
+        Programs.startJava(
+            List.of(
+                "--enable-native-access=ALL-UNNAMED",
+                "-Dlogback.configurationFile=demo-logback.xml"),
+            BareWork.class,
+            "" + bucket.ca(),
+            url,
+            url + "-part-",
+            "" + file);
+    Probe probe = new Probe(process, file);
+    probe.awaitReady();
+    return probe;
+  }
+
+  Side side(String work, long bytes) {
+    return new Side("probe, " + work, List.of(process), bytes, _ -> run(work));
+  }
+
+  /** Returns when the work is done. */
+  void run(String work) throws IOException {
+    process.outputWriter().append(work).append('\n').flush();
+    awaitReady();
+  }
+
+  private void awaitReady() throws IOException {
+    String line = process.inputReader().readLine();
+    if (!BareWork.READY.equals(line)) {
+      close();
+      throw new IOException(line == null ? "the probe has ended" : "the probe said: " + line);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    process.destroyForcibly();
+    Files.deleteIfExists(file);
+  }
+}
