@@ -6,9 +6,11 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -21,13 +23,17 @@ final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
   /** A silence is waited out in steps, so that a pause of this process counts as one at most. */
   private static final int STEPS = 10;
 
-  private record Event<R>(@Nullable R reply, @Nullable Throwable failure) {}
+  private final Predicate<R> isKeepAlive;
 
-  // Holds the answer or the failure, and unread keep-alives. Only a broken node can fill it.
-  private final BlockingQueue<Event<R>> events = new ArrayBlockingQueue<>(64);
+  // The event loop sets these two. It never waits for the reader, however late that is.
+  private final CompletableFuture<R> answer = new CompletableFuture<>();
+  private final AtomicBoolean isHeard = new AtomicBoolean();
+
   private volatile @Nullable ClientCallStreamObserver<Object> call;
 
-  private WatchedCall() {}
+  private WatchedCall(Predicate<R> isKeepAlive) {
+    this.isKeepAlive = isKeepAlive;
+  }
 
   /**
    * Sends the request and waits for the answer.
@@ -36,45 +42,33 @@ final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
    * @throws StatusRuntimeException as a blocking stub would; UNAVAILABLE when the node is silent
    */
   static <R> R ask(Consumer<StreamObserver<R>> send, Predicate<R> isKeepAlive, Duration silence) {
-    WatchedCall<R> watched = new WatchedCall<>();
+    WatchedCall<R> watched = new WatchedCall<>(isKeepAlive);
     send.accept(watched);
     try {
-      return watched.await(isKeepAlive, silence);
+      return watched.await(silence);
     } catch (StatusRuntimeException e) {
       watched.hangUp(); // After an answer, the node ends the call itself.
       throw e;
     }
   }
 
-  private R await(Predicate<R> isKeepAlive, Duration silence) {
-    while (true) {
-      Event<R> event = next(silence);
-      if (event == null) {
-        throw Status.UNAVAILABLE
-            .withDescription("no keep-alive within " + silence.toMillis() + " ms")
-            .asRuntimeException();
-      }
-      if (event.failure() != null) {
-        throw Status.fromThrowable(event.failure()).asRuntimeException();
-      }
-      R reply = event.reply();
-      if (reply != null && !isKeepAlive.test(reply)) {
-        return reply;
+  private R await(Duration silence) {
+    int silentSteps = 0;
+    while (silentSteps < STEPS) {
+      try {
+        return answer.get(silence.toNanos() / STEPS, TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        silentSteps = isHeard.getAndSet(false) ? 0 : silentSteps + 1;
+      } catch (ExecutionException e) {
+        throw Status.fromThrowable(e).asRuntimeException();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
       }
     }
-  }
-
-  private @Nullable Event<R> next(Duration silence) {
-    try {
-      Event<R> event = null;
-      for (int step = 0; step < STEPS && event == null; step++) {
-        event = events.poll(silence.toNanos() / STEPS, TimeUnit.NANOSECONDS);
-      }
-      return event;
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw Status.CANCELLED.withDescription("interrupted").asRuntimeException();
-    }
+    throw Status.UNAVAILABLE
+        .withDescription("no keep-alive within " + silence.toMillis() + " ms")
+        .asRuntimeException();
   }
 
   private void hangUp() {
@@ -91,23 +85,21 @@ final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
 
   @Override
   public void onNext(R reply) {
-    enqueue(new Event<>(reply, null));
+    isHeard.set(true);
+    if (!isKeepAlive.test(reply)) {
+      answer.complete(reply);
+    }
   }
 
   @Override
   public void onError(Throwable failure) {
-    enqueue(new Event<>(null, failure));
+    answer.completeExceptionally(failure);
   }
 
   @Override
   public void onCompleted() {
-    enqueue(new Event<>(null, Status.INTERNAL.withDescription("no answer came").asException()));
-  }
-
-  /** A full queue means that nobody waits any more. */
-  private void enqueue(Event<R> event) {
-    if (!events.offer(event)) {
-      hangUp();
+    if (!answer.isDone()) {
+      onError(Status.INTERNAL.withDescription("no answer came").asException());
     }
   }
 }

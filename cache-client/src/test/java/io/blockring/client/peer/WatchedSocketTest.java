@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
@@ -16,10 +15,8 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
-import jdk.management.VirtualThreadSchedulerMXBean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,7 +42,7 @@ class WatchedSocketTest {
   @TempDir Path folder;
   private final long start = System.nanoTime();
   private final AtomicBoolean isHeard = new AtomicBoolean();
-  private volatile boolean isBusy = true;
+  private final BusyCarriers carriers = new BusyCarriers();
   private WatchedSocket socket;
   private SocketChannel peer;
   private FutureTask<Integer> read;
@@ -72,7 +69,7 @@ class WatchedSocketTest {
 
   @AfterEach
   void close() throws IOException {
-    isBusy = false;
+    carriers.close();
     socket.close();
     peer.close();
   }
@@ -95,7 +92,7 @@ class WatchedSocketTest {
 
     assertThat(socket.look(start + 2 * SILENCE, true)).isFalse();
 
-    isBusy = false;
+    carriers.close();
     assertThat(read.get()).isOne();
     assertThat(socket.waitedNanos()).isLessThanOrEqualTo(2 * Watchdog.TICK_NANOS);
   }
@@ -111,19 +108,7 @@ class WatchedSocketTest {
   }
 
   private void sendWhileAllCarriersAreBusy() throws Exception {
-    var scheduler = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
-    CountDownLatch taken = new CountDownLatch(scheduler.getParallelism());
-    for (int i = 0; i < scheduler.getParallelism(); i++) {
-      Thread.ofVirtual()
-          .start(
-              () -> {
-                taken.countDown();
-                while (isBusy) {
-                  Thread.onSpinWait();
-                }
-              });
-    }
-    taken.await();
+    carriers.occupy();
     peer.write(ByteBuffer.allocate(1));
     while (!isHeard.get()) {
       assumeFalse(read.isDone(), "the scheduler had a spare carrier");
