@@ -16,6 +16,8 @@
     <dependency><groupId>io.blockring</groupId><artifactId>cache-mount</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.microsoft.playwright</groupId><artifactId>playwright</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
+    <!-- Tests call the S3 port as applications do, with the usual client of the SDK. -->
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

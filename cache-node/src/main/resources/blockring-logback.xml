@@ -18,7 +18,6 @@
   <logger name="com.hazelcast.instance.impl.Node" level="ERROR"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="io.grpc" level="WARN"/>
-  <logger name="org.apache.hc" level="WARN"/>
   <logger name="software.amazon.awssdk" level="WARN"/>
   <!-- Hadoop warns of each failed request with a stack trace. The origin reports these failures itself. -->
   <logger name="org.apache.hadoop" level="ERROR"/>

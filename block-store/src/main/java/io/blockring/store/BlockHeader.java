@@ -127,6 +127,7 @@ final class BlockHeader {
       BlockKey key,
       BlockHome home,
       ByteBuffer block,
+      CellChecksums cells,
       Encoding encoding,
       int storedBytes,
       ByteBuffer target) {
@@ -134,8 +135,8 @@ final class BlockHeader {
     int length = bytes.remaining();
     target.clear().position(FIXED_BYTES);
     CRC32C crc = new CRC32C();
-    while (bytes.hasRemaining()) {
-      target.putInt(crc(crc, bytes, Math.min(CELL_BYTES, bytes.remaining())));
+    for (int cell = 0; bytes.hasRemaining(); cell++) {
+      target.putInt(cells.ofCell(cell, bytes, crc));
     }
     target.flip();
     target
@@ -224,7 +225,7 @@ final class BlockHeader {
     return crc(new CRC32C(), bytes, length);
   }
 
-  private static int crc(CRC32C crc, ByteBuffer bytes, int length) {
+  static int crc(CRC32C crc, ByteBuffer bytes, int length) {
     crc.reset();
     int limit = bytes.limit();
     crc.update(bytes.limit(bytes.position() + length));

@@ -130,7 +130,18 @@ public interface BlockStore extends AutoCloseable {
      * @return true when the block can be leased now; false when it was not kept because the disk is
      *     full or failing, which is counted and logged but never thrown
      */
-    CompletableFuture<Boolean> commit(ByteBuffer block);
+    default CompletableFuture<Boolean> commit(ByteBuffer block) {
+      return commit(block, new CellChecksums(block.remaining()), false);
+    }
+
+    /**
+     * Like the other commit, for a fill.
+     *
+     * @param cells the checksums that the fill's readers have computed already
+     * @param isDirect whether a large block goes past the page cache, because nobody waits to read
+     *     it
+     */
+    CompletableFuture<Boolean> commit(ByteBuffer block, CellChecksums cells, boolean isDirect);
 
     /** Gives the space back unless committed. Closing twice is harmless. */
     @Override

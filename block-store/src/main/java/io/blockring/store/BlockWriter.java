@@ -23,6 +23,9 @@ final class BlockWriter {
   /** Beyond this many flushes' worth of bytes not yet durable, the disk cannot keep up. */
   private static final int MAX_FLUSHES_BEHIND = 2;
 
+  /** Behind so many tasks the page cache takes a block, so that a slow disk holds few buffers. */
+  private static final int MAX_QUEUED_FOR_DIRECT = 8;
+
   /** Compression must save an eighth. A smaller saving does not pay for decoding at each read. */
   private static final int MIN_SAVED = 8;
 
@@ -43,6 +46,9 @@ final class BlockWriter {
 
   /** Where a block is to be written. */
   private record Room(Place place, Region region) {}
+
+  /** See {@link BlockStore.Reservation#commit(ByteBuffer, CellChecksums, boolean)}. */
+  private record Bytes(ByteBuffer block, CellChecksums cells, boolean isDirect) {}
 
   private final Disk disk;
   private final BlockTable table;
@@ -110,7 +116,8 @@ final class BlockWriter {
     }
 
     @Override
-    public CompletableFuture<Boolean> commit(ByteBuffer block) {
+    public CompletableFuture<Boolean> commit(
+        ByteBuffer block, CellChecksums cells, boolean isDirect) {
       if (!block.isDirect() || block.remaining() != incoming.length) {
         throw new IllegalArgumentException(
             "block %s: reserved %d bytes in a direct buffer, got %d in %s"
@@ -126,20 +133,21 @@ final class BlockWriter {
             refuse(room, false);
             isKept.complete(false);
           };
-      if (!disk.writers.tryRun(() -> write(block, isKept), refused)) {
+      if (!disk.writers.tryRun(() -> write(new Bytes(block, cells, isDirect), isKept), refused)) {
         refused.run();
       }
       return isKept;
     }
 
-    private void write(ByteBuffer block, CompletableFuture<Boolean> isKept) {
+    private void write(Bytes bytes, CompletableFuture<Boolean> isKept) {
+      ByteBuffer block = bytes.block;
       try {
         ByteBuffer packed = room == null ? pack(block, incoming.compression) : null;
         ByteBuffer stored = packed == null ? block : packed;
         Room taken = room == null ? take(incoming, stored.remaining()) : room;
         isKept.complete(
             taken != null
-                && BlockWriter.this.write(incoming, taken, block, stored)
+                && BlockWriter.this.write(incoming, taken, bytes, stored)
                 && publish(incoming, taken, former, stored.remaining()));
       } catch (RuntimeException | Error e) {
         isKept.completeExceptionally(e);
@@ -202,7 +210,7 @@ final class BlockWriter {
    *
    * @param stored what is written of the block: itself, or its compressed form
    */
-  private boolean write(Incoming incoming, Room room, ByteBuffer block, ByteBuffer stored) {
+  private boolean write(Incoming incoming, Room room, Bytes bytes, ByteBuffer stored) {
     ByteBuffer header = disk.buffers.take();
     try {
       Place place = room.place;
@@ -210,11 +218,24 @@ final class BlockWriter {
       detach(room.region, place);
       DiskFile file = disk.files.of(place.extent());
       BlockHeader.encode(
-          incoming.key, incoming.home, block, place.encoding(), stored.remaining(), header);
-      file.write(stored.duplicate(), disk.files.dataPosition(place));
+          incoming.key,
+          incoming.home,
+          bytes.block,
+          bytes.cells,
+          place.encoding(),
+          stored.remaining(),
+          header);
+      boolean isDirect =
+          bytes.isDirect && !place.isSmall() && disk.queuedTasks() < MAX_QUEUED_FOR_DIRECT;
+      if (isDirect) {
+        disk.verifiedCells.forget(place);
+        file.writeDirect(stored.duplicate(), disk.files.dataPosition(place));
+      } else {
+        file.write(stored.duplicate(), disk.files.dataPosition(place));
+      }
       file.write(header, disk.files.headerPosition(place));
       VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
-      if (verified != null) {
+      if (verified != null && !isDirect) {
         verified.add(0, place.length()); // The checksums were made from these very bytes.
       }
       disk.health.writes.succeeded();

@@ -154,7 +154,11 @@ final class NodeParts {
     // Know the other members.
     control = closing(new MemberClient(security.credentials(), settings.timeouts().peer()));
     cluster = closing(cluster());
-    routes = new ClusterRoutes(cluster::view, settings.cluster().grace(), System::nanoTime);
+    routes =
+        new ClusterRoutes(
+            cluster::view,
+            () -> cluster.mayHaveBeenAway() ? settings.cluster().grace() : Duration.ZERO,
+            System::nanoTime);
     budgets =
         closing(new Budgets(state.path().resolve("budgets"), () -> cluster.view().shareOfSelf()));
     peers = closing(peers());
@@ -181,7 +185,8 @@ final class NodeParts {
     namespace = namespace();
 
     // Keep the volumes open, warm them up, and pass writes on.
-    VolumeFactory factory = new VolumeFactory(settings, budgets, largestBlock, metadata::originsOf);
+    VolumeFactory factory =
+        new VolumeFactory(settings, budgets, largestBlock, metadata::originsOf, cluster::mark);
     mirrors = new Mirrors(cluster, clusterState, factory::writer, namespace);
     liveVolumes = closing(liveVolumes(factory));
     hashes =

@@ -153,6 +153,7 @@ final class Ports {
             settings.s3().domain(),
             settings.s3().region(),
             hostNames().withDomain(settings.s3().domain()),
+            node.cluster::hasMark,
             S3Settings.Limits.of(settings.limits()));
     return new S3Endpoint(
         s3, node.security.tls(), node.namespace, Buckets.of(node.volumes), node.writes);
@@ -182,6 +183,7 @@ final class Ports {
                 S3Settings.Limits.of(settings.limits()),
                 node.security.tls(),
                 hostNames(),
+                node.cluster::hasMark,
                 node.repositories,
                 node.namespace));
     EdgeMeters.bindHub(node.metrics, endpoint::requests);

@@ -27,7 +27,7 @@ public record TestMetadata(Cluster cluster, ClusterState state, MemberClient con
   public MetadataCache open(Path file, VolumeTable volumes, FirstBlocks.Blocks blocks) {
     EvidenceClock clock = new EvidenceClock(System::nanoTime, System::currentTimeMillis);
     OwnerCalls calls =
-        new OwnerCalls(new ClusterRoutes(cluster::view, MINUTE, System::nanoTime), _ -> {});
+        new OwnerCalls(new ClusterRoutes(cluster::view, () -> MINUTE, System::nanoTime), _ -> {});
     return new MetadataCache(
         new MetadataCache.Limits(file, 16 << 20),
         new MetadataCache.Members(cluster, state, control, calls),

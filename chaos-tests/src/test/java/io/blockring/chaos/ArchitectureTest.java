@@ -91,6 +91,8 @@ class ArchitectureTest {
               List.of(
                   "client.peer",
                   "node.serve.blocks",
+                  // See ADR 0067.
+                  "origin.remote",
                   // Only its pool of buffers. See ADR 0065.
                   "mount.serve.SmallFiles",
                   // See ADR 0030.

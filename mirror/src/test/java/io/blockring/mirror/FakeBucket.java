@@ -1,6 +1,5 @@
 package io.blockring.mirror;
 
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -260,11 +259,6 @@ final class FakeBucket implements Origin, Copies {
         }
       }
     };
-  }
-
-  @Override
-  public RetryBudget retries() {
-    return new RetryBudget(System::nanoTime);
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.blockring.origin;
 
 import io.blockring.client.flow.Permits;
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -98,11 +97,6 @@ public final class BudgetedOrigin implements Origin {
   }
 
   @Override
-  public RetryBudget retries() {
-    return origin.retries();
-  }
-
-  @Override
   public void close() {
     origin.close();
   }
@@ -142,8 +136,7 @@ public final class BudgetedOrigin implements Origin {
 
     @Override
     public int read(ByteBuffer target) throws OriginException {
-      int count =
-          asHolder(holder, () -> body.read(target)); // A directory takes a permit for each read.
+      int count = asHolder(holder, () -> body.read(target)); // A resumed body takes a permit.
       if (count > 0) {
         grant.received(count);
       }

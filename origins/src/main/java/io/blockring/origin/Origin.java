@@ -1,6 +1,5 @@
 package io.blockring.origin;
 
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -110,12 +109,6 @@ public interface Origin extends AutoCloseable {
     return type.isInstance(this) ? type.cast(this) : null;
   }
 
-  /**
-   * Bounds retries. The origin and its readers share one budget, so that an outage is not paid for
-   * twice.
-   */
-  RetryBudget retries();
-
   @Override
   void close();
 
@@ -136,7 +129,6 @@ public interface Origin extends AutoCloseable {
 
   /** A response's bytes as they arrive. Close it always; closing early drops the connection. */
   interface Body extends AutoCloseable {
-
     /** Returns the metadata of the bytes' version. Its size is that of the whole object. */
     ObjectMetadata metadata();
 
@@ -152,21 +144,28 @@ public interface Origin extends AutoCloseable {
      */
     int read(ByteBuffer target) throws OriginException;
 
+    /** Does what {@link #read} does, for bytes that are in a buffer. */
+    static int move(ByteBuffer source, ByteBuffer target) {
+      int count = Math.min(source.remaining(), target.remaining());
+      target.put(source.slice(source.position(), count));
+      source.position(source.position() + count);
+      return count == 0 ? -1 : count;
+    }
+
     @Override
     void close();
   }
 
-  /** The body of an empty object, which has nothing to close. */
-  record EmptyBody(ObjectMetadata metadata) implements Body {
-
-    @Override
-    public int length() {
-      return 0;
+  /** A body that is in memory, and has nothing to close. */
+  record MemoryBody(ObjectMetadata metadata, int length, ByteBuffer bytes) implements Body {
+    /** Creates the body of an empty object. */
+    public MemoryBody(ObjectMetadata metadata) {
+      this(metadata, 0, ByteBuffer.allocate(0));
     }
 
     @Override
     public int read(ByteBuffer target) {
-      return -1;
+      return Body.move(bytes, target);
     }
 
     @Override

@@ -22,7 +22,6 @@ public record OriginLimits(
     Duration firstByteTimeout,
     Duration stallTimeout,
     Duration hedgeAfter) {
-
   // This stands before DEFAULT, whose constructor needs it.
   private static final Duration MAX_TIMEOUT = Duration.ofMinutes(10);
 
@@ -63,6 +62,16 @@ public record OriginLimits(
   public OriginLimits withHedgeAfter(Duration delay) {
     return new OriginLimits(
         maxConcurrentRequests, maxAttempts, connectTimeout, firstByteTimeout, stallTimeout, delay);
+  }
+
+  /** Returns limits without hedges, as for uploads: those have no answer until their last byte. */
+  public OriginLimits unhedged() {
+    return withHedgeAfter(firstByteTimeout);
+  }
+
+  /** Returns limits under which a request has all the time until its deadline, and no hedge. */
+  public OriginLimits patient() {
+    return withTimeouts(connectTimeout, MAX_TIMEOUT, MAX_TIMEOUT).unhedged();
   }
 
   private static void requireWithin(String key, int value, int min, int max) {

@@ -3,6 +3,7 @@ package io.blockring.origin;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import java.util.function.Supplier;
 
 /**
  * The settings of one origin. A wrong value is refused with a message that begins with its key. The
@@ -11,6 +12,8 @@ import java.util.Locale;
  * @param endpoint {@code http(s)://host[:port]}; empty for the provider's usual one
  * @param options the values of the providers' own keys
  * @param credentials {@code anonymous}, and the values of the providers' own keys of credentials
+ * @param clusterMark supplies the text by which a cluster knows its requests: see {@link
+ *     OwnCluster}
  */
 public record OriginSettings(
     OriginLocation location,
@@ -18,7 +21,10 @@ public record OriginSettings(
     OriginOptions options,
     OriginOptions credentials,
     IdentityMode identityMode,
-    OriginLimits limits) {
+    OriginLimits limits,
+    Supplier<String> clusterMark) {
+  /** The mark of an origin outside a cluster. */
+  public static final Supplier<String> NO_MARK = () -> "";
 
   public OriginSettings(
       OriginLocation location,
@@ -26,7 +32,8 @@ public record OriginSettings(
       OriginOptions options,
       OriginOptions credentials,
       IdentityMode identityMode,
-      OriginLimits limits) {
+      OriginLimits limits,
+      Supplier<String> clusterMark) {
     requireEndpoint(endpoint);
     this.location = location;
     this.endpoint = endpoint;
@@ -34,6 +41,7 @@ public record OriginSettings(
     this.credentials = credentials;
     this.identityMode = identityMode;
     this.limits = limits;
+    this.clusterMark = clusterMark;
     location.provider().check(this);
   }
 
@@ -41,28 +49,54 @@ public record OriginSettings(
   public static OriginSettings at(String url) {
     OriginOptions none = OriginOptions.NONE;
     return new OriginSettings(
-        OriginLocation.parse(url), "", none, none, IdentityMode.AUTO, OriginLimits.DEFAULT);
+        OriginLocation.parse(url),
+        "",
+        none,
+        none,
+        IdentityMode.AUTO,
+        OriginLimits.DEFAULT,
+        NO_MARK);
   }
 
   public OriginSettings withEndpoint(String url) {
-    return new OriginSettings(location, url, options, credentials, identityMode, limits);
+    return new OriginSettings(
+        location, url, options, credentials, identityMode, limits, clusterMark);
   }
 
   public OriginSettings withOption(String key, Object value) {
     return new OriginSettings(
-        location, endpoint, options.with(key, value), credentials, identityMode, limits);
+        location,
+        endpoint,
+        options.with(key, value),
+        credentials,
+        identityMode,
+        limits,
+        clusterMark);
   }
 
   public OriginSettings withCredentials(OriginOptions other) {
-    return new OriginSettings(location, endpoint, options, other, identityMode, limits);
+    return new OriginSettings(
+        location, endpoint, options, other, identityMode, limits, clusterMark);
   }
 
   public OriginSettings withIdentityMode(IdentityMode mode) {
-    return new OriginSettings(location, endpoint, options, credentials, mode, limits);
+    return new OriginSettings(location, endpoint, options, credentials, mode, limits, clusterMark);
   }
 
   public OriginSettings withLimits(OriginLimits other) {
-    return new OriginSettings(location, endpoint, options, credentials, identityMode, other);
+    return new OriginSettings(
+        location, endpoint, options, credentials, identityMode, other, clusterMark);
+  }
+
+  public OriginSettings withClusterMark(Supplier<String> mark) {
+    return new OriginSettings(location, endpoint, options, credentials, identityMode, limits, mark);
+  }
+
+  /** Refuses a key that is set although this kind of origin has no use for it. */
+  public void requireUnset(String key, boolean isUnset) {
+    if (!isUnset) {
+      throw new IllegalArgumentException(key + ": has no meaning for " + location);
+    }
   }
 
   private static void requireEndpoint(String endpoint) {

@@ -8,8 +8,10 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /**
  * An origin as a tier: ranges of one exact version, streamed as they arrive.
@@ -17,8 +19,11 @@ import java.time.Duration;
  * @param tier {@link TierName#ORIGIN}, or {@link TierName#SOURCE_REGION} for the bucket behind it
  */
 public record OriginSource(Origin origin, TierName tier) implements BlockSource {
-  // A step is small enough that followers see progress, and large enough to be cheap.
-  private static final int STEP_BYTES = 256 * 1024;
+  /** Threads hand over pieces of this size, because waking one costs as much as 64 KiB do. */
+  private static final int STEP_BYTES = 1024 * 1024;
+
+  /** A reader of a few bytes does not wait for a whole step. */
+  private static final int FIRST_STEP_BYTES = 256 * 1024;
 
   @Override
   public Answer read(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
@@ -33,7 +38,7 @@ public record OriginSource(Origin origin, TierName tier) implements BlockSource 
                 offset,
                 range.length(),
                 scope.deadlineNanos())) {
-      return pour(body, range.length(), sink, tier);
+      return pour(body, range.length(), sink, tier, scope::trafficClass);
     } catch (OriginException e) {
       return answer(e);
     }
@@ -46,13 +51,24 @@ public record OriginSource(Origin origin, TierName tier) implements BlockSource 
    */
   public static Answer pour(Origin.Body body, int length, ByteSink sink, TierName tier)
       throws IOException {
+    return pour(body, length, sink, tier, () -> TrafficClass.READ);
+  }
+
+  /** While no reader waits, the event loop fills all the room without waking this thread. */
+  private static Answer pour(
+      Origin.Body body, int length, ByteSink sink, TierName tier, Supplier<TrafficClass> forWhom)
+      throws IOException {
     try {
       // A body with a weak identity comes in one piece, after the bucket has confirmed it.
       Identity identity = body.metadata().identity();
-      int step = identity != null && identity.kind() == Identity.Kind.WEAK ? length : STEP_BYTES;
+      boolean isOnePiece = identity != null && identity.kind() == Identity.Kind.WEAK;
       int left = length;
       while (left > 0) {
-        int count = body.read(sink.claim(Math.min(left, step)));
+        int done = length - left;
+        int step =
+            done < FIRST_STEP_BYTES ? FIRST_STEP_BYTES - done : STEP_BYTES - done % STEP_BYTES;
+        boolean isInSteps = !isOnePiece && forWhom.get() == TrafficClass.READ;
+        int count = body.read(sink.claim(isInSteps ? Math.min(left, step) : left));
         if (count < 0) {
           return new Answer.OriginTrouble(
               OriginException.Kind.UNAVAILABLE,

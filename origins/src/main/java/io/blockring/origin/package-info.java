@@ -7,11 +7,10 @@
  * <h2>Awkward keys</h2>
  *
  * A bucket is sent every key as it is, {@code .}, white space, {@code + % ? #} and any script among
- * it. Empty parts ({@code a//b}, {@code /a}) go as {@code a/%2Fb}, which Amazon reads as the same
- * key and signs alike; some other stores refuse the signature (DENIED, SignatureDoesNotMatch). An
- * object whose key is the volume's prefix itself has no name below the volume and is not listed.
- * Listings are in the order of UTF-8 bytes, even where the store has another order. A key, prefix
- * or version id with a segment {@code ..} is DENIED.
+ * it. Empty parts ({@code a//b}, {@code /a}) stay too, as with boto3. An object whose key is the
+ * volume's prefix itself has no name below the volume and is not listed. Listings are in the order
+ * of UTF-8 bytes, even where the store has another order. A key, prefix or version id with a
+ * segment {@code ..} is DENIED.
  *
  * <p>In a directory a key names a file or nothing: empty parts, {@code .}, {@code ..} and NUL are
  * NOT_FOUND, links are followed below the volume's directory and DENIED beyond it, and file names

@@ -48,6 +48,9 @@ public final class DiskFile implements AutoCloseable {
    */
   private volatile boolean isCountRight;
 
+  /** Set once the kernel has refused to count, so that not every read asks again. */
+  private volatile boolean isCountRefused;
+
   private volatile FileChannel channel;
   private boolean isClosed;
 
@@ -143,22 +146,43 @@ public final class DiskFile implements AutoCloseable {
    * length and the position should be multiples of 4 KiB; otherwise the page cache is used.
    */
   public int readDirect(ByteBuffer target, long position) throws IOException {
+    int count = moveDirect(target, position, false);
+    return count + readAny(target, position + count);
+  }
+
+  /** Like {@link #write}, but straight to the device, on the terms of {@link #readDirect}. */
+  public void writeDirect(ByteBuffer source, long position) throws IOException {
+    int count = moveDirect(source, position, true);
+    write(source, position + count);
+  }
+
+  private int moveDirect(ByteBuffer buffer, long position, boolean isWrite) throws IOException {
     // One more call to open costs less than a third descriptor for every file.
-    int direct = Kernel.open(DESCRIPTORS + "/" + fd, Kernel.O_DIRECT | Kernel.O_CLOEXEC, 0);
-    int count = 0;
-    if (direct >= 0) {
-      long result = Kernel.pread(direct, MemorySegment.ofBuffer(target), position);
-      Kernel.close(direct);
-      boolean isRefused = result == -KernelException.EINVAL || result == -KernelException.EINTR;
-      count = isRefused ? 0 : (int) check(result, "read", path);
+    int mode = isWrite ? Kernel.O_RDWR : Kernel.O_RDONLY;
+    int direct = Kernel.open(DESCRIPTORS + "/" + fd, mode | Kernel.O_DIRECT | Kernel.O_CLOEXEC, 0);
+    if (direct < 0) {
+      return 0;
     }
-    return count + readAny(target.position(target.position() + count), position + count);
+    MemorySegment bytes = MemorySegment.ofBuffer(buffer);
+    long result =
+        isWrite ? Kernel.pwrite(direct, bytes, position) : Kernel.pread(direct, bytes, position);
+    Kernel.close(direct);
+    boolean isRefused = result == -KernelException.EINVAL || result == -KernelException.EINTR;
+    int count = isRefused ? 0 : (int) check(result, isWrite ? "write" : "read", path);
+    buffer.position(buffer.position() + count);
+    return count;
   }
 
   /** Finds out whether the kernel counts pages, by one that was read or written a moment ago. */
   private void tryCount(long position) {
-    if (!isCountRight && Kernel.cachedPages(fd, position, 1) > 0) {
+    if (isCountRight || isCountRefused) {
+      return;
+    }
+    long counted = Kernel.cachedPages(fd, position, 1);
+    if (counted > 0) {
       isCountRight = true;
+    } else if (counted == -KernelException.ENOSYS || counted == -KernelException.EPERM) {
+      isCountRefused = true;
     }
   }
 

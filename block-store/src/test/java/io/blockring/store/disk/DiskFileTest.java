@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -123,5 +124,13 @@ class DiskFileTest {
     open().close();
     assertThat(Files.getPosixFilePermissions(directory.resolve("file")))
         .containsExactlyInAnyOrder(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+  }
+
+  /** To begin at a huge page, a buffer takes 2 MiB that no budget counts. */
+  @Test
+  void buffers_for_small_blocks_are_aligned_only_for_direct_reads() {
+    assertThat(Stream.generate(() -> DiskFile.newBlockBuffer(256 << 10)).limit(8))
+        .allMatch(buffer -> buffer.alignmentOffset(0, 4096) == 0)
+        .anyMatch(buffer -> buffer.alignmentOffset(0, 2 << 20) != 0);
   }
 }

@@ -4,6 +4,7 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -156,6 +157,9 @@ final class BlockExchange {
     field(text, "host", peer.toString());
     field(text, BlockWire.KIND, question.kind().label());
     field(text, BlockWire.FORM, BlockWire.VERIFIED);
+    if (scope.trafficClass() == TrafficClass.READ_AHEAD) {
+      field(text, BlockWire.LARGE_FRAMES, "1");
+    }
     field(text, "range", BlockWire.rangeHeader(cells));
     field(text, BlockWire.TRACE, scope.traceId());
     field(text, BlockWire.TRAFFIC_CLASS, scope.trafficClass().label());

@@ -105,8 +105,14 @@ public final class BlockWire {
   /** A longer deadline is shortened to this one. */
   public static final int MAX_DEADLINE_MILLIS = 600_000;
 
-  /** The maximum number of data bytes in a frame. */
+  /** The number of data bytes in a usual frame. A reply's length is counted in such frames. */
   public static final int FRAME_BYTES = 64 * 1024;
+
+  /** The most data bytes in a frame, for a reader that has asked for {@link #LARGE_FRAMES}. */
+  public static final int LARGE_FRAME_BYTES = 4 * FRAME_BYTES;
+
+  /** {@code 1} when the reader prefers few frames to early bytes. A node may ignore it. */
+  public static final String LARGE_FRAMES = "x-blockring-large-frames";
 
   /** Each frame begins with its length and the CRC32C of its bytes, both big-endian. */
   public static final int FRAME_HEAD_BYTES = 8;
@@ -164,7 +170,7 @@ public final class BlockWire {
   /**
    * Returns 1 if a frame takes the place of an empty one, else 0. A short frame can make more data
    * frames than {@link #frames} counts. One empty frame is then left out, so that the reply keeps
-   * its announced length.
+   * its announced length. A large frame leaves places free, so its result is negative.
    *
    * @param left the bytes that remain at the frame's start
    */

@@ -5,6 +5,7 @@ import io.blockring.client.names.Blocks;
 import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -129,7 +130,7 @@ final class ReplyBody {
     heartbeatsLeft = heartbeats;
     int end = cells.offset() + cells.length();
     for (int position = cells.offset(); position < end; ) {
-      int length = nextFrame(Math.min(BlockWire.FRAME_BYTES, end - position));
+      int length = nextFrame(Math.min(BlockWire.LARGE_FRAME_BYTES, end - position));
       if (length < 0) {
         return readTrouble(length & ~BlockWire.TROUBLE_FLAG);
       }
@@ -187,7 +188,7 @@ final class ReplyBody {
 
   private void readAndVerify(ByteBuffer frame, int checksum, int position) throws PeerFault {
     connection.readFullyAndNextHead(frame);
-    verify(frame.flip(), checksum, "frame at byte " + position);
+    verify(frame.flip(), checksum, () -> "frame at byte " + position);
     frame.rewind();
   }
 
@@ -198,7 +199,7 @@ final class ReplyBody {
     }
     ByteBuffer payload = ByteBuffer.allocate(length);
     connection.readFully(payload);
-    verify(payload.flip(), checksum, "trouble");
+    verify(payload.flip(), checksum, () -> "trouble");
     try {
       return Trouble.ofFrame(payload.array());
     } catch (IllegalArgumentException e) {
@@ -206,13 +207,13 @@ final class ReplyBody {
     }
   }
 
-  private void verify(ByteBuffer bytes, int checksum, String what) throws PeerFault {
+  private void verify(ByteBuffer bytes, int checksum, Supplier<String> what) throws PeerFault {
     crc.reset();
     crc.update(bytes);
     if ((int) crc.getValue() != checksum) {
       throw mismatch(
           "%s with checksum %08x, its bytes have %08x"
-              .formatted(what, checksum, (int) crc.getValue()));
+              .formatted(what.get(), checksum, (int) crc.getValue()));
     }
   }
 

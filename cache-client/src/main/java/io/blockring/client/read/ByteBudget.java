@@ -83,8 +83,16 @@ public final class ByteBudget {
   public @Nullable Loan borrowSpare(Holder holder, long waitMillis) {
     long start = System.nanoTime();
     Permit turn = await(spare, holder, waitMillis);
+    if (turn == null) {
+      return null;
+    }
     long left = waitMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-    return turn == null ? null : lendSpare(turn, await(all, holder, left));
+    Permit permit = await(all, holder, left);
+    if (permit == null) {
+      turn.close();
+      return null;
+    }
+    return new Loan(take(), List.of(turn, permit));
   }
 
   /**
@@ -92,8 +100,7 @@ public final class ByteBudget {
    * or the holder has its share.
    */
   public @Nullable Loan borrowIfQuiet(Holder holder) {
-    Permit turn = isQuiet() ? spare.tryAcquire(holder) : null;
-    return turn == null ? null : lendSpare(turn, all.tryAcquire(holder));
+    return lendIfQuiet(holder, List.of(spare, all));
   }
 
   /**
@@ -101,8 +108,27 @@ public final class ByteBudget {
    * such blocks get a third of the buffers at most.
    */
   public @Nullable Loan borrowForLoad(Holder holder) {
-    List<Permit> permits = new ArrayList<>(3);
-    for (Permits pool : List.of(loads, spare, all)) {
+    return lendIfQuiet(holder, List.of(loads, spare, all));
+  }
+
+  /**
+   * Takes the right to send from a fill's buffer, which counts as a load does.
+   *
+   * @return what gives the right back; null when there is none now
+   */
+  public @Nullable Runnable trySending(Holder holder) {
+    List<Permit> permits = acquireIfQuiet(holder, List.of(loads, spare));
+    return permits == null ? null : () -> permits.forEach(Permit::close);
+  }
+
+  private @Nullable Loan lendIfQuiet(Holder holder, List<Permits> pools) {
+    List<Permit> permits = acquireIfQuiet(holder, pools);
+    return permits == null ? null : new Loan(take(), permits);
+  }
+
+  private @Nullable List<Permit> acquireIfQuiet(Holder holder, List<Permits> pools) {
+    List<Permit> permits = new ArrayList<>(pools.size());
+    for (Permits pool : pools) {
       Permit permit = isQuiet() ? pool.tryAcquire(holder) : null;
       if (permit == null) {
         permits.forEach(Permit::close);
@@ -110,7 +136,7 @@ public final class ByteBudget {
       }
       permits.add(permit);
     }
-    return new Loan(take(), permits);
+    return permits;
   }
 
   /**
@@ -121,14 +147,6 @@ public final class ByteBudget {
    */
   public @Nullable Permit tryHinted(Holder holder, int most) {
     return isQuiet() && hinted.held(holder) < most ? hinted.tryAcquire(holder) : null;
-  }
-
-  private @Nullable Loan lendSpare(Permit turn, @Nullable Permit permit) {
-    if (permit == null) {
-      turn.close();
-      return null;
-    }
-    return new Loan(take(), List.of(turn, permit));
   }
 
   private @Nullable Permit await(Permits pool, Holder holder, long waitMillis) {

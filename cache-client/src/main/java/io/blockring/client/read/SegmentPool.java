@@ -45,7 +45,8 @@ final class SegmentPool {
       return null;
     }
     if (!slab.hasRemaining()) {
-      int count = Math.clamp(SLAB_BYTES / segmentBytes, 1, segments - everUsed);
+      // Slabs double, because all readers wait while one is zeroed: 50 ms for the largest.
+      int count = Math.clamp(Math.min(everUsed, SLAB_BYTES / segmentBytes), 1, segments - everUsed);
       slab = ByteBuffer.allocateDirect(count * segmentBytes);
     }
     everUsed++;

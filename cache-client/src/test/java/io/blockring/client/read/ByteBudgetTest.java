@@ -87,4 +87,14 @@ class ByteBudgetTest {
     assertThat(large.borrowSpare(Holder.SELF, 0)).isNotNull();
     assertThat(large.tryHinted(Holder.SELF, 1)).isNotNull();
   }
+
+  @Test
+  void sending_from_a_fill_leaves_the_last_quarter_alone() {
+    ByteBudget twelve = new ByteBudget(12 * 4096, 4096);
+    Runnable giveBack = Objects.requireNonNull(twelve.trySending(Permits.Holder.SELF));
+    Permits spare = twelve.pools().get(1);
+    assertThat(spare.inUse()).isOne();
+    giveBack.run();
+    assertThat(spare.inUse()).isZero();
+  }
 }

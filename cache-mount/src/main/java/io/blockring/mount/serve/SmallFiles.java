@@ -12,6 +12,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
@@ -58,7 +59,7 @@ final class SmallFiles {
   }
 
   private final Namespace cluster;
-  private final Folders folders;
+  private final ListedVersions versions;
   private final InodeTable inodes;
   private final Runs readers;
   private final long largestBytes;
@@ -84,7 +85,7 @@ final class SmallFiles {
       long largestBytes,
       long memoryBytes) {
     this.cluster = cluster;
-    this.folders = folders;
+    this.versions = new ListedVersions(cluster, folders);
     this.inodes = inodes;
     this.readers = new Runs(folders, listings, MAX_AHEAD);
     this.largestBytes = largestBytes;
@@ -106,7 +107,7 @@ final class SmallFiles {
     if (bound == null) {
       fetchAhead(volume, file.key(), scope);
     }
-    OpenObject current = folders.openNonBlocking(volume, file.key());
+    OpenObject current = versions.known(volume, file.key());
     if (current == null || !isReadableAs(file.stamp(), current)) {
       return null;
     }
@@ -123,7 +124,25 @@ final class SmallFiles {
    * @throws ErrnoException ESTALE when that version is gone
    */
   OpenObject open(VolumeInfo volume, Inode.File file, ReadScope scope) throws ErrnoException {
-    OpenObject current = ErrnoException.retrying(scope, () -> current(volume, file.key(), scope));
+    boolean mayGuess = versions.isTrusted(volume);
+    try {
+      return open(volume, file, scope, () -> versions.current(volume, file.key(), scope));
+    } catch (ErrnoException e) {
+      if (e.errno() != Errno.ESTALE || !mayGuess) {
+        throw e;
+      }
+      // The kernel hides only one ESTALE, and a wrong guess must not use that up.
+      return open(volume, file, scope, () -> versions.described(volume, file.key(), scope));
+    }
+  }
+
+  private OpenObject open(
+      VolumeInfo volume,
+      Inode.File file,
+      ReadScope scope,
+      ErrnoException.Question<OpenObject> version)
+      throws ErrnoException {
+    OpenObject current = ErrnoException.retrying(scope, version);
     if (isReadableAs(file.stamp(), current)
         && current.size() > 0
         && inodes.bound(file, volume) == null) {
@@ -163,13 +182,6 @@ final class SmallFiles {
     }
   }
 
-  private OpenObject current(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
-    OpenObject known = folders.openNonBlocking(volume, key);
-    return known != null && known.version() != null
-        ? known
-        : cluster.open(volume, key, Namespace.Intent.READ, scope);
-  }
-
   private static boolean isReadableAs(Stamp stamp, OpenObject object) {
     return object.version() != null && stamp.matches(Stamp.of(object));
   }
@@ -200,7 +212,7 @@ final class SmallFiles {
     own.request.start(
         () -> {
           try {
-            OpenObject object = current(volume, key, scope);
+            OpenObject object = versions.current(volume, key, scope);
             if (!isReadableAs(stamp, object)) {
               throw new ReadException(ReadException.Kind.CHANGED, key + " is not as it was listed");
             }

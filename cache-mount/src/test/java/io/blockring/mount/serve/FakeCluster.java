@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,6 +88,14 @@ final class FakeCluster implements Namespace, Folders {
 
   volatile boolean showsWrites;
 
+  /** False while the copies have only what listings tell, so that an open needs a call. */
+  volatile boolean hasDetails = true;
+
+  volatile boolean isVersioned;
+
+  /** The time of all objects in listings. Their headers always say 1,000. */
+  volatile long listedEpochMillis = 1_234;
+
   /** False while the owners grant no leases, so that only blocking calls answer. */
   volatile boolean hasCopies = true;
 
@@ -130,11 +140,16 @@ final class FakeCluster implements Namespace, Folders {
     return object(volume, entry);
   }
 
-  private static OpenObject object(VolumeInfo volume, ListPage.Entry entry) {
+  private OpenObject object(VolumeInfo volume, ListPage.Entry entry) {
     return OpenObject.of(
         volume,
         new ObjectName(volume.id(), entry.name()),
-        new ObjectMetadata(entry.identity(), entry.size(), 1_000, entry.etag(), ""));
+        new ObjectMetadata(
+            isVersioned ? new Identity(Identity.Kind.VERSION_ID, "7") : entry.identity(),
+            entry.size(),
+            1_000,
+            entry.etag(),
+            ""));
   }
 
   @Override
@@ -148,7 +163,10 @@ final class FakeCluster implements Namespace, Folders {
     }
 
     Stored now = objects.get(object.name().key());
-    if (now == null || !now.etag().equals(object.etag())) {
+    boolean isWrongGuess =
+        isVersioned
+            && Objects.requireNonNull(object.version()).identity().kind() == Identity.Kind.ETAG;
+    if (now == null || !now.etag().equals(object.etag()) || isWrongGuess) {
       check(object.name().key());
       throw new ReadException(ReadException.Kind.CHANGED, object.name() + " is gone");
     }
@@ -225,7 +243,7 @@ final class FakeCluster implements Namespace, Folders {
   public @Nullable OpenObject openNonBlocking(VolumeInfo volume, String key) {
     Found found = findNonBlocking(volume, key);
     ListPage.Entry entry = found == null ? null : found.entry();
-    return entry == null ? null : object(volume, entry);
+    return entry == null || !hasDetails ? null : object(volume, entry);
   }
 
   @Override
@@ -307,10 +325,10 @@ final class FakeCluster implements Namespace, Folders {
     return new ListPage(entries, "");
   }
 
-  private static ListPage.Entry entry(String name, @Nullable Stored stored) {
+  private ListPage.Entry entry(String name, @Nullable Stored stored) {
     return stored == null
         ? new ListPage.Entry(name, true, 0, "", 0)
-        : new ListPage.Entry(name, false, stored.size(), stored.etag(), 1_234);
+        : new ListPage.Entry(name, false, stored.size(), stored.etag(), listedEpochMillis);
   }
 
   private static String folderOf(String name) {

@@ -53,6 +53,20 @@ class NamesTest {
   }
 
   @Test
+  void a_wrong_guess_from_a_listing_does_not_reach_the_kernel() throws Exception {
+    cluster.hasDetails = false;
+    for (int file = 0; file < ListedVersions.MIN_OPENS; file++) {
+      cluster.put("f" + file, 100, "1");
+      read("f" + file, "1");
+    }
+    cluster.isVersioned = true;
+    cluster.put("other", 100, "1");
+    cluster.fetches.clear();
+    read("other", "1");
+    assertThat(cluster.fetches).as("the guess, and the true version").hasSize(2);
+  }
+
+  @Test
   void one_key_under_five_folders_costs_one_request_each_minute() throws Exception {
     cluster.put("a/b/c/d/e/f", 100, "1");
     read("a/b/c/d/e/f", "1");

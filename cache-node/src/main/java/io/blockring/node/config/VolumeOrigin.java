@@ -53,7 +53,8 @@ public record VolumeOrigin(
         new OriginOptions(options),
         OriginOptions.NONE,
         IdentityMode.AUTO,
-        OriginLimits.DEFAULT);
+        OriginLimits.DEFAULT,
+        OriginSettings.NO_MARK);
   }
 
   private static OriginLimits limits(

@@ -50,6 +50,9 @@ final class Refresher implements AutoCloseable {
   private static final int MAX_PAGES_IN_USE = 50_000;
   private static final int MAX_CONCURRENT = 32;
 
+  /** A step looks at all pages in use, so only with so few may it come before its tick. */
+  private static final int FEW_PAGES = 1_000;
+
   /** This many names in use are worth the listing of a page whose names are known. */
   private static final int NAMES_FOR_LISTING = 3;
 
@@ -236,7 +239,11 @@ final class Refresher implements AutoCloseable {
     long dueAt = now + used.left() - lead(used.freshness());
     use.dueAt = Math.min(use.dueAt, dueAt);
     use.expiresAt = used.left() > 0 ? Math.min(use.expiresAt, now + used.left()) : use.expiresAt;
+    boolean wasWorthListing = use.isWorthListing();
     use.count(used);
+    if (use.listedAt == 0 && !wasWorthListing && use.isWorthListing() && count < FEW_PAGES) {
+      task.wake(); // Until the listing, each name costs a request of its own.
+    }
     String name = used.name();
     if (name == null) {
       use.listingFreshness = used.freshness();

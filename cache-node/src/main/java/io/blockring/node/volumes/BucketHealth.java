@@ -5,6 +5,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.units.Durations;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OwnCluster;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -228,6 +229,9 @@ public final class BucketHealth {
     if (!e.isOfOrigin()) {
       // The probe got no connection. The requests that hold all connections either work or hang.
       return isStalled ? Cause.UNREACHABLE : null;
+    }
+    if (OwnCluster.behind(e) != null) {
+      return Cause.UNREACHABLE;
     }
     if (e.isOfCredentials()) {
       return Cause.CREDENTIALS;

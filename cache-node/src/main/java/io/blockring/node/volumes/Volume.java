@@ -13,7 +13,6 @@ import io.blockring.node.config.VolumeSettings;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSource;
-import io.blockring.origin.PersistentSource;
 import io.blockring.origin.Registry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +62,7 @@ public final class Volume implements AutoCloseable {
     this.localBucket = localBucket;
     this.health = health;
 
-    BlockSource source = new PersistentSource(new OriginSource(origin, tier()), origin.retries());
+    BlockSource source = new OriginSource(origin, tier());
     // Fills that wait for a hanging bucket would hold the buffers that resident blocks need.
     BlockSource guarded =
         (range, sink, scope) -> {

@@ -20,6 +20,7 @@ import io.blockring.origin.Origins;
 import io.blockring.origin.Registry;
 import java.time.Duration;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens volumes: it connects their settings to the origins that they name. */
@@ -34,6 +35,7 @@ public final class VolumeFactory {
   private final Budgets budgets;
   private final int largestBlock;
   private final Function<VolumeId, OriginContext.Members> members;
+  private final Supplier<String> clusterMark;
 
   /**
    * @param largestBlock the size of this node's buffers, in bytes
@@ -43,7 +45,9 @@ public final class VolumeFactory {
       NodeSettings settings,
       Budgets budgets,
       int largestBlock,
-      Function<VolumeId, OriginContext.Members> members) {
+      Function<VolumeId, OriginContext.Members> members,
+      Supplier<String> clusterMark) {
+    this.clusterMark = clusterMark;
     this.members = members;
     this.settings = settings;
     this.budgets = budgets;
@@ -57,7 +61,7 @@ public final class VolumeFactory {
    */
   Volume open(String name, VolumeSettings set) {
     OriginCounters counted = budgets.counters(name, Volume.tierOf(set));
-    OriginSettings place = set.authoritativeOrigin().settings(settings, set);
+    OriginSettings place = settingsOf(set.authoritativeOrigin(), set);
     OriginContext context = new OriginContext(members.apply(set.id()), () -> copies(set));
     Origin origin = place.location().provider().open(place, counted, context);
     try {
@@ -101,6 +105,10 @@ public final class VolumeFactory {
     return before.with(set);
   }
 
+  private OriginSettings settingsOf(VolumeOrigin place, VolumeSettings set) {
+    return place.settings(settings, set).withClusterMark(clusterMark);
+  }
+
   private OriginBudget budget(String name, VolumeSettings set) {
     OriginCounters counted = budgets.counters(name, Volume.tierOf(set));
     return budgets.open(name, set.id(), (int) set.blockBytes().bytes(), set.budget(), counted);
@@ -109,7 +117,7 @@ public final class VolumeFactory {
   /** A read asks this bucket once and gives up soon, because it can still ask the source. */
   private LocalBucket localBucket(String name, VolumeSettings set) {
     Duration timeout = set.mirror().localTimeout();
-    OriginSettings usual = set.origin().settings(settings, set);
+    OriginSettings usual = settingsOf(set.origin(), set);
     Duration connect = set.origin().connectTimeout();
     OriginLimits limits =
         usual
@@ -119,7 +127,7 @@ public final class VolumeFactory {
     var copies =
         Origins.openCopies(
             usual.withLimits(limits),
-            set.source().settings(settings, set),
+            settingsOf(set.source(), set),
             budgets.counters(name, TierName.ORIGIN));
     return new LocalBucket(
         copies,
@@ -142,10 +150,10 @@ public final class VolumeFactory {
     if (!set.isMirror() || !set.origin().isGiven()) {
       return null;
     }
-    OriginSettings usual = set.origin().settings(settings, set);
+    OriginSettings usual = settingsOf(set.origin(), set);
     OriginLimits limits = usual.limits().withMaxConcurrentRequests(WRITES);
     return Origins.openCopies(
-        usual.withLimits(limits), set.source().settings(settings, set), new OriginCounters());
+        usual.withLimits(limits), settingsOf(set.source(), set), new OriginCounters());
   }
 
   /**

@@ -48,8 +48,9 @@ final class SettingsReference {
       readers, four readers and two writers for each disk.
 
       Other threads mostly sleep: about twenty of Hazelcast; three of each disk (flush, scrub, pages); one each for the
-      admin port, membership, the cluster state, alarms of buckets and peers, and files of the state directory. A volume on a
-      directory has as many threads as `origin.maxConcurrentRequests`, which wait for its file system.
+      admin port, membership, the cluster state, alarms of peers, and files of the state directory. A volume on a
+      directory has as many threads as `origin.maxConcurrentRequests`, which wait for its file system. All other origins share half as
+      many event loops as there are processors.
       """;
 
   private static final int[] CPUS = {2, 8, 32};

@@ -1,6 +1,5 @@
 package io.blockring.node.metadata;
 
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
@@ -80,7 +79,7 @@ final class MemoryBucket implements Origin {
 
   @Override
   public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
-    return new EmptyBody(describe(gets, key));
+    return new MemoryBody(describe(gets, key));
   }
 
   @Override
@@ -129,11 +128,6 @@ final class MemoryBucket implements Origin {
       }
     }
     return new ListPage(entries, "");
-  }
-
-  @Override
-  public RetryBudget retries() {
-    return new RetryBudget(System::nanoTime);
   }
 
   @Override

@@ -2,8 +2,11 @@ package io.blockring.node.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.wire.v1.SweepReply;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -154,6 +158,36 @@ class SweepsTest {
     bucket.deniesListing = true;
     assertCurrent(keys);
     assertThat(bucket.requests()).isEqualTo(List.of(0, 30, 1));
+  }
+
+  @Test
+  void a_sweep_that_hangs_leaves_any_caller_time_for_its_own_request() throws Exception {
+    start(1);
+    List<String> keys = warm(30, "train/%03d/k"::formatted);
+    CompletableFuture<Boolean> mayAnswer = new CompletableFuture<>();
+    bucket.beforeNext.set(mayAnswer::join);
+    try {
+      SweepReply reply = SweepReply.getDefaultInstance();
+      while (reply.getRequests() == 0) {
+        ReadScope scope = ReadScope.forReader(4_000);
+        reply = askForSweep(keys.removeLast(), scope);
+        assertThat(reply.getIsSwept()).isFalse();
+        assertThat(scope.remainingMillis()).isPositive();
+      }
+    } finally {
+      mayAnswer.complete(true);
+    }
+    assertThat(askForSweep(keys.getFirst(), TestedCaches.scope()).getIsSwept()).isTrue();
+    assertThat(bucket.lists).as("the sweep has outlasted its caller").hasValue(1);
+  }
+
+  private SweepReply askForSweep(String key, ReadScope scope) {
+    TestedCaches.Node node = caches.ownerOf(key);
+    return node.cache.sweeps.ask(
+        node.volumes.of(caches.volume.name(), caches.volume.id()),
+        Folder.ofKey(caches.volume.id(), key),
+        TestedCaches.FRESHNESS.toNanos() / 1_000,
+        scope);
   }
 
   @Test

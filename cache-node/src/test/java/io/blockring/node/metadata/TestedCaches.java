@@ -167,7 +167,7 @@ final class TestedCaches implements AutoCloseable {
     final ClusterState state;
     final BucketHealth health;
     private final MemberClient control = new MemberClient(PeerCredentials.none(), WAIT);
-    private final VolumeTable volumes;
+    final VolumeTable volumes;
     private final int port;
     volatile MetadataCache cache;
     private ControlServer server;
@@ -266,7 +266,8 @@ final class TestedCaches implements AutoCloseable {
     }
 
     private OwnerCalls calls() {
-      return new OwnerCalls(new ClusterRoutes(cluster::view, Duration.ZERO, () -> 0), _ -> {});
+      return new OwnerCalls(
+          new ClusterRoutes(cluster::view, () -> Duration.ZERO, () -> 0), _ -> {});
     }
 
     private ControlServer newServer(int at) {

@@ -42,7 +42,8 @@ class LiveVolumesTest {
             new LiveVolumes(
                 "a",
                 declared,
-                new VolumeFactory(settings, budgets, 4 << 20, _ -> OriginContext.ALONE.members()),
+                new VolumeFactory(
+                    settings, budgets, 4 << 20, _ -> OriginContext.ALONE.members(), () -> ""),
                 table,
                 TestVolumes.mirrors(cluster, clusterState),
                 all -> {

@@ -23,7 +23,7 @@ public final class AzureProvider extends CloudProvider {
               .formatted(url));
     }
     String bucket = parts[0] + "/" + parts[1];
-    return location("az://" + bucket, bucket, parts.length == 2 ? "" : parts[2]);
+    return OriginLocation.folder("az://" + bucket, bucket, parts.length == 2 ? "" : parts[2]);
   }
 
   /** The variables may have a key for only one account. */

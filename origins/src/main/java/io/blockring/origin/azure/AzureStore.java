@@ -31,13 +31,13 @@ import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.cloud.CloudStore;
 import io.blockring.origin.cloud.ObjectHeaders;
-import io.blockring.origin.cloud.StoreRefusal;
 import io.blockring.origin.remote.CredentialsFailure;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.NameSource;
 import io.blockring.origin.remote.ResponseHead;
+import io.blockring.origin.remote.StoreRefusal;
 import java.net.URI;
 import java.util.Base64;
 import java.util.List;
@@ -64,7 +64,7 @@ final class AzureStore implements CloudStore {
   private final String usualEndpoint;
   private final String givenEndpoint;
   private final HostNetwork network;
-  private final Http http;
+  private final AzureTransport transport;
   private final AzureCredentials credentials;
   private final BlobContainerClient container;
   private volatile String lastEndpoint;
@@ -80,15 +80,14 @@ final class AzureStore implements CloudStore {
                 + (settings.options().flag("pathStyle") ? "/" + names[0] : "");
     this.lastEndpoint = givenEndpoint.isEmpty() ? usualEndpoint : givenEndpoint;
     this.network = HostNetwork.of(settings, "");
-    this.http = new Http(network, settings.limits());
-    AzureTransport transport = new AzureTransport(http);
+    this.transport = new AzureTransport(new Http(network, settings.limits()));
     this.credentials = AzureCredentials.of(names[0], settings.credentials(), transport);
     this.container =
         new BlobContainerClientBuilder()
             .endpoint(usualEndpoint)
             .containerName(names[1])
             .serviceVersion(VERSION)
-            .pipeline(new HttpPipelineBuilder().httpClient(new Sender(transport)).build())
+            .pipeline(new HttpPipelineBuilder().httpClient(new Sender()).build())
             .buildClient();
   }
 
@@ -121,7 +120,7 @@ final class AzureStore implements CloudStore {
         ((AzureTransport.Answer) container.getHttpPipeline().sendSync(request, Context.NONE))
             .download();
     if (answer.head().header("x-ms-meta-" + IS_FOLDER).equalsIgnoreCase("true")) {
-      answer.abort().run();
+      answer.close();
       throw new StoreRefusal(answer.head(), "(this is a directory)", Kind.NOT_FOUND);
     }
     return answer;
@@ -242,7 +241,7 @@ final class AzureStore implements CloudStore {
 
   @Override
   public void close() {
-    http.close();
+    transport.http().close();
   }
 
   private BlockBlobClient blob(String key) {
@@ -327,11 +326,6 @@ final class AzureStore implements CloudStore {
 
   /** Sends a request to the account's real address, with its current credentials. */
   private final class Sender implements HttpClient {
-    private final AzureTransport transport;
-
-    Sender(AzureTransport transport) {
-      this.transport = transport;
-    }
 
     /** The SDK sends its uploads this way, and waits for them on the caller's thread. */
     @Override

@@ -131,7 +131,7 @@ record AzureTransport(Http http) implements HttpClient {
     @Override
     public void close() {
       if (body == null) {
-        download.abort().run();
+        download.close();
       }
     }
   }

@@ -4,8 +4,6 @@ import io.blockring.origin.Copies;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimits;
-import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginProvider;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.remote.CopyMark;
@@ -15,16 +13,6 @@ public abstract class CloudProvider implements OriginProvider {
   /** Opens connections without sending a request. */
   protected abstract CloudStore connect(OriginSettings settings);
 
-  /**
-   * Returns a location whose prefix is a folder.
-   *
-   * @param bucketUrl without a slash at its end
-   */
-  protected static OriginLocation location(String bucketUrl, String bucket, String path) {
-    String prefix = path.isEmpty() || path.endsWith("/") ? path : path + "/";
-    return new OriginLocation(bucketUrl + "/" + prefix, bucket, prefix);
-  }
-
   @Override
   public final Origin open(OriginSettings settings, OriginCounters counters) {
     return new CloudOrigin(this, settings, counters);
@@ -33,10 +21,8 @@ public abstract class CloudProvider implements OriginProvider {
   @Override
   public final Copies openCopies(
       OriginSettings settings, OriginSettings source, OriginCounters counters) {
-    // An upload has no answer until its last byte is sent, so nothing is hedged here.
-    OriginLimits limits = settings.limits().withHedgeAfter(settings.limits().firstByteTimeout());
     return new CloudCopies(
-        new CloudOrigin(this, settings.withLimits(limits), counters),
+        new CloudOrigin(this, settings.withLimits(settings.limits().unhedged()), counters),
         CopyMark.ofSource(source.location(), source.endpoint()));
   }
 
@@ -48,10 +34,7 @@ public abstract class CloudProvider implements OriginProvider {
               + settings.location()
               + ", where each write has an ETag of its own");
     }
-    if (!settings.credentials().text("roleArn").isEmpty()) {
-      throw new IllegalArgumentException(
-          "credentials.roleArn: has no meaning for " + settings.location());
-    }
+    settings.requireUnset("credentials.roleArn", settings.credentials().text("roleArn").isEmpty());
   }
 
   @Override

@@ -1,11 +1,14 @@
 package io.blockring.origin.cloud;
 
+import io.blockring.client.read.OriginException;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.NameSource;
+import io.blockring.origin.remote.OriginCalls;
 import io.blockring.origin.remote.ResponseHead;
+import io.blockring.origin.remote.StoreRefusal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * as {@code x-amz-meta-x}. A <i>tag</i> is the store's own name of a version, without quotes. As a
  * condition, an empty tag demands that the key does not exist, and null demands nothing.
  */
-public interface CloudStore extends AutoCloseable {
+public interface CloudStore extends OriginCalls.Errors, AutoCloseable {
   /**
    * The bytes of an object or a part.
    *
@@ -47,8 +50,10 @@ public interface CloudStore extends AutoCloseable {
     return "\"" + tag + "-1\"";
   }
 
-  /** See {@link io.blockring.origin.remote.OriginCalls.Errors#route}. */
-  String route();
+  @Override
+  default OriginException translate(OriginCalls.Question question, Throwable thrown) {
+    return StoreRefusal.translate(question, thrown);
+  }
 
   /**
    * Asks for the stored bytes of an object, without any decoding.

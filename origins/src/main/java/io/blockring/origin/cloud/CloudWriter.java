@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes to a {@link CloudStore}. The store learns of an upload only by its parts. */
 record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter {
-  /** A copy takes two connections, and the end of an upload several. */
-  static final int MAX_REQUESTS = 512;
 
   static final String WRITE_ID = "x-amz-meta-blockring-write";
 
@@ -68,10 +66,10 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
       Upload upload, int number, String sourceKey, String sourceEtag, long offset, long length)
       throws OriginException {
     String tag = CloudOrigin.tag(sourceEtag);
-    String range = CloudOrigin.range(offset, length);
+    String range = "bytes=" + offset + "-" + (offset + length - 1);
     Download<ResponseHead> source =
         send("GET", sourceKey, true, () -> store.get(sourceKey, range, tag));
-    try {
+    try (source) {
       if (!store.describe(source.head()).tag().equals(tag)
           || !source.head().header("content-range").startsWith(range.replace('=', ' ') + "/")) {
         throw new OriginException(
@@ -79,8 +77,6 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
             origin.what("GET", sourceKey) + ": the answer is not " + range + " of " + sourceEtag);
       }
       return putPart(upload, number, source.stream(), length);
-    } finally {
-      source.abort().run();
     }
   }
 
@@ -185,8 +181,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
     try {
       return request.call();
     } catch (Exception e) {
-      CloudErrors errors = new CloudErrors(store);
-      throw errors.withRoute(errors.translate(question, e));
+      throw store.withRoute(store.translate(question, e));
     }
   }
 }

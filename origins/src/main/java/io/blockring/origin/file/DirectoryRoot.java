@@ -2,6 +2,7 @@ package io.blockring.origin.file;
 
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.remote.OriginCalls.Question;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -39,12 +40,12 @@ record DirectoryRoot(Path path, boolean followsUpwardLinks) {
         if (real == null) {
           String limit = followsUpwardLinks ? "the directory" : "its folder (see upwardLinks)";
           throw new OriginException(
-              Kind.DENIED, path + ": '" + key + "' is a link that leads out of " + limit);
+              Kind.DENIED, name(key) + " is a link that leads out of " + limit);
         }
       }
       return real;
     } catch (IOException e) {
-      throw translate("'" + key + "'", e);
+      throw translate(new Question(name(key), false), e);
     }
   }
 
@@ -65,7 +66,7 @@ record DirectoryRoot(Path path, boolean followsUpwardLinks) {
     } catch (NoSuchFileException e) {
       throw new OriginException(Kind.NO_BUCKET, "directory " + path + " does not exist", e);
     } catch (IOException e) {
-      throw translate("the directory", e);
+      throw translate(new Question(path + ": the directory", false), e);
     }
   }
 
@@ -74,18 +75,23 @@ record DirectoryRoot(Path path, boolean followsUpwardLinks) {
       if (part.isEmpty() || part.equals(".") || part.equals("..") || part.indexOf('\0') >= 0) {
         throw new OriginException(
             Kind.NOT_FOUND,
-            path + ": '" + key + "' names no file: a part of it is empty, '.', '..' or has a NUL");
+            name(key) + " names no file: a part of it is empty, '.', '..' or has a NUL");
       }
     }
     try {
       return path.resolve(key);
     } catch (InvalidPathException e) {
       throw new OriginException(
-          Kind.NOT_FOUND, path + ": '" + key + "' names no file in this system's encoding", e);
+          Kind.NOT_FOUND, name(key) + " names no file in this system's encoding", e);
     }
   }
 
-  OriginException translate(String subject, IOException e) {
+  /** Returns what messages call a key. */
+  String name(String key) {
+    return path + ": '" + key + "'";
+  }
+
+  static OriginException translate(Question question, Throwable e) {
     Kind kind =
         switch (e) {
           case NoSuchFileException _, NotDirectoryException _ -> Kind.NOT_FOUND;
@@ -100,7 +106,7 @@ record DirectoryRoot(Path path, boolean followsUpwardLinks) {
           default ->
               "cannot be read: " + Objects.requireNonNullElse(e.getMessage(), "it was closed");
         };
-    return new OriginException(kind, path + ": " + subject + " " + why, e);
+    return new OriginException(question.meaning(kind), question.what() + " " + why, e);
   }
 
   /** ENOTDIR and ENAMETOOLONG, which Java has no types for. */

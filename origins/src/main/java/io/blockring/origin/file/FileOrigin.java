@@ -1,6 +1,5 @@
 package io.blockring.origin.file;
 
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -9,20 +8,28 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimiter;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.TreePage;
-import io.blockring.origin.file.FileBody.OpenFile;
+import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.FileThreads;
+import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.OriginCalls.Question;
+import io.blockring.origin.remote.Range;
+import io.blockring.origin.remote.RangeCheck;
+import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,33 +40,34 @@ import org.jspecify.annotations.Nullable;
 final class FileOrigin implements Origin {
   // A file that is still being written after this many looks has no identity yet.
   private static final int MAX_LOOKS = 5;
+  private static final int CHUNK_BYTES = 256 * 1024;
 
   private final DirectoryRoot root;
   private final IdentityMode identityMode;
-  private final OriginCounters counters;
-  private final DirectoryThreads threads;
-  private final RetryBudget retries = new RetryBudget(System::nanoTime);
+  private final FileThreads threads;
+  private final OriginCalls calls;
 
   /** The directory need not exist yet. */
   FileOrigin(OriginSettings settings, OriginCounters counters) {
     Path directory = FileProvider.path(settings.location().url());
     this.root = new DirectoryRoot(directory, settings.options().flag("upwardLinks"));
     this.identityMode = settings.identityMode();
-    this.counters = counters;
-    int count = settings.limits().maxConcurrentRequests();
-    OriginLimiter limiter = new OriginLimiter("file://" + directory, count, counters);
-    this.threads = new DirectoryThreads(root, count, limiter);
+    this.threads = new FileThreads("file-origin-", settings.limits().maxConcurrentRequests());
+    // A second request to a silent disk would only hold a second thread.
+    OriginSettings patient = settings.withLimits(settings.limits().patient());
+    this.calls = new OriginCalls(patient, counters, DirectoryRoot::translate);
   }
 
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    return counted(key, deadlineNanos, () -> look(key).metadata());
+    return ask(key, deadlineNanos, () -> look(key).metadata());
   }
 
   @Override
   public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
     Origin.requirePositive("maxBytes", maxBytes);
-    return open(key, deadlineNanos, null, 0, 0, maxBytes);
+    Range range = new Range(root.path() + "/" + key, 0, maxBytes);
+    return read(range, false, deadlineNanos, () -> look(key));
   }
 
   @Override
@@ -67,21 +75,19 @@ final class FileOrigin implements Origin {
       String key, Identity identity, long size, long offset, int length, long deadlineNanos)
       throws OriginException {
     Origin.requireRange(key, size, offset, length);
-    retries.asked();
-    return open(key, deadlineNanos, identity, size, offset, length);
+
+    Range range = new Range(root.path() + "/" + key, offset, length);
+    return read(range, true, deadlineNanos, () -> lookFor(key, identity, size));
   }
 
   @Override
   public ListPage list(
       String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {
-    TreePage page = new TreePage(prefix, delimiter, startAfter, maxKeys);
-    return counted(prefix, deadlineNanos, new FileListing(root, page, deadlineNanos)::page);
-  }
-
-  @Override
-  public RetryBudget retries() {
-    return retries;
+    Origin.requirePositive("maxKeys", maxKeys);
+    Supplier<TreePage> page = () -> new TreePage(prefix, delimiter, startAfter, maxKeys);
+    return ask(
+        prefix, deadlineNanos, () -> new FileListing(root, page.get(), deadlineNanos).page());
   }
 
   @Override
@@ -92,13 +98,12 @@ final class FileOrigin implements Origin {
   /** A file as it was found. */
   private record Seen(Path path, FileState state, ObjectMetadata metadata) {}
 
-  private Seen look(String key) throws IOException, OriginException {
+  private Seen look(String key) throws IOException, OriginException, InterruptedException {
     for (int looks = 1; ; looks++) {
       Path path = root.resolve(key);
       FileState state = FileState.of(path);
       if (!state.isRegular()) {
-        throw new OriginException(
-            Kind.NOT_FOUND, root.path() + ": '" + key + "' is not a regular file");
+        throw new OriginException(Kind.NOT_FOUND, root.name(key) + " is not a regular file");
       }
       long unsettledNanos =
           state.unsettledNanos(ChronoUnit.NANOS.between(Instant.EPOCH, Instant.now()));
@@ -113,55 +118,44 @@ final class FileOrigin implements Origin {
                 "");
         return new Seen(path, state, metadata);
       }
-      pause(unsettledNanos);
+      TimeUnit.NANOSECONDS.sleep(unsettledNanos);
     }
   }
 
-  private Body open(
-      String key,
-      long deadlineNanos,
-      @Nullable Identity wanted,
-      long wantedSize,
-      long offset,
-      int maxBytes)
-      throws OriginException {
+  private Seen lookFor(String key, Identity wanted, long size) throws Exception {
+    Seen seen;
     try {
-      // The state is taken before the file is opened and compared after each read.
-      Seen seen = threads.call(key, deadlineNanos, () -> look(key), _ -> {}, () -> {});
-      if (wanted != null && !wanted.equals(seen.state().identity())) {
-        throw new OriginException(
-            Kind.CHANGED,
-            "%s: '%s' was %s, is %s".formatted(root.path(), key, wanted, seen.state().identity()));
-      }
-      if (wanted != null && wantedSize != seen.state().size()) {
-        throw new OriginException(
-            Kind.CHANGED,
-            "%s: '%s' has %d bytes, not %d"
-                .formatted(root.path(), key, seen.state().size(), wantedSize));
-      }
-      int length = (int) Math.min(maxBytes, seen.state().size() - offset);
-      if (length == 0) {
-        counters.succeeded.increment();
-        return new Origin.EmptyBody(seen.metadata());
-      }
-      OpenFile file =
-          threads.call(key, deadlineNanos, () -> open(key, seen), OpenFile::close, () -> {});
-      return new FileBody(threads, file, seen.metadata(), offset, length, deadlineNanos, counters);
+      seen = look(key);
     } catch (OriginException e) {
-      OriginException failure = wanted == null ? e : changedIfGone(e);
-      counters.failed(failure.kind()).increment();
-      throw failure;
+      throw e.kind() == Kind.NOT_FOUND
+          ? new OriginException(Kind.CHANGED, String.valueOf(e.getMessage()), e)
+          : e;
     }
+    if (!wanted.equals(seen.state().identity())) {
+      throw changed(root.name(key), "was " + wanted + ", is " + seen.state().identity());
+    }
+    if (size != seen.state().size()) {
+      throw changed(root.name(key), "has " + seen.state().size() + " bytes, not " + size);
+    }
+    return seen;
   }
 
-  private OpenFile open(String key, Seen seen) throws IOException {
+  private <T> T ask(String key, long deadlineNanos, Callable<T> task) throws OriginException {
+    return calls.ask(new Question(root.name(key), false), deadlineNanos, () -> threads.run(task));
+  }
+
+  /** The state is taken before the file is opened and compared after each read. */
+  private Body read(Range whole, boolean isPinned, long deadlineNanos, Callable<Seen> look)
+      throws OriginException {
+    return calls.getRange(
+        whole, isPinned, deadlineNanos, range -> threads.run(() -> open(look.call(), range)));
+  }
+
+  private Download<RangeCheck.Expected> open(Seen seen, Range range) throws IOException {
     Path path = seen.path();
     try {
-      return new OpenFile(
-          root.path() + ": '" + key + "'",
-          path,
-          new RandomAccessFile(path.toFile(), "r"),
-          seen.state());
+      OpenFile file = new OpenFile(range.object(), seen, new RandomAccessFile(path.toFile(), "r"));
+      return threads.download(seen.metadata(), range, CHUNK_BYTES, file, file::read);
     } catch (FileNotFoundException e) {
       // Its type says "not found" whatever the reason was.
       if (Files.notExists(path)) {
@@ -174,29 +168,44 @@ final class FileOrigin implements Origin {
     }
   }
 
-  private static OriginException changedIfGone(OriginException e) {
-    return e.kind() == Kind.NOT_FOUND
-        ? new OriginException(Kind.CHANGED, String.valueOf(e.getMessage()), e)
-        : e;
+  private static OriginException changed(String name, String how) {
+    return new OriginException(Kind.CHANGED, name + " " + how);
   }
 
-  private <T> T counted(String what, long deadlineNanos, DirectoryThreads.Task<T> task)
-      throws OriginException {
-    try {
-      T result = threads.call(what, deadlineNanos, task, _ -> {}, () -> {});
-      counters.succeeded.increment();
-      return result;
-    } catch (OriginException e) {
-      counters.failed(e.kind()).increment();
-      throw e;
+  /**
+   * A chunk is given out only after the file has been found unchanged after its read, so that even
+   * a reader who passes bytes on at once passes on one version. The monitor keeps the descriptor
+   * open while a read uses it.
+   *
+   * @param name what messages call it
+   * @param seen what it must be before and after each read
+   */
+  private record OpenFile(String name, Seen seen, RandomAccessFile handle) implements Closeable {
+    synchronized ByteBuffer read(long position, byte[] buffer, int count) throws OriginException {
+      try {
+        handle.seek(position);
+        for (int done = 0; done < count; ) {
+          int more = handle.read(buffer, done, count - done);
+          if (more < 0) {
+            throw changed(name, "ends at byte " + (position + done) + " now");
+          }
+          done += more;
+        }
+        FileState now = FileState.of(seen.path());
+        if (!now.equals(seen.state()) || !seen.path().toRealPath().equals(seen.path())) {
+          throw changed(name, "was " + seen.state().identity() + ", is " + now.identity());
+        }
+        return ByteBuffer.wrap(buffer, 0, count);
+      } catch (NoSuchFileException e) {
+        throw changed(name, "was deleted while it was read");
+      } catch (IOException e) {
+        throw DirectoryRoot.translate(new Question(name, true), e);
+      }
     }
-  }
 
-  private static void pause(long nanos) throws OriginException {
-    try {
-      TimeUnit.NANOSECONDS.sleep(nanos);
-    } catch (InterruptedException e) {
-      throw new OriginException(Kind.UNAVAILABLE, "interrupted while a file settled", e);
+    @Override
+    public synchronized void close() throws IOException {
+      handle.close();
     }
   }
 }

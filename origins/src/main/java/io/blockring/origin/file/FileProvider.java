@@ -39,16 +39,10 @@ public final class FileProvider implements OriginProvider {
   @Override
   public void check(OriginSettings settings) {
     IdentityMode mode = settings.identityMode();
-    requireUnset("endpoint", settings.endpoint().isEmpty(), settings);
-    requireUnset("region", settings.options().text("region").isEmpty(), settings);
-    requireUnset("credentials.roleArn", settings.credentials().text("roleArn").isEmpty(), settings);
-    requireUnset("identity", mode == IdentityMode.AUTO || mode == IdentityMode.NONE, settings);
-  }
-
-  private static void requireUnset(String key, boolean isUnset, OriginSettings settings) {
-    if (!isUnset) {
-      throw new IllegalArgumentException(key + ": has no meaning for " + settings.location());
-    }
+    settings.requireUnset("endpoint", settings.endpoint().isEmpty());
+    settings.requireUnset("region", settings.options().text("region").isEmpty());
+    settings.requireUnset("credentials.roleArn", settings.credentials().text("roleArn").isEmpty());
+    settings.requireUnset("identity", mode == IdentityMode.AUTO || mode == IdentityMode.NONE);
   }
 
   @Override

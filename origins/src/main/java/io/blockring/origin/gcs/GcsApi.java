@@ -9,11 +9,11 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.cloud.CloudStore;
 import io.blockring.origin.cloud.ObjectHeaders;
-import io.blockring.origin.cloud.StoreRefusal;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.ResponseHead;
+import io.blockring.origin.remote.StoreRefusal;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -125,7 +125,7 @@ final class GcsApi implements AutoCloseable {
         head.headers().containsKey("x-goog-stored-content-encoding")
             && !stored.equals(head.header("content-encoding").replace("identity", ""));
     if (head.header("x-goog-generation").isEmpty() || (isRecoded && !range.isEmpty())) {
-      answer.abort().run();
+      answer.close();
       throw StoreRefusal.foreign(head);
     }
     isBucketKnown = true;

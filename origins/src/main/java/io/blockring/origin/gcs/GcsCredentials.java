@@ -84,7 +84,7 @@ final class GcsCredentials {
                 + status
                 + " "
                 + Objects.toString(answer.getContent(), "").replaceAll("\\s+", " ");
-        throw new CredentialsFailure(why, status < 500 && status != 429, e);
+        throw new CredentialsFailure(why, status, e);
       }
       throw new CredentialsFailure(HostNetwork.whyNoAnswer(e), false, e);
     }

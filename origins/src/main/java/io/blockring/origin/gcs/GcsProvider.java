@@ -20,7 +20,7 @@ public final class GcsProvider extends CloudProvider {
           "url: '%s' is not a bucket's name (3 to 222 lower-case letters, digits, dots, dashes, underscores)"
               .formatted(parts[0]));
     }
-    return location("gs://" + parts[0], parts[0], parts.length == 1 ? "" : parts[1]);
+    return OriginLocation.folder("gs://" + parts[0], parts[0], parts.length == 1 ? "" : parts[1]);
   }
 
   @Override

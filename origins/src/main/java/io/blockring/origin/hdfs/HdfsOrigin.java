@@ -1,6 +1,5 @@
 package io.blockring.origin.hdfs;
 
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -16,20 +15,17 @@ import io.blockring.origin.hdfs.HdfsClient.Batch;
 import io.blockring.origin.hdfs.HdfsClient.Status;
 import io.blockring.origin.remote.ConfirmedBody;
 import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.FileThreads;
 import io.blockring.origin.remote.OriginCalls;
 import io.blockring.origin.remote.OriginCalls.Question;
+import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
-import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -122,13 +118,7 @@ final class HdfsOrigin implements Origin {
   }
 
   @Override
-  public RetryBudget retries() {
-    return calls.retries();
-  }
-
-  @Override
   public void close() {
-    calls.close();
     session.close();
   }
 
@@ -140,20 +130,41 @@ final class HdfsOrigin implements Origin {
 
   private Body read(String key, @Nullable Identity wanted, long offset, int max, long deadlineNanos)
       throws OriginException {
-    Question question = new Question("read " + url + key, wanted != null);
-    HdfsSession.Task<Optional<Download<RangeCheck.Expected>>> open =
-        client -> {
-          Status file = file(client, key, wanted);
-          int length = Math.clamp(file.size() - offset, 0, max);
-          // The client's stream holds no connection between positional reads.
-          Chunks chunks = new Chunks(key, file, client.open("/" + root + key), offset, length);
-          var head = new RangeCheck.Expected(metadata(file), length, true);
-          return Optional.of(new Download<>(head, chunks, chunks::close));
-        };
-    Body body = calls.get(question, deadlineNanos, () -> session.run(open), head -> head);
-    Objects.requireNonNull(body);
+    Body body =
+        calls.getRange(
+            new Range("read " + url + key, offset, max),
+            wanted != null,
+            deadlineNanos,
+            range -> session.run(client -> open(client, key, file(client, key, wanted), range)));
     // The last chunk brings the confirmation.
     return hasIdentities && body.length() > 0 ? new ConfirmedBody(body, () -> {}) : body;
+  }
+
+  private Download<RangeCheck.Expected> open(
+      HdfsClient client, String key, Status file, Range range) throws Exception {
+    long end = Math.min(file.size(), range.offset() + range.length());
+    // The client's stream holds no connection between positional reads.
+    Closeable source = client.open("/" + root + key);
+    FileThreads.ChunkReader reader =
+        (from, buffer, count) -> {
+          try {
+            HdfsClient current = session.client();
+            try {
+              current.readFully(source, from, buffer, count);
+            } catch (IOException e) {
+              file(current, key, file.identity()); // An overwrite is the likeliest cause.
+              throw e;
+            }
+            // A body without an identity can be too long to hold back, so each chunk is confirmed.
+            if (from + count == end || !hasIdentities) {
+              file(current, key, file.identity());
+            }
+            return ByteBuffer.wrap(buffer, 0, count);
+          } catch (Exception e) {
+            throw session.withRoute(session.translate(new Question(range.object(), true), e));
+          }
+        };
+    return session.threads.download(metadata(file), range, CHUNK_BYTES, source, reader);
   }
 
   private ObjectMetadata metadata(Status file) {
@@ -189,86 +200,6 @@ final class HdfsOrigin implements Origin {
   private void requireRoot(HdfsClient client) throws Exception {
     if (client.status("/" + root.replaceFirst("/\\z", "")) == null) {
       throw new OriginException(Kind.NO_BUCKET, "directory " + url + " does not exist");
-    }
-  }
-
-  /**
-   * A range of an open file. Hadoop reads into a buffer of this stream, because it may still write
-   * there after the caller has left at its deadline.
-   */
-  private final class Chunks extends InputStream {
-    private final String key;
-    private final Status file;
-    private final Closeable source;
-    private final long end;
-    private final byte[] buffer;
-    private long position;
-    private ByteArrayInputStream chunk = new ByteArrayInputStream(new byte[0]);
-    private Future<?> reading = CompletableFuture.completedFuture(null);
-    private boolean isClosed;
-
-    Chunks(String key, Status file, Closeable source, long offset, int length) {
-      this.key = key;
-      this.file = file;
-      this.source = source;
-      this.position = offset;
-      this.end = offset + length;
-      this.buffer = new byte[Math.min(length, CHUNK_BYTES)];
-    }
-
-    @Override
-    public int read() throws IOException {
-      return fill().read();
-    }
-
-    @Override
-    public int read(byte[] target, int offset, int length) throws IOException {
-      return fill().read(target, offset, length);
-    }
-
-    private ByteArrayInputStream fill() throws IOException {
-      if (chunk.available() == 0 && position < end) {
-        int count = (int) Math.min(buffer.length, end - position);
-        try {
-          start(position, count).get();
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          throw new IOException("interrupted", e);
-        } catch (ExecutionException e) {
-          Question question = new Question("read " + url + key, true);
-          throw new IOException(session.withRoute(session.translate(question, e)));
-        }
-        chunk = new ByteArrayInputStream(buffer, 0, count);
-        position += count;
-      }
-      return chunk;
-    }
-
-    private synchronized Future<?> start(long from, int count) throws IOException {
-      if (isClosed) {
-        throw new IOException("the body was closed");
-      }
-      reading = session.start(client -> load(client, from, count));
-      return reading;
-    }
-
-    private Status load(HdfsClient client, long from, int count) throws Exception {
-      try {
-        client.readFully(source, from, buffer, count);
-      } catch (IOException e) {
-        file(client, key, file.identity()); // An overwrite is the likeliest cause.
-        throw e;
-      }
-      // A body without an identity can be too long to hold back, so each chunk is confirmed.
-      return from + count == end || !hasIdentities ? file(client, key, file.identity()) : file;
-    }
-
-    @Override
-    public synchronized void close() {
-      isClosed = true;
-      reading.cancel(true);
-      // Closing waits for a lock that a cancelled read may still hold.
-      Thread.startVirtualThread(() -> HdfsSession.closeQuietly(source));
     }
   }
 }

@@ -46,12 +46,8 @@ public final class HdfsProvider implements OriginProvider {
   @Override
   public void check(OriginSettings settings) {
     IdentityMode mode = settings.identityMode();
-    if (!settings.endpoint().isEmpty()) {
-      throw new IllegalArgumentException("endpoint: has no meaning for " + settings.location());
-    }
-    if (mode != IdentityMode.AUTO && mode != IdentityMode.NONE) {
-      throw new IllegalArgumentException("identity: has no meaning for " + settings.location());
-    }
+    settings.requireUnset("endpoint", settings.endpoint().isEmpty());
+    settings.requireUnset("identity", mode == IdentityMode.AUTO || mode == IdentityMode.NONE);
   }
 
   @Override

@@ -1,14 +1,12 @@
 package io.blockring.origin.hdfs;
 
-import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.remote.FileThreads;
 import io.blockring.origin.remote.OriginCalls;
 import io.blockring.origin.remote.OriginCalls.Question;
-import java.io.Closeable;
-import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
@@ -16,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One origin's login, the threads that call Hadoop, and the meaning of its failures. The threads
@@ -26,14 +23,14 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
   private static final long MIN_LOGIN_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** Something to do with the client. */
-  interface Task<T extends @Nullable Object> {
+  interface Task<T> {
     T run(HdfsClient client) throws Exception;
   }
 
   private final Supplier<Hadoop> hadoop;
   private final String url;
   private final OriginLimits limits;
-  private final WorkerPool threads;
+  final FileThreads threads;
   private CompletableFuture<HdfsClient> login;
   private long loginNanos;
   private volatile String configuration = "not read yet";
@@ -42,11 +39,7 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
     this.hadoop = hadoop;
     this.url = settings.location().url();
     this.limits = settings.limits();
-    // Permits bound the tasks. The queue has room for those that wait behind cancelled ones.
-    int count = limits.maxConcurrentRequests();
-    this.threads =
-        WorkerPool.onPlatformThreads("hdfs-origin-", count, 2 * count)
-            .endingIdleThreadsAfter(Duration.ofSeconds(30));
+    this.threads = new FileThreads("hdfs-origin-", limits.maxConcurrentRequests());
     this.login = logIn();
   }
 
@@ -73,32 +66,23 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
   /** Returns the login. A failed or refused one is replaced, but not for every request. */
   private synchronized CompletableFuture<HdfsClient> login(boolean isRefused) {
     boolean isUseless = login.isCompletedExceptionally() || (isRefused && login.isDone());
-    if (isUseless && System.nanoTime() - loginNanos > MIN_LOGIN_NANOS && !threads.isShutdown()) {
+    if (isUseless && System.nanoTime() - loginNanos > MIN_LOGIN_NANOS && !threads.isClosed()) {
       closeClient();
       login = logIn();
     }
     return login;
   }
 
-  /** Starts a task. Cancelling it interrupts Hadoop. */
-  <T extends @Nullable Object> Future<T> start(Task<T> task) {
-    Future<HdfsClient> client = login(false);
-    return threads.submit(
-        () -> {
-          HdfsClient ready = client.get();
-          Thread.currentThread().setContextClassLoader(hadoop.get());
-          return task.run(ready);
-        });
+  /** Returns the client, for a task that runs on one of the {@link #threads}. */
+  HdfsClient client() throws InterruptedException, ExecutionException {
+    HdfsClient ready = login(false).get();
+    Thread.currentThread().setContextClassLoader(hadoop.get());
+    return ready;
   }
 
-  /** Runs a task. An interrupt frees the caller at once. */
-  <T extends @Nullable Object> T run(Task<T> task) throws InterruptedException, ExecutionException {
-    Future<T> running = start(task);
-    try {
-      return running.get();
-    } finally {
-      running.cancel(true);
-    }
+  /** Runs a task. An interrupt frees the caller at once, and interrupts Hadoop. */
+  <T> T run(Task<T> task) throws Exception {
+    return threads.run(() -> task.run(client()));
   }
 
   /** An expired ticket is cured by a new login, from the keytab or the ticket cache. */
@@ -130,7 +114,7 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
     }
     Kind kind = Kind.UNAVAILABLE;
     if (has(all, "FileNotFoundException")) {
-      kind = question.isPinned() ? Kind.CHANGED : Kind.NOT_FOUND;
+      kind = question.meaning(Kind.NOT_FOUND);
     } else if (has(all, "AccessControlException|AuthorizationException")) {
       kind = Kind.DENIED;
     } else if (has(all, "RetriableException|SafeModeException|too busy")) {
@@ -151,20 +135,12 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
 
   private void closeClient() {
     login.thenAcceptAsync(
-        HdfsSession::closeQuietly, Thread.ofPlatform().daemon().name("hdfs-close")::start);
-  }
-
-  static void closeQuietly(Closeable reader) {
-    try {
-      reader.close();
-    } catch (IOException e) {
-      // Nothing was written, so nothing is lost.
-    }
+        FileThreads::closeQuietly, Thread.ofPlatform().daemon().name("hdfs-close")::start);
   }
 
   @Override
   public synchronized void close() {
-    threads.shutdownNow().forEach(queued -> ((Future<?>) queued).cancel(false));
+    threads.close();
     closeClient();
   }
 }

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -40,32 +41,40 @@ record HubApi(HubClient client) {
    * Returns what a reader without a token may do.
    *
    * @param token only raises the rate limit
+   * @param latest hears the commit of the default branch, if the answer names it
    */
-  Access visibility(Repository repository, String token, long deadlineNanos)
+  Access visibility(
+      Repository repository, String token, Consumer<String> latest, long deadlineNanos)
       throws OriginException {
     Reply reply = client.get(client.uri(repository.api()), token, deadlineNanos);
-    if (reply.status() != 200) {
+    if (reply.head().status() != 200) {
       return refusal(reply);
     }
     Description info = reply.as(Description.class);
     if (info.isPrivate() == null && !token.isEmpty()) {
-      return visibility(repository, "", deadlineNanos); // The answer may be due to the token.
+      return visibility(
+          repository, "", latest, deadlineNanos); // The answer may be due to the token.
     }
     if (Boolean.TRUE.equals(info.isPrivate())) {
       return Access.NOT_FOUND;
     }
     client.witness(repository);
+    if (info.sha() != null && Repository.isCommit(info.sha())) {
+      latest.accept(info.sha());
+    }
     return info.gated() == null || info.gated().equals(false) ? Access.PUBLIC : Access.GATED;
   }
 
   /** Returns whether a token may read the files of a gated or private repository. */
   Access check(Repository repository, String token, long deadlineNanos) throws OriginException {
     Reply reply = client.get(client.uri(repository.api() + "/auth-check"), token, deadlineNanos);
-    return reply.status() == 200 ? Access.GRANTED : refusal(reply);
+    return reply.head().status() == 200 ? Access.GRANTED : refusal(reply);
   }
 
   private static Access refusal(Reply reply) {
-    return reply.errorCode().equals("GatedRepo") ? Access.GATED : Access.NOT_FOUND;
+    return reply.head().header("x-error-code").equals("GatedRepo")
+        ? Access.GATED
+        : Access.NOT_FOUND;
   }
 
   /** Returns the commit of a ref; null when there is no such ref. */
@@ -125,18 +134,18 @@ record HubApi(HubClient client) {
   }
 
   private static @Nullable Reply found(Reply reply) throws OriginException {
-    if (reply.status() == 200) {
+    if (reply.head().status() == 200) {
       return reply;
     }
     // Without a token, the Hub answers 401 for a repository that it does not have.
     boolean isHidden =
-        reply.status() == 401 && reply.isAnonymous() && refusal(reply) != Access.GATED;
-    if (reply.status() == 404 || isHidden) {
+        reply.head().status() == 401
+            && reply.head().isAnonymous()
+            && refusal(reply) != Access.GATED;
+    if (reply.head().status() == 404 || isHidden) {
       return null;
     }
-    throw new OriginException(
-        Kind.DENIED,
-        (reply.what() + ": status " + reply.status() + " " + reply.errorCode()).strip());
+    throw new OriginException(Kind.DENIED, HubClient.refusal("GET", reply.head()));
   }
 
   /**

@@ -5,11 +5,7 @@ import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.OncePerMinute;
-import io.blockring.client.flow.Retry;
-import io.blockring.client.flow.RetryBudget;
-import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
@@ -20,6 +16,7 @@ import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
 import io.blockring.origin.remote.ResponseHead;
 import java.io.IOException;
@@ -28,7 +25,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -50,7 +46,7 @@ final class HubClient implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(HubClient.class);
   private static final int MAX_API_REQUESTS = 16;
-  private static final int MAX_ATTEMPTS = 3;
+
   private static final int MAX_REDIRECTS = 5;
 
   /** The description of a repository names all its files. */
@@ -65,8 +61,12 @@ final class HubClient implements AutoCloseable {
   private static final Pattern RATE_LIMIT = Pattern.compile("\\br=0; ?t=(\\d{1,9})");
   private static final Pattern NEXT_PAGE = Pattern.compile("<([^>]+)>; *rel=\"?next");
 
-  /** The status and the headers of an answer. Header names are in lower case. */
-  private record Head(URI uri, boolean isAnonymous, int status, Map<String, String> headers) {
+  /**
+   * The status and the headers of an answer. Header names are in lower case.
+   *
+   * @param isAnonymous whether the request had no token
+   */
+  record Head(URI uri, boolean isAnonymous, int status, Map<String, String> headers) {
     String header(String name) {
       return headers.getOrDefault(name, "");
     }
@@ -87,19 +87,14 @@ final class HubClient implements AutoCloseable {
     }
   }
 
-  /**
-   * An answer of the API with the status 200, 401, 403 or 404.
-   *
-   * @param isAnonymous whether the request had no token
-   * @param next the address of the next page; null after the last
-   */
-  record Reply(
-      String what,
-      boolean isAnonymous,
-      int status,
-      String errorCode,
-      byte[] body,
-      @Nullable URI next) {
+  /** An answer with its body. One of the API has the status 200, 401, 403 or 404. */
+  record Reply(String what, Head head, byte[] body) {
+    /** Returns the address of the next page; null after the last. */
+    @Nullable URI next() {
+      Matcher next = NEXT_PAGE.matcher(head.header("link"));
+      return next.find() ? head.uri().resolve(next.group(1)) : null;
+    }
+
     <T> T as(Class<T> type) throws OriginException {
       try {
         return Objects.requireNonNull(JSON.readValue(body, type));
@@ -123,8 +118,6 @@ final class HubClient implements AutoCloseable {
 
   /** The Hub counts requests for files and for its API separately, for each token. */
   private record Quota(boolean isApi, String token) {}
-
-  private record Document(Head head, byte[] body) {}
 
   private final URI hub;
   private final Supplier<String> serviceToken;
@@ -152,19 +145,11 @@ final class HubClient implements AutoCloseable {
         new Errors(
             network.route(
                 hub, tokenFile.isEmpty() ? "nowhere (anonymous)" : "key file " + tokenFile));
-    // A hedge would count against the rate limit, and the usual retry would sleep through it.
-    OriginLimits unhedged = limits.withMaxConcurrentRequests(MAX_API_REQUESTS).withMaxAttempts(1);
+    // A hedge would count against the rate limit.
+    OriginLimits unhedged = limits.withMaxConcurrentRequests(MAX_API_REQUESTS).unhedged();
     this.api = new OriginCalls(settings.withLimits(unhedged), counters, errors);
     this.files = new OriginCalls(settings, counters, errors);
-    this.http =
-        new Http(
-            network,
-            limits.withMaxConcurrentRequests(
-                Math.min(10_000, limits.maxConcurrentRequests() + MAX_API_REQUESTS)));
-  }
-
-  RetryBudget retries() {
-    return files.retries();
+    this.http = new Http(network, limits);
   }
 
   /** Returns the Hub's address for a path whose parts are encoded. */
@@ -182,19 +167,12 @@ final class HubClient implements AutoCloseable {
    * another repository: a proxy's 404 for everything is an outage, not a deletion.
    */
   Reply get(URI uri, String token, long deadlineNanos) throws OriginException {
-    Document answer = document("GET", uri, token, deadlineNanos);
+    Reply answer = document("GET", uri, token, deadlineNanos);
     Head head = answer.head();
     if (!head.isHubsOwn() && !isWitnessed(token, deadlineNanos)) {
       throw notTheHub(head);
     }
-    Matcher next = NEXT_PAGE.matcher(head.header("link"));
-    return new Reply(
-        what("GET", uri),
-        head.isAnonymous(),
-        head.status(),
-        head.header("x-error-code"),
-        answer.body(),
-        next.find() ? head.uri().resolve(next.group(1)) : null);
+    return answer;
   }
 
   private boolean isWitnessed(String token, long deadlineNanos) throws OriginException {
@@ -236,30 +214,14 @@ final class HubClient implements AutoCloseable {
     return new Address(place, isHub(place) ? token : "");
   }
 
-  private Document document(String method, URI uri, String token, long deadlineNanos)
-      throws OriginException {
-    Retry retry = new Retry(Backoff.DEFAULT).until(deadlineNanos).maxAttempts(MAX_ATTEMPTS);
-    while (true) {
-      try {
-        return attempt(method, uri, token, deadlineNanos);
-      } catch (OriginException e) {
-        if (e.kind() == Kind.BROKEN
-            || e.retryAfter().compareTo(MAX_WAIT) > 0
-            || !retry.pause(e.retryAfter())) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  private Document attempt(String method, URI uri, String token, long deadlineNanos)
+  private Reply document(String method, URI uri, String token, long deadlineNanos)
       throws OriginException {
     return api.ask(
         new OriginCalls.Question(what(method, uri), false),
         deadlineNanos,
         () -> {
           Download<Head> answer = send(method, uri, token, "", deadlineNanos);
-          return new Document(answer.head(), answer.readAll(MAX_DOCUMENT_BYTES));
+          return new Reply(what(method, uri), answer.head(), answer.readAll(MAX_DOCUMENT_BYTES));
         });
   }
 
@@ -270,26 +232,29 @@ final class HubClient implements AutoCloseable {
    */
   Origin.Body read(Address address, HubFile file, long offset, int length, long deadlineNanos)
       throws OriginException {
-    String what = what("GET", address.uri());
-    // Some servers answer a range of a small file with all of it.
-    String range = length == file.size() ? "" : "bytes=" + offset + "-" + (offset + length - 1);
-    return Objects.requireNonNull(
-        files.get(
-            new OriginCalls.Question(what, true),
-            deadlineNanos,
-            () -> Optional.of(send("GET", address.uri(), address.token(), range, deadlineNanos)),
-            head -> {
-              if (head.status() / 100 == 4) {
-                throw new OriginException(Kind.DENIED, refusal("GET", head));
-              }
-              String announced = head.header("content-length");
-              Long bytes = HttpHead.isDigits(announced) ? Long.valueOf(announced) : null;
-              if (range.isEmpty() && head.status() == 200 && (bytes == null || bytes == length)) {
-                return new RangeCheck.Expected(file.metadata(), length, bytes != null);
-              }
-              return new RangeCheck(what, head.status(), head.header("content-range"), bytes)
-                  .range(file.metadata(), offset, length);
-            }));
+    return files.getRange(
+        new Range(what("GET", address.uri()), offset, length),
+        true,
+        deadlineNanos,
+        range -> {
+          // Some servers answer a range of a small file with all of it.
+          String header = range.length() == file.size() ? "" : range.header();
+          return send("GET", address.uri(), address.token(), header, deadlineNanos)
+              .checked(head -> check(head, range, file, range.offset() > offset));
+        });
+  }
+
+  private static RangeCheck.Expected check(Head head, Range range, HubFile file, boolean isResumed)
+      throws OriginException {
+    if (head.status() / 100 == 4) {
+      // Only a new read gets a new address, and its reader is not forbidden anything.
+      throw new OriginException(isResumed ? Kind.UNAVAILABLE : Kind.DENIED, refusal("GET", head));
+    }
+    RangeCheck check = new ResponseHead(head.status(), head.headers()).rangeCheck(range);
+    long bytes = Objects.requireNonNullElse(check.contentLength(), file.size());
+    return head.status() == 200 && range.length() == file.size() && bytes == file.size()
+        ? new RangeCheck.Expected(file.metadata(), range.length())
+        : check.range(file.metadata());
   }
 
   /** Follows redirects. HEAD stops at the first that leads to the bytes of a file. */
@@ -300,7 +265,7 @@ final class HubClient implements AutoCloseable {
     for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       Download<Head> answer = exchange(method, uri, token, range, deadlineNanos);
       if (answer.head().status() == 401 && !token.isEmpty() && token.equals(serviceToken.get())) {
-        answer.abort().run();
+        answer.close();
         if (warnings.isDue("token")) {
           log.warn("{} refuses the token of credentials.tokenFile; this node asks without it", hub);
         }
@@ -313,7 +278,7 @@ final class HubClient implements AutoCloseable {
       if (method.equals("HEAD") && !(isHub(uri) && uri.getPath().contains("/resolve/"))) {
         return answer;
       }
-      answer.abort().run();
+      answer.close();
     }
     throw new OriginException(
         Kind.BROKEN, what(method, first) + ": more than " + MAX_REDIRECTS + " redirects");
@@ -344,11 +309,11 @@ final class HubClient implements AutoCloseable {
       pausedUntilNanos.put(quota, System.nanoTime() + pause.toNanos());
     }
     if (head.status() == 429 || head.status() == 408 || head.status() >= 500) {
-      answer.abort().run();
+      answer.close();
       Kind kind = head.status() == 429 ? Kind.THROTTLED : Kind.UNAVAILABLE;
       throw new OriginException(kind, refusal(method, head), pause, null);
     }
-    return new Download<>(head, answer.stream(), answer.abort());
+    return new Download<>(head, answer.source());
   }
 
   /** Returns how long the Hub takes no further request. It may say so with its last answer. */
@@ -384,17 +349,19 @@ final class HubClient implements AutoCloseable {
 
   private record Errors(String route) implements OriginCalls.Errors {
     @Override
+    public boolean isWorthWaiting(OriginException refusal) {
+      return refusal.retryAfter().compareTo(MAX_WAIT) <= 0;
+    }
+
+    @Override
     public OriginException translate(OriginCalls.Question question, Throwable thrown) {
-      if (thrown instanceof OriginException refusal) {
-        return refusal;
-      }
       Kind kind = thrown instanceof Download.TooLong ? Kind.BROKEN : Kind.UNAVAILABLE;
       return new OriginException(
           kind, question.what() + ": " + HostNetwork.whyNoAnswer(thrown), thrown);
     }
   }
 
-  private static String refusal(String method, Head head) {
+  static String refusal(String method, Head head) {
     return "%s: status %d %s"
         .formatted(what(method, head.uri()), head.status(), head.header("x-error-code"))
         .strip();
@@ -411,8 +378,6 @@ final class HubClient implements AutoCloseable {
 
   @Override
   public void close() {
-    api.close();
-    files.close();
     http.close();
   }
 }

@@ -6,7 +6,6 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -16,6 +15,7 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContext;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.OwnCluster;
 import io.blockring.origin.Registry;
 import io.blockring.origin.hub.HubClient.Address;
 import io.blockring.origin.hub.Question.Answer;
@@ -53,6 +53,9 @@ public final class HubOrigin implements Origin, Registry {
           .expireAfterWrite(Keeper.ADDRESS_FOR)
           .build();
 
+  /** Whether a given endpoint has yet to show that it is not this cluster's own. */
+  private volatile boolean mayBeOwnCluster;
+
   private record Doubts(AtomicInteger open, AtomicBoolean hasFailed) {}
 
   HubOrigin(OriginSettings settings, OriginCounters counters, OriginContext context) {
@@ -66,6 +69,7 @@ public final class HubOrigin implements Origin, Registry {
     this.keeper = new Keeper(new HubApi(client), archive, serviceToken, sharesGated);
     this.doubts = new Doubts(new AtomicInteger(), new AtomicBoolean());
     this.isRestricted = false;
+    this.mayBeOwnCluster = !settings.endpoint().isEmpty();
   }
 
   private HubOrigin(HubOrigin open) {
@@ -137,7 +141,7 @@ public final class HubOrigin implements Origin, Registry {
     ObjectMetadata file = head(key, deadlineNanos);
     int length = (int) Math.min(maxBytes, file.size());
     return length == 0
-        ? new EmptyBody(file)
+        ? new MemoryBody(file)
         : getRange(
             key, Objects.requireNonNull(file.identity()), file.size(), 0, length, deadlineNanos);
   }
@@ -152,8 +156,8 @@ public final class HubOrigin implements Origin, Registry {
       if (!Repository.isCommit(ref.hash()) || size != ref.size()) {
         throw new OriginException(Kind.CHANGED, key + " has no version " + identity);
       }
-      return new RefBody(
-          ref, ByteBuffer.wrap(ref.hash().getBytes(UTF_8), (int) offset, length).slice());
+      ByteBuffer commit = ByteBuffer.wrap(ref.hash().getBytes(UTF_8), (int) offset, length);
+      return new MemoryBody(ref.metadata(), length, commit);
     }
     HubFile file = new HubFile(key, size, identity.value(), false);
     Address known = addresses.getIfPresent(file);
@@ -221,6 +225,16 @@ public final class HubOrigin implements Origin, Registry {
       doubts.hasFailed().set(true);
       client.probe(deadlineNanos);
       doubts.hasFailed().set(false);
+    } else if (key.equals(PROBE_KEY) && mayBeOwnCluster) {
+      try {
+        client.probe(deadlineNanos);
+      } catch (OriginException e) {
+        // A proxy of the Hub may fail the probe and still serve every repository.
+        if (OwnCluster.behind(e) != null) {
+          throw e;
+        }
+      }
+      mayBeOwnCluster = false;
     }
   }
 
@@ -298,37 +312,8 @@ public final class HubOrigin implements Origin, Registry {
   }
 
   @Override
-  public RetryBudget retries() {
-    return client.retries();
-  }
-
-  @Override
   public void close() {
     client.close();
     archive.close();
-  }
-
-  /** The bytes of a ref are its commit, which its identity names. */
-  private record RefBody(HubFile ref, ByteBuffer bytes) implements Body {
-    @Override
-    public ObjectMetadata metadata() {
-      return ref.metadata();
-    }
-
-    @Override
-    public int length() {
-      return bytes.limit();
-    }
-
-    @Override
-    public int read(ByteBuffer target) {
-      int count = Math.min(bytes.remaining(), target.remaining());
-      target.put(bytes.slice(bytes.position(), count));
-      bytes.position(bytes.position() + count);
-      return count == 0 ? -1 : count;
-    }
-
-    @Override
-    public void close() {}
   }
 }

@@ -45,9 +45,7 @@ public final class HubProvider implements OriginProvider {
   @Override
   public void check(OriginSettings settings) {
     var _ = AllowList.parse(settings.options().text("repositories"));
-    if (settings.identityMode() != IdentityMode.AUTO) {
-      throw new IllegalArgumentException("identity: has no meaning for " + URL);
-    }
+    settings.requireUnset("identity", settings.identityMode() == IdentityMode.AUTO);
   }
 
   @Override

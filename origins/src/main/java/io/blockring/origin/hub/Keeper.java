@@ -89,6 +89,13 @@ final class Keeper {
   private final Cache<HubFile, Address> addresses =
       Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(ADDRESS_FOR).build();
 
+  /** The commit that came with a verdict just now. It is a guess, and never an answer. */
+  private final Cache<Repository, String> latest =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_ENTRIES)
+          .expireAfterWrite(Duration.ofSeconds(2))
+          .build();
+
   /** The restricted view fetches with the tokens of the last readers that the Hub let in. */
   private final Cache<Repository, List<String>> readerTokens =
       Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(Duration.ofHours(6)).build();
@@ -186,7 +193,8 @@ final class Keeper {
     Load<Access> check =
         until ->
             token.isEmpty()
-                ? hub.visibility(repository, serviceToken.get(), until)
+                ? hub.visibility(
+                    repository, serviceToken.get(), commit -> latest.put(repository, commit), until)
                 : hub.check(repository, token, until);
     return Objects.requireNonNull(
         cached(verdicts, new Reader(repository, token), check, deadlineNanos));
@@ -251,6 +259,13 @@ final class Keeper {
           || Repository.isCommit(ref)
           || FOLDERS_OF_REFS.contains(ref + "/")) {
         return Optional.empty();
+      }
+      String guess = ref.equals("main") ? latest.asMap().remove(repository) : null;
+      if (guess != null) {
+        // The reader asks for the tree next, and meets any failure then.
+        Thread.ofVirtual()
+            .name("hub-load")
+            .start(new FutureTask<>(() -> tree(repository.snapshot(guess)) != null));
       }
       String commit = token == null ? null : hub.commit(repository, ref, token, deadlineNanos);
       return Optional.ofNullable(commit != null ? commit : archive.commit(key, deadlineNanos))

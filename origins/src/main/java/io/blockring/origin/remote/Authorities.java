@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -13,20 +14,22 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Trusts Java's certificate authorities, those of the host, and those of further PEM files. The
- * files are read at the first handshake, and again after a handshake has failed.
+ * files are read at the first use, and again after a handshake has failed.
  */
-final class Authorities implements X509TrustManager {
+final class Authorities extends X509ExtendedTrustManager {
   private static final Logger log = LoggerFactory.getLogger(Authorities.class);
 
   /** Debian, Red Hat and SUSE keep the host's authorities here. */
@@ -41,7 +44,7 @@ final class Authorities implements X509TrustManager {
   private final List<Path> files;
 
   @GuardedBy("this")
-  private @Nullable X509TrustManager trust;
+  private @Nullable X509ExtendedTrustManager trust;
 
   @GuardedBy("this")
   private long readAtNanos;
@@ -75,6 +78,36 @@ final class Authorities implements X509TrustManager {
     }
   }
 
+  /** Checks the server's name too. */
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    try {
+      trust().checkServerTrusted(chain, type, engine);
+    } catch (CertificateException e) {
+      checkServerTrusted(chain, type); // This says it better, unless only the name is wrong.
+      throw e;
+    }
+  }
+
+  @Override
+  public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    trust().checkServerTrusted(chain, type, socket);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
+      throws CertificateException {
+    checkClientTrusted(chain, type);
+  }
+
+  @Override
+  public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
+      throws CertificateException {
+    checkClientTrusted(chain, type);
+  }
+
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
     throw new CertificateException("an origin is never a client");
@@ -91,22 +124,18 @@ final class Authorities implements X509TrustManager {
     }
   }
 
-  private synchronized X509TrustManager trust() {
+  private synchronized X509ExtendedTrustManager trust() {
     if (trust != null) {
       return trust;
     }
     try {
-      List<Certificate> all = new ArrayList<>(List.of(manager(null).getAcceptedIssuers()));
-      SYSTEM_BUNDLES.stream()
-          .map(Path::of)
-          .filter(Files::exists)
-          .limit(1)
-          .forEach(file -> add(file, all));
-      files.forEach(file -> add(file, all));
+      Set<Certificate> all = new HashSet<>(List.of(manager(null).getAcceptedIssuers()));
+      Stream<Path> system = SYSTEM_BUNDLES.stream().map(Path::of).filter(Files::exists).limit(1);
+      Stream.concat(system, files.stream()).distinct().forEach(file -> add(file, all));
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      for (int i = 0; i < all.size(); i++) {
-        store.setCertificateEntry("authority-" + i, all.get(i));
+      for (Certificate one : all) {
+        store.setCertificateEntry("authority-" + store.size(), one);
       }
       readAtNanos = System.nanoTime();
       trust = manager(store);
@@ -117,7 +146,7 @@ final class Authorities implements X509TrustManager {
   }
 
   /** A variable may be left over from another program, so a bad file is only a warning. */
-  private static void add(Path path, List<Certificate> all) {
+  private static void add(Path path, Set<Certificate> all) {
     try {
       if (!Files.isDirectory(path)) {
         all.addAll(read(path));
@@ -134,12 +163,12 @@ final class Authorities implements X509TrustManager {
     }
   }
 
-  private static X509TrustManager manager(@Nullable KeyStore store)
+  private static X509ExtendedTrustManager manager(@Nullable KeyStore store)
       throws GeneralSecurityException {
     TrustManagerFactory factory =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     factory.init(store);
-    return (X509TrustManager) factory.getTrustManagers()[0];
+    return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
   }
 
   /** A server's certificate does not lead to a trusted authority. */

@@ -48,13 +48,7 @@ public final class ConfirmedBody implements Origin.Body {
     if (rest == null) {
       rest = receive(ByteBuffer.allocate(length())).flip();
     }
-    if (!rest.hasRemaining()) {
-      return -1;
-    }
-    int count = Math.min(rest.remaining(), target.remaining());
-    target.put(rest.slice(rest.position(), count));
-    rest.position(rest.position() + count);
-    return count;
+    return Origin.Body.move(rest, target);
   }
 
   private ByteBuffer receive(ByteBuffer target) throws OriginException {

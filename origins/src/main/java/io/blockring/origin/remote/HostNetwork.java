@@ -1,23 +1,24 @@
 package io.blockring.origin.remote;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.origin.OriginSettings;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.stream.Stream;
-import javax.net.ssl.TrustManager;
-import org.apache.hc.client5.http.auth.CredentialsProvider;
-import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
-import org.apache.hc.client5.http.impl.routing.DefaultRoutePlanner;
-import org.apache.hc.client5.http.routing.HttpRoutePlanner;
-import org.apache.hc.core5.http.HttpHost;
-import org.apache.hc.core5.http.protocol.HttpContext;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,17 +26,33 @@ import org.jspecify.annotations.Nullable;
  * authorities. It reads the variables that the vendors' own tools read. Their files add to the
  * usual authorities, and do not replace them.
  */
-public final class HostNetwork {
+public class HostNetwork {
   private static final List<String> CA_VARIABLES =
       List.of("SSL_CERT_FILE", "SSL_CERT_DIR", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE");
 
+  /** Loads BoringSSL and the authorities before a reader waits for them, one origin at a time. */
+  private static final ExecutorService PREPARER =
+      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("origin-tls").factory());
+
   private final Proxies proxies;
   private final Authorities authorities;
+  private final Map<String, String> environment;
+  private final @Nullable OriginSettings origin;
+
+  @GuardedBy("this")
+  private @Nullable SslContext tls;
 
   /**
    * @param caFiles PEM files besides those of the common variables; empty names are left out
    */
   public HostNetwork(Map<String, String> environment, List<String> caFiles) {
+    this(environment, caFiles, null);
+  }
+
+  private HostNetwork(
+      Map<String, String> environment, List<String> caFiles, @Nullable OriginSettings origin) {
+    this.environment = environment;
+    this.origin = origin;
     this.proxies = new Proxies(environment);
     this.authorities =
         new Authorities(
@@ -64,7 +81,11 @@ public final class HostNetwork {
       throw new IllegalArgumentException(
           "caFile: " + caFile + " is not a readable PEM file of certificates", e);
     }
-    return new HostNetwork(System.getenv(), List.of(caFile, vendorsCaFile));
+    var network = new HostNetwork(System.getenv(), List.of(caFile, vendorsCaFile), settings);
+    if (!settings.endpoint().startsWith("http:")) {
+      var _ = PREPARER.submit(network::tls); // The first request meets any failure again.
+    }
+    return network;
   }
 
   /** Returns a variable of this process; empty when it is not set. */
@@ -81,39 +102,51 @@ public final class HostNetwork {
         .orElse(otherwise);
   }
 
-  public TrustManager[] trust() {
-    return new TrustManager[] {authorities};
+  /** Returns the settings of TLS. The first call reads files, so no event loop may make it. */
+  synchronized SslContext tls() throws SSLException {
+    var _ = authorities.getAcceptedIssuers();
+    if (tls == null) {
+      // Netty takes BoringSSL, and the JDK's engine only where that library does not load.
+      tls =
+          SslContextBuilder.forClient()
+              .trustManager(authorities)
+              .endpointIdentificationAlgorithm("HTTPS")
+              .build();
+    }
+    return tls;
   }
 
-  /** Chooses the proxy of each request. */
-  public HttpRoutePlanner routes() {
-    return new DefaultRoutePlanner(null) {
-      @Override
-      protected @Nullable HttpHost determineProxy(HttpHost target, HttpContext context) {
-        URI proxy = proxies.of(URI.create(target.toURI()));
-        return proxy == null
-            ? null
-            : new HttpHost(proxy.getScheme(), proxy.getHost(), proxy.getPort());
-      }
-    };
+  /** See {@link OriginSettings#clusterMark}; empty for none. */
+  String clusterMark() {
+    return origin == null ? "" : origin.clusterMark().get();
   }
 
-  /** Gives a proxy the password from its own address. No other server gets it. */
-  public CredentialsProvider proxyPasswords() {
-    return (scope, _) -> {
-      for (String scheme : List.of("https", "http")) {
-        URI proxy = proxies.of(URI.create(scheme + "://any.invalid"));
-        if (proxy != null
-            && proxy.getUserInfo() != null
-            && proxy.getHost().equalsIgnoreCase(scope.getHost())
-            && (proxy.getPort() < 0 || proxy.getPort() == scope.getPort())) {
-          String[] user = (proxy.getUserInfo() + ":").split(":", 2);
-          char[] password = user[1].replaceFirst(":$", "").toCharArray();
-          return new UsernamePasswordCredentials(user[0], password);
-        }
-      }
-      return null;
-    };
+  /** Names what has led to {@code host[:port]}. A bucket's name may stand before the host. */
+  String sourceOf(String host) {
+    if (origin != null && !origin.endpoint().isEmpty()) {
+      return "the setting endpoint";
+    }
+    List<String> names =
+        environment.entrySet().stream()
+            .filter(one -> one.getKey().matches(".*(ENDPOINT|EMULATOR_HOST).*"))
+            .filter(
+                one -> ("." + host).endsWith("." + one.getValue().replaceAll("^\\w+://|/.*", "")))
+            .map(Map.Entry::getKey)
+            .sorted()
+            .toList();
+    return names.isEmpty()
+        ? "the node's environment or profile"
+        : "the node's variable " + String.join(" and ", names);
+  }
+
+  /** See {@link Proxies#of}. */
+  @Nullable URI proxy(URI server) {
+    return proxies.of(server);
+  }
+
+  /** Returns a host's addresses in a new list. Tests have their own. */
+  List<InetAddress> addresses(String host) throws UnknownHostException {
+    return Arrays.asList(InetAddress.getAllByName(host));
   }
 
   /** Returns the text for {@link OriginCalls.Errors#route}. It shows no password. */

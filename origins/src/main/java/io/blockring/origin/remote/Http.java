@@ -2,44 +2,79 @@ package io.blockring.origin.remote;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockring.client.flow.HostShare;
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OwnCluster;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.timeout.IdleStateHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.security.GeneralSecurityException;
-import java.util.HashMap;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import javax.net.ssl.SSLContext;
-import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
-import org.apache.hc.client5.http.config.ConnectionConfig;
-import org.apache.hc.client5.http.config.RequestConfig;
-import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
-import org.apache.hc.client5.http.impl.classic.HttpClients;
-import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
-import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
-import org.apache.hc.core5.http.ClassicHttpResponse;
-import org.apache.hc.core5.http.Header;
-import org.apache.hc.core5.http.HttpEntity;
-import org.apache.hc.core5.http.HttpStatus;
-import org.apache.hc.core5.http.io.entity.AbstractHttpEntity;
-import org.apache.hc.core5.io.CloseMode;
-import org.apache.hc.core5.util.TimeValue;
-import org.apache.hc.core5.util.Timeout;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of one origin. The client sends each request once, and does nothing on its own:
- * it follows no redirect and decompresses no body. Safe for many threads.
+ * The HTTP client of all origins and their SDKs: Netty's, with BoringSSL. It sends each request
+ * once, follows no redirect and decompresses no body. Each character of a header is one byte. Its
+ * callers bound the requests, and so the connections. Safe for many threads. See ADR 0067.
  */
 public final class Http implements AutoCloseable {
-  /** Renewing credentials must not wait for a body to end. */
-  public static final int SPARE_CONNECTIONS = 4;
+  private static final int MAX_IDLE_SECONDS = 20;
+  private static final int MAX_HEAD_BYTES = 64 * 1024;
+  private static final int MAX_READ_BYTES = 256 * 1024;
+  private static final String CODEC = "codec";
+  private static final String ANSWERS = "answers";
 
-  private static final int COPY_BYTES = 128 * 1024;
+  /** All origins share half as many loops as the node has processors. Each starts when needed. */
+  private static final EventLoopGroup LOOPS =
+      new MultiThreadIoEventLoopGroup(
+          Math.ceilDiv(
+              Integer.getInteger("io.netty.availableProcessors", HostShare.current().processors()),
+              2),
+          new DefaultThreadFactory("origin-loop", true),
+          Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
 
   /**
    * The body of a request.
@@ -52,50 +87,31 @@ public final class Http implements AutoCloseable {
     }
   }
 
-  private final CloseableHttpClient client;
+  private final HostNetwork network;
+  private final Duration timeout;
+  private final Bootstrap sockets;
+  private final ChannelGroup open = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE, true);
+  private final Deque<Connection> idle = new ConcurrentLinkedDeque<>();
+  private final AtomicInteger turn = new AtomicInteger();
 
   public Http(HostNetwork network, OriginLimits limits) {
-    int connections = limits.maxConcurrentRequests() + SPARE_CONNECTIONS;
-    Timeout stall = Timeout.of(limits.stallTimeout());
-    ConnectionConfig timeouts =
-        ConnectionConfig.custom()
-            .setConnectTimeout(Timeout.of(limits.connectTimeout()))
-            .setSocketTimeout(stall)
-            .setValidateAfterInactivity(TimeValue.ofSeconds(1))
-            .build();
-    this.client =
-        HttpClients.custom()
-            .setConnectionManager(
-                PoolingHttpClientConnectionManagerBuilder.create()
-                    .setTlsSocketStrategy(new DefaultClientTlsStrategy(tls(network)))
-                    .setMaxConnTotal(connections)
-                    .setMaxConnPerRoute(connections)
-                    .setDefaultConnectionConfig(timeouts)
-                    .build())
-            .setDefaultRequestConfig(
-                RequestConfig.custom()
-                    .setProtocolUpgradeEnabled(false)
-                    .setConnectionRequestTimeout(stall)
-                    .build())
-            .setRoutePlanner(network.routes())
-            .setDefaultCredentialsProvider(network.proxyPasswords())
-            .setUserAgent("blockring")
-            .disableConnectionState()
-            .disableRedirectHandling()
-            .disableAutomaticRetries()
-            .disableContentCompression()
-            .disableCookieManagement()
-            .build();
-  }
-
-  private static SSLContext tls(HostNetwork network) {
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, network.trust(), null);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
-    }
+    this.network = network;
+    this.timeout = Collections.max(List.of(limits.firstByteTimeout(), limits.stallTimeout()));
+    this.sockets =
+        new Bootstrap()
+            .group(LOOPS)
+            .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) limits.connectTimeout().toMillis())
+            .option(ChannelOption.SO_KEEPALIVE, true)
+            // A server that refuses a body and closes may still have sent its reason.
+            .option(ChannelOption.AUTO_CLOSE, false)
+            .option(
+                ChannelOption.WRITE_BUFFER_WATER_MARK,
+                new WriteBufferWaterMark(MAX_READ_BYTES / 2, MAX_READ_BYTES))
+            .option(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                new AdaptiveRecvByteBufAllocator(
+                    MAX_READ_BYTES / 4, MAX_READ_BYTES / 4, MAX_READ_BYTES));
   }
 
   /** Encodes one part of a path or a query, slashes included. */
@@ -103,76 +119,179 @@ public final class Http implements AutoCloseable {
     return URLEncoder.encode(part, UTF_8).replace("+", "%20");
   }
 
-  /** Sends a request, and returns the answer of any status. The caller reads or aborts it. */
+  /**
+   * Sends a request, and returns the answer of any status. The caller reads or closes it.
+   *
+   * @throws ConnectException when the request cannot have reached the server
+   */
   public Download<ResponseHead> send(
       String method, URI uri, Map<String, String> headers, @Nullable Content content)
       throws IOException {
-    HttpUriRequestBase request = new HttpUriRequestBase(method, uri);
-    headers.forEach(request::setHeader);
-    request.removeHeaders("Content-Length");
-    if (content != null) {
-      request.setEntity(new Body(content));
+    return send(method, uri, headers, content, timeout);
+  }
+
+  /** Sends a request whose server may be silent for another time than the origin's limits say. */
+  public Download<ResponseHead> send(
+      String method,
+      URI uri,
+      Map<String, String> headers,
+      @Nullable Content content,
+      Duration silence)
+      throws IOException {
+    String host = uri.getHost() + (uri.getPort() < 0 ? "" : ":" + uri.getPort());
+    String server = (uri.getScheme() + "://" + host).toLowerCase(Locale.ROOT);
+    if (uri.getHost() == null || !(server.startsWith("http:") || server.startsWith("https:"))) {
+      throw new ConnectException("the address is not http(s)://host[:port]");
     }
-    ClassicHttpResponse response = client.executeOpen(null, request, null);
-    if (response.getCode() == HttpStatus.SC_PROXY_AUTHENTICATION_REQUIRED) {
-      request.cancel();
-      throw new IOException("the proxy wants another user and password than its variable has");
+    String target =
+        (uri.getRawPath().isEmpty() ? "/" : uri.getRawPath())
+            + (uri.getRawQuery() == null ? "" : "?" + uri.getRawQuery());
+    HttpRequest request = request(HttpMethod.valueOf(method), target, host);
+    try {
+      headers.forEach(request.headers()::set);
+    } catch (IllegalArgumentException _) {
+      throw new ConnectException("a header has a character that HTTP does not allow");
     }
-    Map<String, String> answered = new HashMap<>();
-    for (Header header : response.getHeaders()) {
-      String name = header.getName().toLowerCase(Locale.ROOT);
-      answered.merge(name, header.getValue(), (one, other) -> one + ", " + other);
+    request.headers().remove("Content-Length");
+    if (content != null || method.equals("PUT") || method.equals("POST")) {
+      request.headers().set("Content-Length", content == null ? 0 : content.length());
     }
-    HttpEntity body = response.getEntity();
-    return new Download<>(
-        new ResponseHead(response.getCode(), answered),
-        body == null ? InputStream.nullInputStream() : body.getContent(),
-        request::cancel);
+    String mark = network.clusterMark();
+    if (!mark.isEmpty()) {
+      request.headers().set(OwnCluster.HEADER, mark);
+    }
+    Connection connection = connection(server);
+    if (connection.proxy != null) {
+      request.setUri(server + target);
+    }
+    Download<ResponseHead> answer = connection.send(request, content, silence.toNanos());
+    if (answer.head().status() == OwnCluster.STATUS
+        && answer.head().header("x-error-code").equals(OwnCluster.CODE)) {
+      answer.close();
+      throw new OwnCluster(server, network.sourceOf(host));
+    }
+    return answer;
+  }
+
+  private static HttpRequest request(HttpMethod method, String target, String host) {
+    HttpRequest request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, method, target);
+    request.headers().add("Host", host).add("User-Agent", "blockring");
+    return request;
+  }
+
+  @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The pool is concurrent.
+  private Connection connection(String server) throws ConnectException {
+    for (Connection known : idle) {
+      if (known.server.equals(server) && idle.remove(known) && known.channel.isActive()) {
+        return known;
+      }
+    }
+    Channel channel = null;
+    try {
+      URI uri = URI.create(server);
+      URI proxy = network.proxy(uri);
+      channel = connect(proxy == null ? uri : proxy);
+      Connection connection = new Connection(server, channel, idle);
+      channel.pipeline().addLast(CODEC, codec()).addLast(ANSWERS, connection);
+      if (proxy != null) {
+        connection.proxy = proxy;
+        encrypt(channel, proxy);
+        tunnel(connection, uri);
+      }
+      encrypt(channel, uri);
+      if (proxy != null) { // What the proxy sent after its answer must not begin the server's.
+        channel.pipeline().remove(CODEC);
+        channel.pipeline().addBefore(ANSWERS, CODEC, codec());
+      }
+      return connection;
+    } catch (IOException | RuntimeException e) {
+      if (channel != null) {
+        channel.close();
+      }
+      throw (ConnectException) new ConnectException(HostNetwork.whyNoAnswer(e)).initCause(e);
+    }
+  }
+
+  /** An object stays readable whatever characters the store has accepted in its metadata. */
+  private static HttpClientCodec codec() {
+    var decoding = new HttpDecoderConfig().setValidateHeaders(false);
+    decoding.setMaxHeaderSize(MAX_HEAD_BYTES).setMaxChunkSize(Integer.MAX_VALUE);
+    return new HttpClientCodec(decoding, true, false);
+  }
+
+  /** Spreads connections over the addresses of the preferred family, and tries all if need be. */
+  private Channel connect(URI uri) throws IOException {
+    List<InetAddress> all = network.addresses(uri.getHost());
+    long preferred = all.stream().takeWhile(all.getFirst().getClass()::isInstance).count();
+    Collections.rotate(all.subList(0, (int) preferred), turn.getAndIncrement());
+    for (int next = 0; ; next++) {
+      ChannelFuture connected =
+          sockets
+              .clone()
+              .handler(new IdleStateHandler(MAX_IDLE_SECONDS, 0, 0))
+              .connect(all.get(next), Proxies.port(uri));
+      try {
+        await(connected);
+        open.add(connected.channel());
+        return connected.channel();
+      } catch (IOException e) {
+        connected.addListener(ChannelFutureListener.CLOSE);
+        if (next == all.size() - 1 || Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private void tunnel(Connection connection, URI uri) throws IOException {
+    if (uri.getScheme().equals("https")) {
+      String host = uri.getHost() + ":" + Proxies.port(uri);
+      try (var answer =
+          connection.send(request(HttpMethod.CONNECT, host, host), null, timeout.toNanos())) {
+        if (answer.head().status() != 200) {
+          throw new IOException(
+              "the proxy refuses a tunnel to "
+                  + host
+                  + " with the status "
+                  + answer.head().status());
+        }
+        answer.readAll(0);
+      }
+      connection.proxy = null;
+    }
+  }
+
+  private void encrypt(Channel channel, URI uri) throws IOException {
+    if (uri.getScheme().equals("https")) {
+      SslHandler tls =
+          network
+              .tls()
+              .newHandler(
+                  channel.alloc(), uri.getHost().replaceAll("^\\[|[].]$", ""), Proxies.port(uri));
+      tls.setHandshakeTimeoutMillis(0);
+      channel.pipeline().addBefore(CODEC, null, tls);
+      if (!channel.isActive()) {
+        throw new EOFException("the server has closed the connection");
+      }
+      await(tls.handshakeFuture());
+    }
+  }
+
+  private void await(Future<?> step) throws IOException {
+    try {
+      step.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause());
+    } catch (TimeoutException e) {
+      throw new SocketTimeoutException("the server has not accepted the connection");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
   }
 
   @Override
   public void close() {
-    client.close(CloseMode.IMMEDIATE);
-  }
-
-  /** The library's own entity would leave the server waiting for the rest of a short stream. */
-  private static final class Body extends AbstractHttpEntity {
-    private final Content content;
-
-    Body(Content content) {
-      super((String) null, null);
-      this.content = content;
-    }
-
-    @Override
-    public void writeTo(OutputStream out) throws IOException {
-      byte[] buffer = new byte[(int) Math.min(COPY_BYTES, content.length())];
-      for (long left = content.length(); left > 0; ) {
-        int count = content.bytes().read(buffer, 0, (int) Math.min(buffer.length, left));
-        if (count < 0) {
-          throw new IOException("the request's body ended " + left + " bytes early");
-        }
-        out.write(buffer, 0, count);
-        left -= count;
-      }
-    }
-
-    @Override
-    public long getContentLength() {
-      return content.length();
-    }
-
-    @Override
-    public InputStream getContent() {
-      return content.bytes();
-    }
-
-    @Override
-    public boolean isStreaming() {
-      return true;
-    }
-
-    @Override
-    public void close() {}
+    open.close();
   }
 }

@@ -47,9 +47,6 @@ public interface NameSource {
   /** Returns the method and the address of a listing, for messages. */
   String what(Query query);
 
-  /** Returns whether the store can begin after a name. If not, it may ignore {@code startAfter}. */
-  boolean canSeek();
-
   /**
    * Asks the store for one batch.
    *

@@ -1,8 +1,11 @@
 package io.blockring.origin.remote;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
@@ -12,6 +15,8 @@ import io.blockring.origin.OriginLimiter.Permit;
 import io.blockring.origin.OriginLimiter.Verdict;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.OwnCluster;
+import io.blockring.origin.remote.RangeCheck.Expected;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,19 +24,32 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of one origin. A request waits for a permit, is hedged when it stays
- * unanswered, is repeated when that may help, and ends at its deadline. A provider turns its SDK's
- * own retries off, so the store sees exactly the requests that are counted here.
+ * Sends the requests of one origin, and is the only place that repeats one. A request waits for a
+ * permit, is hedged when it stays unanswered, is repeated or resumed when that may help, and ends
+ * at its deadline. A provider turns its SDK's own retries off, so the store sees exactly the
+ * requests that are counted here. Safe for many threads. See ADR 0067.
  */
-public final class OriginCalls implements AutoCloseable {
+public final class OriginCalls {
+  /** With these pauses, a block that always fails costs at most 12 requests in 30 s. */
+  private static final Backoff BLOCK_PAUSES =
+      Backoff.exact(Duration.ofMillis(50), Duration.ofSeconds(6));
+
+  /** A reader in the middle of a file cannot try again, so a block gets 3 s of attempts. */
+  private static final int MAX_BLOCK_FAILURES = 7;
+
+  /** A reader is told of a throttled block's longer pause, instead of waiting for it. */
+  private static final Duration MAX_THROTTLED_WAIT = Duration.ofSeconds(1);
+
   /** Explains the failures of one provider's requests. */
   public interface Errors {
     /** Returns what the exception of a request means to its caller. */
@@ -48,6 +66,11 @@ public final class OriginCalls implements AutoCloseable {
       return isOfRoute && !route().isEmpty() ? e.withNote(route()) : e;
     }
 
+    /** Returns whether a call may sleep for as long as the refusal asks. */
+    default boolean isWorthWaiting(OriginException refusal) {
+      return true;
+    }
+
     /** Returns whether the refusal itself has cured its cause. One such repeat is free. */
     default boolean isCured(OriginException refusal) {
       return false;
@@ -60,33 +83,63 @@ public final class OriginCalls implements AutoCloseable {
    * @param what the method and the address, for messages
    * @param isPinned whether it asks for one exact version, so that "not found" means "changed"
    */
-  public record Question(String what, boolean isPinned) {}
-
-  /** Checks the head of a download with a {@link RangeCheck}. */
-  public interface HeadCheck<H> {
-    RangeCheck.Expected check(H head) throws OriginException;
+  public record Question(String what, boolean isPinned) {
+    /** Returns what a kind of failure means to this question. */
+    public Kind meaning(Kind kind) {
+      return kind == Kind.NOT_FOUND && isPinned ? Kind.CHANGED : kind;
+    }
   }
+
+  /** Makes one GET, and checks its head. */
+  public interface RangeRequest {
+    /**
+     * @return null if the object has no byte in the range
+     */
+    @Nullable Download<Expected> send(Range range) throws Exception;
+  }
+
+  /** The failed requests in a row of one block, whoever has asked, and where the last one ended. */
+  private record Failures(int count, long offset, OriginException last, AtomicLong dueNanos) {}
 
   private final OriginLimiter limiter;
   private final OriginLimits limits;
   private final OriginCounters counters;
   private final Errors errors;
-  private final StreamBody.Alarms alarms;
-  private final RetryBudget retries = new RetryBudget(System::nanoTime);
+
+  private final LongSupplier clock;
+  private final Retry.Sleeper sleeper;
+  private final RetryBudget retries;
+
+  /** By an empty range: at 0 for reads from a file's start, and else at the block's end. */
+  private final Cache<Range, Failures> failing =
+      Caffeine.newBuilder()
+          .maximumSize(10_000)
+          .expireAfterWrite(Duration.ofSeconds(30))
+          .executor(Runnable::run)
+          .build();
+
+  /** After a stalled body, bodies get all their time for a while: the store may just be slow. */
+  private volatile long watchFromNanos = System.nanoTime();
 
   public OriginCalls(OriginSettings settings, OriginCounters counters, Errors errors) {
+    this(settings, counters, errors, System::nanoTime, TimeUnit.NANOSECONDS::sleep);
+  }
+
+  /** Pauses on a test's clock. Deadlines and timeouts stay on the system's. */
+  OriginCalls(
+      OriginSettings settings,
+      OriginCounters counters,
+      Errors errors,
+      LongSupplier clock,
+      Retry.Sleeper sleeper) {
+    this.clock = clock;
+    this.sleeper = sleeper;
+    this.retries = new RetryBudget(clock);
     this.limits = settings.limits();
     this.counters = counters;
     this.errors = errors;
     this.limiter =
         new OriginLimiter(settings.location().url(), limits.maxConcurrentRequests(), counters);
-
-    this.alarms = new StreamBody.Alarms(settings.location().bucket(), limits);
-  }
-
-  /** See {@link Origin#retries}. */
-  public RetryBudget retries() {
-    return retries;
   }
 
   /**
@@ -95,83 +148,249 @@ public final class OriginCalls implements AutoCloseable {
    * @param send makes one request; it runs once for each attempt
    */
   public <A> A ask(Question question, long deadlineNanos, Callable<A> send) throws OriginException {
-    Answered<A> call = call(question, send, _ -> {}, deadlineNanos);
+    Answered<A> call = new Call(question, deadlineNanos).answer(send, _ -> {});
     call.permit().succeeded();
     return call.answer();
   }
 
+  /** Returns null if the object has no byte in the range. */
+  Origin.@Nullable Body getIfAny(
+      Range range, boolean isPinned, long deadlineNanos, RangeRequest get) throws OriginException {
+    return new Get(range, isPinned, deadlineNanos, get).open();
+  }
+
   /**
-   * Returns the body of a GET after its head has passed the check.
+   * Returns bytes that the object must have.
    *
-   * @param send makes one request; its result is empty if the object has no byte in the range
-   * @return null if the object has no byte in the range
+   * @param isPinned see {@link Question}. Such a body goes on at its first missing byte if it
+   *     breaks
    */
-  public <H> Origin.@Nullable Body get(
-      Question question,
-      long deadlineNanos,
-      Callable<Optional<Download<H>>> send,
-      HeadCheck<H> headCheck)
+  public Origin.Body getRange(Range range, boolean isPinned, long deadlineNanos, RangeRequest get)
       throws OriginException {
-    Answered<Optional<Download<H>>> call =
-        call(question, send, late -> late.ifPresent(one -> one.abort().run()), deadlineNanos);
-    Download<H> download = call.answer().orElse(null);
-    if (download == null) {
-      call.permit().succeeded();
-      return null;
-    }
-    try {
-      RangeCheck.Expected expected = headCheck.check(download.head());
-      if (expected.length() == 0) {
-        download.finish();
-        call.permit().succeeded();
-        return new Origin.EmptyBody(expected.metadata());
-      }
-      return new StreamBody(
-          question.what(), call.permit(), download, expected, counters, alarms, deadlineNanos);
-    } catch (OriginException e) {
-      download.abort().run();
-      call.permit().failed(e.kind());
-      throw e;
-    } catch (RejectedExecutionException e) {
-      download.abort().run();
-      call.permit().failed(Kind.UNAVAILABLE);
-      throw new OriginException(Kind.UNAVAILABLE, question.what() + ": the origin was closed", e);
-    } catch (RuntimeException e) {
-      download.abort().run();
-      call.permit().failed(Kind.BROKEN);
-      throw e;
-    }
+    return present(getIfAny(range, isPinned, deadlineNanos, get), range);
   }
 
-  @Override
-  public void close() {
-    alarms.close();
+  private static <T> T present(@Nullable T answer, Range range) throws OriginException {
+    if (answer == null) {
+      throw new OriginException(Kind.CHANGED, range + ": 416 InvalidRange: the object is shorter");
+    }
+    return answer;
   }
 
-  /** Returns the first answer. The caller ends its permit; a later answer is discarded. */
-  private <A> Answered<A> call(
-      Question question, Callable<A> send, Consumer<A> discard, long deadlineNanos)
-      throws OriginException {
-    retries.asked();
-    Retry retry =
-        new Retry(Backoff.DEFAULT)
-            .until(deadlineNanos)
-            .maxAttempts(limits.maxAttempts())
-            .budget(this::mayRetry);
-    boolean wasCured = false;
-    while (true) {
-      Permit permit = limiter.acquire(deadlineNanos);
-      try {
-        int hedges = limits.maxAttempts() - 1 - retry.failures();
-        return new Attempt<>(question, send, discard).run(permit, hedges, deadlineNanos);
-      } catch (OriginException e) {
-        if (!wasCured && errors.isCured(e)) {
-          wasCured = true;
-        } else if (!mayHelpToAskAgain(e.kind()) || !retry.pause(e.retryAfter())) {
-          throw errors.withRoute(e);
+  /** The attempts of one question. */
+  class Call {
+    final Question question;
+    final long deadlineNanos;
+    final Retry retry;
+    private boolean wasCured;
+
+    /** The requests of the last attempt, with its hedges. */
+    int requests = 1;
+
+    Call(Question question, long deadlineNanos) {
+      this.question = question;
+      this.deadlineNanos = deadlineNanos;
+      this.retry = newRetry().maxAttempts(limits.maxAttempts()).budget(OriginCalls.this::mayRetry);
+      retries.asked();
+    }
+
+    /** Returns the first answer. The caller ends its permit; a later answer is discarded. */
+    <A> Answered<A> answer(Callable<A> send, Consumer<A> discard) throws OriginException {
+      while (true) {
+        awaitTurn();
+        Permit permit = limiter.acquire(deadlineNanos);
+        Attempt<A> attempt = new Attempt<>(question, send, discard);
+        try {
+          return attempt.run(permit, limits.maxAttempts() - 1 - failures(), deadlineNanos);
+        } catch (OriginException e) {
+          requests = attempt.threads.size();
+          if (!wasCured && errors.isCured(e)) {
+            wasCured = true;
+          } else if (!pause(e)) {
+            throw errors.withRoute(e);
+          }
+          counters.retries.increment();
         }
-        counters.retries.increment();
       }
+    }
+
+    void awaitTurn() throws OriginException {}
+
+    final Retry newRetry() {
+      return new Retry(Backoff.DEFAULT, System::nanoTime, sleeper).until(deadlineNanos);
+    }
+
+    int failures() {
+      return retry.failures();
+    }
+
+    /** Sleeps until the next attempt is due. Returns false if there is none. */
+    boolean pause(OriginException failure) {
+      return mayHelpToAskAgain(failure.kind())
+          && errors.isWorthWaiting(failure)
+          && retry.pause(failure.retryAfter());
+    }
+  }
+
+  /**
+   * The attempts of one GET. It goes on with the pauses of the block's earlier calls, so readers
+   * that ask again, such as mounts and warm-ups, do not multiply the requests.
+   */
+  final class Get extends Call {
+    private final Range range;
+    private final Range block;
+    private final RangeRequest request;
+    private final boolean isPaced;
+    private final long startNanos = System.nanoTime();
+    private Range missing;
+    private @Nullable Failures failures;
+
+    private Get(Range range, boolean isPinned, long deadlineNanos, RangeRequest request) {
+      super(new Question(range.toString(), isPinned), deadlineNanos);
+      this.range = range;
+      this.missing = range;
+      // A short file is asked for with a block's length, and with its own once that is known.
+      this.block =
+          range.offset() == 0 ? new Range(range.object(), 0, 0) : range.after(range.length());
+      this.request = request;
+      // A probe must not wait, nor a reader that has another origin to ask.
+      this.isPaced = limits.maxAttempts() > 1 && !range.object().endsWith(Origin.PROBE_KEY);
+
+      if (isPinned && isPaced) {
+        retry.maxAttempts(MAX_BLOCK_FAILURES);
+      }
+    }
+
+    /** Calls for one failing block take turns, so each pause is followed by one request. */
+    @Override
+    void awaitTurn() throws OriginException {
+      for (Failures known; (known = failing.getIfPresent(block)) != null; ) {
+        failures = known;
+        long due = known.dueNanos().get();
+        OriginException last = known.last();
+        Duration wait = Duration.ofNanos(due - clock.getAsLong());
+        if ((last.kind() == Kind.THROTTLED && wait.compareTo(MAX_THROTTLED_WAIT) > 0)
+            || (wait.isPositive() && !newRetry().pause(wait))) {
+          throw errors.withRoute(
+              new OriginException(last.kind(), String.valueOf(last.getMessage()), wait, last));
+        }
+        if (known
+            .dueNanos()
+            .compareAndSet(due, clock.getAsLong() + pauseNanos(known.count() + 1))) {
+          return;
+        }
+      }
+    }
+
+    private static long pauseNanos(int count) {
+      var random = ThreadLocalRandom.current();
+      return (long) (BLOCK_PAUSES.pauseNanos(count, random) * random.nextDouble(1, 1.2));
+    }
+
+    private Origin.@Nullable Body open() throws OriginException {
+      Answered<Download<Expected>> first = send();
+      StreamBody body = first == null ? null : new StreamBody(this, first, counters);
+      if (body != null && body.length() == 0) {
+        body.end();
+      }
+      return body;
+    }
+
+    private @Nullable Answered<Download<Expected>> send() throws OriginException {
+      Range part = missing;
+      Answered<Optional<Download<Expected>>> sent =
+          answer(
+              () -> Optional.ofNullable(request.send(part)),
+              late -> late.ifPresent(Download::close));
+      if (sent.answer().isEmpty()) {
+        succeeded();
+        sent.permit().succeeded();
+        return null;
+      }
+      return new Answered<>(sent.answer().get(), sent.permit());
+    }
+
+    /** Asks for the rest of a body that broke off, or throws why it did. */
+    Answered<Download<Expected>> resume(OriginException why, int delivered) throws OriginException {
+      boolean hasProgressed = range.offset() + delivered > missing.offset();
+      missing = range.after(delivered);
+      requests = 1;
+      if (hasProgressed) {
+        retry.progressed();
+      }
+      Duration pause = note(why);
+      boolean mayGoOn = question.isPinned() && (hasProgressed || failures() < MAX_BLOCK_FAILURES);
+      if (pause == null || !mayGoOn || !retry.pause(pause)) {
+        throw why;
+      }
+      counters.retries.increment();
+      return present(send(), range);
+    }
+
+    @Override
+    int failures() {
+      return failures == null ? retry.failures() : failures.count();
+    }
+
+    @Override
+    boolean pause(OriginException failure) {
+      Duration pause = note(failure);
+      return pause == null
+          ? super.pause(failure)
+          : failures() < MAX_BLOCK_FAILURES && retry.pause(pause);
+    }
+
+    /** Counts a failure against the block, and returns its pause; null if it does not count. */
+    private @Nullable Duration note(OriginException failure) {
+      Kind kind = failure.kind();
+      boolean mayHelp = mayHelpToAskAgain(kind) || (kind == Kind.BROKEN && question.isPinned());
+      if (!isPaced || !mayHelp || !failure.isOfOrigin()) {
+        if (failure.isOfOrigin()) {
+          succeeded(); // A plain refusal ends the pauses too.
+        }
+        return null;
+      }
+      failures = failing.getIfPresent(block);
+      // A block that always breaks off at the same byte makes no progress.
+      int count =
+          requests + (failures == null || missing.offset() > failures.offset() ? 0 : failures());
+      long nanos = pauseNanos(count);
+      AtomicLong due = failures == null ? new AtomicLong() : failures.dueNanos();
+      due.set(clock.getAsLong() + nanos);
+      failures = new Failures(count, missing.offset(), failure, due);
+      failing.put(block, failures);
+      return Duration.ofNanos(Math.max(nanos, failure.retryAfter().toNanos()));
+    }
+
+    void succeeded() {
+      if (failures != null) {
+        failing.invalidate(block);
+      }
+    }
+
+    /** Returns how long a body may be silent. Only one with an identity can be asked for again. */
+    long stallNanos(ObjectMetadata object) {
+      boolean isWatched = object.identity() != null && System.nanoTime() - watchFromNanos >= 0;
+      return Math.min(
+          limits.stallTimeout().toNanos(),
+          isWatched ? limits.hedgeAfter().toNanos() : Long.MAX_VALUE);
+    }
+
+    void stalled() {
+      watchFromNanos = System.nanoTime() + limits.stallTimeout().toNanos();
+    }
+
+    boolean hasTakenLong() {
+      return System.nanoTime() - startNanos > limits.stallTimeout().toNanos();
+    }
+
+    long leftNanos() {
+      return deadlineNanos - System.nanoTime();
+    }
+
+    @Override
+    public String toString() {
+      return question.what();
     }
   }
 
@@ -221,7 +440,7 @@ public final class OriginCalls implements AutoCloseable {
         String why = question.what() + ": interrupted";
         giveUp(OriginException.ofCaller(Kind.UNAVAILABLE, why, Duration.ZERO, e));
       }
-      // An interrupt closes the socket on which a virtual thread waits.
+      // A request that is interrupted closes its connection.
       threads.forEach(Thread::interrupt);
       if (first.isCompletedExceptionally()) {
         throw (OriginException) first.exceptionNow();
@@ -268,7 +487,7 @@ public final class OriginCalls implements AutoCloseable {
         discard.accept(answer);
       } catch (Throwable thrown) {
         if (!first.isDone()) {
-          refused(errors.translate(question, thrown), permit);
+          refused(translate(thrown), permit);
           return;
         }
       }
@@ -277,6 +496,15 @@ public final class OriginCalls implements AutoCloseable {
       } else {
         permit.abandoned();
       }
+    }
+
+    private OriginException translate(Throwable thrown) {
+      OwnCluster loop = OwnCluster.behind(thrown);
+      if (loop != null) {
+        return new OriginException(
+            Kind.NO_BUCKET, question.what() + ": " + loop.getMessage(), loop);
+      }
+      return thrown instanceof OriginException known ? known : errors.translate(question, thrown);
     }
 
     private void refused(OriginException refusal, Permit permit) {
@@ -296,5 +524,5 @@ public final class OriginCalls implements AutoCloseable {
   }
 
   /** The answer to a request that still holds its permit. */
-  private record Answered<A>(A answer, Permit permit) {}
+  record Answered<A>(A answer, Permit permit) {}
 }

@@ -52,6 +52,10 @@ record Proxies(Map<String, String> environment) {
         : null;
   }
 
+  static int port(URI uri) {
+    return uri.getPort() >= 0 ? uri.getPort() : uri.getScheme().equals("https") ? 443 : 80;
+  }
+
   private String variable(String name) {
     String lower = environment.getOrDefault(name, "");
     return (lower.isEmpty() ? environment.getOrDefault(name.toUpperCase(Locale.ROOT), "") : lower)
@@ -75,8 +79,7 @@ record Proxies(Map<String, String> environment) {
   private static boolean isExcepted(URI target, String exceptions) {
     String host =
         String.valueOf(target.getHost()).toLowerCase(Locale.ROOT).replaceAll("^\\[|[].]$", "");
-    int port =
-        target.getPort() >= 0 ? target.getPort() : target.getScheme().equals("https") ? 443 : 80;
+    int port = port(target);
     InetAddress address = literal(host);
     for (String entry : exceptions.toLowerCase(Locale.ROOT).split("[,\\s]+")) {
       Matcher parts = EXCEPTION.matcher(entry);

@@ -13,32 +13,27 @@ import org.jspecify.annotations.Nullable;
  * Compares the head of a GET's answer with the request, before the first byte is given out. An
  * answer passes only if it says which bytes of which version follow.
  *
- * @param what the method and the address, for messages
  * @param contentRange the header of that name
  * @param contentLength the header of that name
  */
 public record RangeCheck(
-    String what, int status, @Nullable String contentRange, @Nullable Long contentLength) {
+    Range asked, int status, @Nullable String contentRange, @Nullable Long contentLength) {
   private static final Pattern CONTENT_RANGE =
       Pattern.compile("bytes (\\d{1,18})-(\\d{1,18})/(\\d{1,18})");
 
-  /**
-   * What is known of a body before it arrives.
-   *
-   * @param isCounted whether the server announced the length, so that HTTP notices an early end
-   */
-  public record Expected(ObjectMetadata metadata, int length, boolean isCounted) {}
+  /** What is known of a body before it arrives. */
+  public record Expected(ObjectMetadata metadata, int length) {}
 
   /**
    * Checks the answer to a request for the first bytes of the current version.
    *
    * @param metadata gives the metadata in the answer's headers for the object's size
    */
-  public Expected first(int maxBytes, LongFunction<ObjectMetadata> metadata)
-      throws OriginException {
+  public Expected first(LongFunction<ObjectMetadata> metadata) throws OriginException {
+    int maxBytes = asked.length();
     if (status == 206) {
       long size = objectSize();
-      return range(metadata.apply(size), 0, (int) Math.min(maxBytes, size));
+      return range(metadata.apply(size), (int) Math.min(maxBytes, size));
     }
     if (status != 200) {
       throw broken("status " + status);
@@ -50,27 +45,32 @@ public record RangeCheck(
                   contentLength == null ? "no Content-Length" : contentLength + " bytes",
                   maxBytes));
     }
-    return new Expected(metadata.apply(contentLength), contentLength.intValue(), true);
+    return new Expected(metadata.apply(contentLength), contentLength.intValue());
   }
 
-  /** Checks that exactly this range of an object of the metadata's size follows. */
-  public Expected range(ObjectMetadata metadata, long offset, int length) throws OriginException {
-    requirePartial();
-    ContentRange given = parsedRange();
-    ContentRange asked = new ContentRange(offset, offset + length - 1, metadata.size());
-    if (!given.equals(asked)) {
-      throw broken("Content-Range is '" + given + "', expected '" + asked + "'");
+  /** Checks that exactly the asked range of an object of the metadata's size follows. */
+  public Expected range(ObjectMetadata metadata) throws OriginException {
+    return range(metadata, asked.length());
+  }
+
+  private Expected range(ObjectMetadata metadata, int length) throws OriginException {
+    Matcher given = parsedRange();
+    long last = asked.offset() + length - 1;
+    if (Long.parseLong(given.group(1)) != asked.offset()
+        || Long.parseLong(given.group(2)) != last
+        || Long.parseLong(given.group(3)) != metadata.size()) {
+      String wanted = "bytes " + asked.offset() + "-" + last + "/" + metadata.size();
+      throw broken("Content-Range is '" + contentRange + "', expected '" + wanted + "'");
     }
     if (contentLength != null && contentLength != length) {
       throw broken("Content-Length is " + contentLength + ", the range has " + length + " bytes");
     }
-    return new Expected(metadata, length, contentLength != null);
+    return new Expected(metadata, length);
   }
 
   /** Returns the size of the whole object, as the answer to a range names it. */
   public long objectSize() throws OriginException {
-    requirePartial();
-    return parsedRange().total();
+    return Long.parseLong(parsedRange().group(3));
   }
 
   /**
@@ -78,14 +78,14 @@ public record RangeCheck(
    *
    * @param given the value of that kind in the answer's headers
    */
-  public void requireIdentity(Identity asked, @Nullable String given) throws OriginException {
+  public void requireIdentity(Identity wanted, @Nullable String given) throws OriginException {
     requirePartial();
-    if (asked.value().equals(given)) {
+    if (wanted.value().equals(given)) {
       return;
     }
-    String name = asked.kind() == Identity.Kind.VERSION_ID ? "version id" : "ETag";
+    String name = wanted.kind() == Identity.Kind.VERSION_ID ? "version id" : "ETag";
     if (given == null || given.isEmpty()) {
-      throw broken("the answer has no " + name + ", " + asked.value() + " was asked for");
+      throw broken("the answer has no " + name + ", " + wanted.value() + " was asked for");
     }
     if (given.startsWith("W/")) {
       throw broken("the answer's " + name + " is weak: " + given);
@@ -93,7 +93,7 @@ public record RangeCheck(
     throw new OriginException(
         Kind.CHANGED,
         "%s: %s %s was asked for, the answer has %s (the store ignores the precondition)"
-            .formatted(what, name, asked.value(), given));
+            .formatted(asked, name, wanted.value(), given));
   }
 
   private void requirePartial() throws OriginException {
@@ -102,31 +102,17 @@ public record RangeCheck(
     }
   }
 
-  private ContentRange parsedRange() throws OriginException {
+  /** The groups are the offsets of the first and the last byte, and the object's size. */
+  private Matcher parsedRange() throws OriginException {
+    requirePartial();
     Matcher match = CONTENT_RANGE.matcher(contentRange == null ? "" : contentRange);
     if (!match.matches()) {
       throw broken("unusable Content-Range: " + contentRange);
     }
-    return new ContentRange(
-        Long.parseLong(match.group(1)),
-        Long.parseLong(match.group(2)),
-        Long.parseLong(match.group(3)));
+    return match;
   }
 
   private OriginException broken(String detail) {
-    return new OriginException(Kind.BROKEN, what + ": " + detail);
-  }
-
-  /**
-   * A {@code Content-Range} header.
-   *
-   * @param last offset of the last byte, inclusive as in the header
-   * @param total bytes of the whole object
-   */
-  private record ContentRange(long first, long last, long total) {
-    @Override
-    public String toString() {
-      return "bytes " + first + "-" + last + "/" + total;
-    }
+    return new OriginException(Kind.BROKEN, asked + ": " + detail);
   }
 }

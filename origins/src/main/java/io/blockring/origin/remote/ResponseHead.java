@@ -1,10 +1,12 @@
 package io.blockring.origin.remote;
 
-import java.time.DateTimeException;
+import io.blockring.client.peer.HttpHead;
+import io.netty.handler.codec.DateFormatter;
 import java.time.Duration;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
+import java.util.Date;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param headers by lower-case names; repeated headers are joined with commas
  */
 public record ResponseHead(int status, Map<String, String> headers) {
+  private static final int MAX_DATE_CHARS = 64;
   private static final long MAX_RETRY_AFTER_MILLIS = Duration.ofHours(1).toMillis();
 
   /** Returns a header's value; empty when there is none. */
@@ -23,18 +26,14 @@ public record ResponseHead(int status, Map<String, String> headers) {
   /** Returns a header that is a number; null when it is missing or none. */
   public @Nullable Long number(String name) {
     String value = header(name).strip();
-    return value.matches("\\d{1,15}") ? Long.valueOf(value) : null;
+    return HttpHead.isDigits(value) && value.length() <= 15 ? Long.valueOf(value) : null;
   }
 
   /** Returns a header that is a date; 0 when it is missing or none. */
   public long epochMillis(String name) {
-    try {
-      return ZonedDateTime.parse(header(name), DateTimeFormatter.RFC_1123_DATE_TIME)
-          .toInstant()
-          .toEpochMilli();
-    } catch (DateTimeException e) {
-      return 0;
-    }
+    String value = header(name);
+    Date date = value.length() > MAX_DATE_CHARS ? null : DateFormatter.parseHttpDate(value);
+    return date == null ? 0 : date.toInstant().toEpochMilli();
   }
 
   /** Reads Retry-After. A date counts from the answer's own date, because clocks may differ. */
@@ -46,8 +45,15 @@ public record ResponseHead(int status, Map<String, String> headers) {
     return Duration.ofMillis(Math.clamp(millis, 0, MAX_RETRY_AFTER_MILLIS));
   }
 
+  /** Returns the headers whose names are wanted. */
+  public Map<String, String> headers(Predicate<String> isWanted) {
+    Map<String, String> wanted = new HashMap<>(headers);
+    wanted.keySet().removeIf(isWanted.negate());
+    return wanted;
+  }
+
   /** Returns the check of this answer to a GET. */
-  public RangeCheck rangeCheck(String what) {
-    return new RangeCheck(what, status, headers.get("content-range"), number("content-length"));
+  public RangeCheck rangeCheck(Range asked) {
+    return new RangeCheck(asked, status, headers.get("content-range"), number("content-length"));
   }
 }

@@ -1,7 +1,5 @@
 package io.blockring.origin.remote;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
@@ -28,8 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Turns a store's batches into pages in key order. Everything above an origin pages by name, so
- * that any node can continue a listing. A store that cannot begin at a name is continued with the
- * cursor that is remembered for that name, or else read again from its start.
+ * that any node can continue a listing.
  *
  * <p>A store with another order is scanned: the whole prefix is read, and a window of the first
  * names after the start is kept. The following pages come from the window, and the next window
@@ -62,10 +59,6 @@ public final class SortedListings {
   @GuardedBy("this")
   private final Deque<Scan> parked = new ArrayDeque<>();
 
-  /** The cursors of the batches in which the next pages begin, if the store cannot seek. */
-  private final Cache<Query, String> cursors =
-      Caffeine.newBuilder().maximumSize(MAX_PARKED).expireAfterWrite(MAX_PARKED_TIME).build();
-
   /**
    * @param isKnownUnordered if false, the store's order is trusted until an answer contradicts it
    */
@@ -78,7 +71,7 @@ public final class SortedListings {
 
   /** Whether a page can begin at any name without a scan, as far as the answers have shown. */
   public boolean canSeek() {
-    return source.canSeek() && !isUnordered;
+    return !isUnordered;
   }
 
   /** Returns one page, see {@link io.blockring.origin.Origin#list}. */
@@ -114,9 +107,7 @@ public final class SortedListings {
   private @Nullable ListPage orderedPage(Query query, int maxKeys, long deadlineNanos)
       throws OriginException {
     int batchKeys = Math.clamp(maxKeys, MIN_BATCH_KEYS, MAX_BATCH_KEYS);
-    String cursor = cursors.asMap().getOrDefault(query, "");
-    cursors.invalidate(query); // If the store refuses the cursor, the next attempt does without.
-    while (cursor != null) {
+    for (String cursor = ""; cursor != null; ) {
       Batch batch = source.batch(query, cursor, batchKeys, deadlineNanos);
       boolean isInOrder = isInOrder(query, batch.entries());
       if (!isInOrder && !query.wantsAnyName()) {
@@ -129,12 +120,9 @@ public final class SortedListings {
               .toList();
       if (!entries.isEmpty()) {
         List<ListPage.Entry> page = entries.subList(0, Math.min(maxKeys, entries.size()));
-        String resume = entries.size() > maxKeys ? cursor : batch.nextCursor();
-        if (resume != null && !source.canSeek()) {
-          cursors.put(query.after(page.getLast().name()), resume);
-        }
+        boolean isLast = entries.size() <= maxKeys && batch.nextCursor() == null;
         boolean isSortedHere = query.wantsAnyName() && (isUnordered || !isInOrder);
-        return new ListPage(page, resume == null ? "" : page.getLast().name(), 0, isSortedHere);
+        return new ListPage(page, isLast ? "" : page.getLast().name(), 0, isSortedHere);
       }
       cursor = nextCursor(query, cursor, batch);
     }
@@ -148,7 +136,7 @@ public final class SortedListings {
       String name = entry.name();
       // After a seek, only the start itself or the prefix that it is folded into may come again.
       boolean isStart = entry.isPrefix() ? start.startsWith(name) : start.equals(name);
-      boolean isEarly = source.canSeek() && !isStart && !query.isAfterStart(name);
+      boolean isEarly = !isStart && !query.isAfterStart(name);
       boolean isLate =
           previous != null
               && previous.isPrefix() == entry.isPrefix()

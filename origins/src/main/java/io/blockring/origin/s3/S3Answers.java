@@ -1,31 +1,22 @@
 package io.blockring.origin.s3;
 
-import static io.blockring.origin.s3.S3Errors.header;
-
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginCounters;
+import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.ResponseHead;
+import io.blockring.origin.remote.StoreRefusal;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.function.Supplier;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
-import software.amazon.awssdk.awscore.exception.AwsServiceException;
-import software.amazon.awssdk.core.ResponseInputStream;
-import software.amazon.awssdk.core.sync.ResponseTransformer;
-import software.amazon.awssdk.http.SdkHttpResponse;
-import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.model.EncodingType;
-import software.amazon.awssdk.services.s3.model.GetObjectRequest;
-import software.amazon.awssdk.services.s3.model.GetObjectResponse;
-import software.amazon.awssdk.services.s3.model.HeadBucketResponse;
-import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
-import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
-import software.amazon.awssdk.services.s3.model.ListObjectVersionsRequest;
-import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
-import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
-import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
-import software.amazon.awssdk.services.s3.model.S3Exception;
-import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
  * Sends reads, and tells the store's answers from those of a proxy in front of it. An S3 document
@@ -35,217 +26,217 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  * <p>A confirmation uses the permit and the deadline of the request that it confirms. The counters
  * show it as one more request, an abandoned one.
  */
-record S3Answers(S3Client s3, OriginCounters counters) {
+record S3Answers(S3Connection connection, OriginCounters counters) {
+  /** A page of 1,000 long names, each with its encoding, stays far below this. */
+  static final int MAX_DOCUMENT_BYTES = 16 << 20;
+
+  private static final Set<String> LISTING_FIELDS =
+      Set.of("IsTruncated", "KeyCount", "Name", "Contents", "CommonPrefixes", "Version");
+
   /** A store without key order may list other names with the same beginning before the key. */
   private static final int CONFIRMING_NAMES = 32;
 
-  /** Something other than the store has answered. */
-  static final class Foreign extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    private Foreign(String answer) {
-      super(answer);
+  /**
+   * Refuses a key, a prefix or a version id with a segment {@code ..}. Stores on file systems
+   * resolve that segment, so a reader could leave its paths, the volume and the bucket.
+   */
+  static String inside(String name) throws OriginException {
+    if (ObjectName.hasParentSegment(name)) {
+      String why = "'" + name + "' has a segment '..', which some stores resolve to another key";
+      throw OriginException.ofCaller(Kind.DENIED, why, Duration.ZERO, null);
     }
+    return name;
   }
 
-  /** A listing has confirmed that the key, or the version that was asked for, is gone. */
-  static final class Gone extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    private Gone(int status) {
-      super(status + " without an S3 error code, and a listing confirms it");
+  /** Sends a read of any port, and throws its refusal. See {@link S3Connection#send}. */
+  Download<ResponseHead> send(
+      String method, String key, Map<String, String> query, Map<String, String> headers)
+      throws IOException, OriginException {
+    // A store only compares the marker of a listing, and a listing must get past every key.
+    inside(query.getOrDefault("prefix", ""));
+    inside(query.getOrDefault("versionId", ""));
+    Download<ResponseHead> answer = connection.send(method, inside(key), query, headers, null);
+    if (answer.head().status() >= 300) {
+      throw S3Refusal.of(answer.head(), Element.parse(answer.readAll(MAX_DOCUMENT_BYTES)));
     }
+    return answer;
   }
 
-  HeadObjectResponse head(HeadObjectRequest request) {
-    HeadObjectResponse head;
+  ResponseHead head(String key, Map<String, String> query, Map<String, String> headers)
+      throws IOException, OriginException {
+    Download<ResponseHead> answer;
     try {
-      head = withoutInventedCode(() -> s3.headObject(request));
-    } catch (S3Exception refusal) {
-      if (!isDoubtful(refusal)) {
+      answer = object("HEAD", key, query, headers);
+    } catch (S3Refusal refusal) {
+      if (!refusal.isDoubtful()) {
         throw refusal;
       }
-      throwRefusalOfGet(request);
+      throwRefusalOfGet(key, query, headers);
       counters.abandoned.increment();
       // The key is new, or the store has just come back.
-      head = withoutInventedCode(() -> s3.headObject(request));
+      answer = object("HEAD", key, query, headers);
     }
-    if (mayBeErrorPage(head.sdkHttpResponse(), request.ifMatch())) {
-      requireListed(request.bucket(), request.key(), head.sdkHttpResponse());
-    }
-    return head;
-  }
-
-  HeadBucketResponse headBucket(String bucket) {
-    return withoutInventedCode(() -> s3.headBucket(request -> request.bucket(bucket)));
-  }
-
-  /** The SDK calls every 404 of a HEAD NoSuchKey or NoSuchBucket, although it has no body. */
-  private static <A> A withoutInventedCode(Supplier<A> head) {
-    try {
-      return head.get();
-    } catch (S3Exception refusal) {
-      if (refusal.statusCode() != 404 || refusal.awsErrorDetails() == null) {
-        throw refusal;
-      }
-      AwsErrorDetails details = refusal.awsErrorDetails().toBuilder().errorCode("").build();
-      throw S3Exception.builder().statusCode(404).awsErrorDetails(details).build();
-    }
+    answer.readAll(0);
+    return answer.head();
   }
 
   /** Returns if a GET finds the object. */
-  private void throwRefusalOfGet(HeadObjectRequest head) {
+  private void throwRefusalOfGet(String key, Map<String, String> query, Map<String, String> headers)
+      throws IOException, OriginException {
     counters.abandoned.increment();
-    var request = GetObjectRequest.builder().bucket(head.bucket()).key(head.key());
-    request.versionId(head.versionId()).ifMatch(head.ifMatch()).range("bytes=0-0");
+    Map<String, String> ranged = new HashMap<>(headers);
+    ranged.put("range", "bytes=0-0");
     try {
-      get(request.build()).abort();
-    } catch (S3Exception refusal) {
-      if (refusal.statusCode() != S3Origin.RANGE_NOT_SATISFIABLE) { // That is an empty object.
+      get(key, query.containsKey("versionId") ? query : Map.of(), ranged).close();
+    } catch (S3Refusal refusal) {
+      if (refusal.status() != StoreRefusal.RANGE_NOT_SATISFIABLE) { // That is an empty object.
         throw refusal;
       }
     }
   }
 
-  /** The caller closes or aborts the stream. */
-  ResponseInputStream<GetObjectResponse> get(GetObjectRequest request) {
-    ResponseInputStream<GetObjectResponse> stream;
+  /** The caller reads or closes the answer. */
+  Download<ResponseHead> get(String key, Map<String, String> query, Map<String, String> headers)
+      throws IOException, OriginException {
     try {
-      // The SDK needs no timeout of its own, because an alarm watches the stream.
-      stream = s3.getObject(request, ResponseTransformer.toInputStream(Duration.ZERO));
-    } catch (S3Exception refusal) {
-      throw isDoubtful(refusal) && isGone(request, refusal.statusCode())
-          ? new Gone(refusal.statusCode())
-          : refusal;
-    }
-    SdkHttpResponse head = stream.response().sdkHttpResponse();
-    try {
-      if (mayBeErrorPage(head, request.ifMatch())) {
-        requireListed(request.bucket(), request.key(), head);
+      return object("GET", key, query, headers);
+    } catch (S3Refusal refusal) {
+      if (refusal.isDoubtful() && isGone(key, headers.get("if-match"), refusal.status())) {
+        String text = "without an S3 error code, and a listing confirms it";
+        throw new StoreRefusal(refusal.head, text, Kind.NOT_FOUND);
       }
-      return stream;
-    } catch (RuntimeException e) {
-      stream.abort();
+      throw refusal;
+    }
+  }
+
+  private Download<ResponseHead> object(
+      String method, String key, Map<String, String> query, Map<String, String> headers)
+      throws IOException, OriginException {
+    if (key.isEmpty()) {
+      throw new OriginException(Kind.NOT_FOUND, "no object has an empty key");
+    }
+    Download<ResponseHead> answer = send(method, key, query, headers);
+    try {
+      if (mayBeErrorPage(answer.head(), headers.get("if-match"))) {
+        requireListed(key, answer.head());
+      }
+      return answer;
+    } catch (IOException | OriginException | RuntimeException e) {
+      answer.close();
       throw e;
     }
   }
 
-  private boolean isGone(GetObjectRequest request, int status) {
-    String etag = request.ifMatch();
-    boolean isOfCondition = status == 412 || status == S3Origin.RANGE_NOT_SATISFIABLE;
+  private boolean isGone(String key, @Nullable String etag, int status)
+      throws IOException, OriginException {
+    boolean isOfCondition = status == 412 || status == StoreRefusal.RANGE_NOT_SATISFIABLE;
     if (status != 404 && !(isOfCondition && etag != null)) {
       return false;
     }
-    ListObjectsV2Response page = namesLike(request.bucket(), request.key());
-    S3Object listed = page == null ? null : find(page, request.key());
-    return listed == null || (etag != null && !etag.equals(S3Identities.quoted(listed.eTag())));
+    Page page = namesLike(key);
+    Element listed = page == null ? null : page.find(key);
+    return listed == null
+        || (etag != null && !etag.equals(S3Identities.quoted(listed.text("ETag"))));
   }
 
-  private void requireListed(String bucket, String key, SdkHttpResponse answer) {
-    ListObjectsV2Response page = namesLike(bucket, key);
+  private void requireListed(String key, ResponseHead answer) throws IOException, OriginException {
+    Page page = namesLike(key);
     if (page == null) {
       return;
     }
-    String range = header(answer, "Content-Range");
+    String range = answer.header("content-range");
     String size =
         range.isEmpty()
-            ? header(answer, "Content-Length")
+            ? answer.header("content-length")
             : range.substring(range.lastIndexOf('/') + 1);
-    S3Object listed = find(page, key);
+    Element listed = page.find(key);
+    // A gateway answers for a directory, but does not list it as an object.
     boolean isPlausible =
-        listed == null
-            // A gateway answers for a directory, but does not list it as an object.
-            ? key.endsWith("/") || Boolean.TRUE.equals(page.isTruncated())
-            : size.equals(String.valueOf(listed.size()));
+        listed == null ? key.endsWith("/") || page.isTruncated() : size.equals(listed.text("Size"));
     if (!isPlausible) {
-      throw new Foreign(answer.statusCode() + " with an object that a listing does not show");
+      throw foreign(answer, "with an object that a listing does not show");
     }
   }
 
   /** Returns null if the store denies the listing. That too shows that the store answers. */
-  private @Nullable ListObjectsV2Response namesLike(String bucket, String key) {
+  private @Nullable Page namesLike(String key) throws IOException, OriginException {
     counters.abandoned.increment();
-    var request = ListObjectsV2Request.builder().bucket(bucket).prefix(key).delimiter("/");
     try {
-      return list(request.maxKeys(CONFIRMING_NAMES).encodingType(EncodingType.URL).build());
-    } catch (S3Exception refusal) {
-      if (code(refusal).equals("AccessDenied")) {
+      return list(key, "/", CONFIRMING_NAMES, Map.of("list-type", "2"));
+    } catch (S3Refusal refusal) {
+      if (refusal.code.equals("AccessDenied")) {
         return null;
       }
       throw refusal;
     }
   }
 
-  private static @Nullable S3Object find(ListObjectsV2Response page, String key) {
-    return page.contents().stream().filter(one -> key.equals(one.key())).findAny().orElse(null);
-  }
+  /** One answer of ListObjectsV2 or ListObjectVersions. */
+  record Page(Element root, boolean isEncoded) {
+    /** Returns the key or the prefix in a field of this page. */
+    String name(Element parent, String field) {
+      return isEncoded
+          ? URLDecoder.decode(parent.text(field), StandardCharsets.UTF_8)
+          : parent.text(field);
+    }
 
-  ListObjectsV2Response list(ListObjectsV2Request request) {
-    ListObjectsV2Response page = listing(() -> s3.listObjectsV2(request));
-    requireListing(
-        page.isTruncated() != null
-            || page.keyCount() != null
-            || page.name() != null
-            || page.hasContents()
-            || page.hasCommonPrefixes());
-    return page;
-  }
+    boolean isTruncated() {
+      return Boolean.parseBoolean(root.text("IsTruncated"));
+    }
 
-  ListObjectVersionsResponse versions(ListObjectVersionsRequest request) {
-    ListObjectVersionsResponse page = listing(() -> s3.listObjectVersions(request));
-    requireListing(page.isTruncated() != null || page.name() != null || page.hasVersions());
-    return page;
-  }
-
-  /** A listing names no key, so only its bucket can be missing. */
-  private static <P> P listing(Supplier<P> send) {
-    try {
-      return send.get();
-    } catch (S3Exception refusal) {
-      throw refusal.statusCode() == 404 && !code(refusal).equals("NoSuchBucket")
-          ? new Foreign("404 without the S3 error code NoSuchBucket")
-          : refusal;
+    private @Nullable Element find(String key) {
+      return root.all("Contents").stream()
+          .filter(one -> key.equals(name(one, "Key")))
+          .findAny()
+          .orElse(null);
     }
   }
 
-  /** The SDK reads an empty body, and any well-formed page, as a listing without names. */
-  private static void requireListing(boolean hasFieldOfListing) {
-    if (!hasFieldOfListing) {
-      throw new Foreign("200 without a listing");
+  /**
+   * @param delimiter empty for none
+   * @param more the kind of listing, and where it begins
+   */
+  Page list(String prefix, String delimiter, int maxKeys, Map<String, String> more)
+      throws IOException, OriginException {
+    Map<String, String> query = new TreeMap<>(more);
+    // Keys may hold characters that XML cannot.
+    query.putAll(Map.of("prefix", prefix, "max-keys", "" + maxKeys, "encoding-type", "url"));
+    if (!delimiter.isEmpty()) {
+      query.put("delimiter", delimiter);
+    }
+    try (Download<ResponseHead> answer = send("GET", "", query, Map.of())) {
+      Element root = Element.parse(answer.readAll(MAX_DOCUMENT_BYTES));
+      if (root.children().stream().noneMatch(field -> LISTING_FIELDS.contains(field.name()))) {
+        throw foreign(answer.head(), "without a listing");
+      }
+      counters.lastListingEpochMillis.set(answer.head().epochMillis("date"));
+      return new Page(root, root.text("EncodingType").equals("url"));
+    } catch (S3Refusal refusal) {
+      // A listing names no key, so only its bucket can be missing.
+      if (refusal.status() == 404 && !refusal.code.equals("NoSuchBucket")) {
+        throw foreign(refusal.head, "without the S3 error code NoSuchBucket");
+      }
+      throw refusal;
     }
   }
 
-  /** Returns whether a refusal would say something about a key, but may be a proxy's. */
-  static boolean isDoubtful(AwsServiceException refusal) {
-    int status = refusal.statusCode();
-    return status < 500 && status != 429 && code(refusal).isEmpty() && !isMarked(refusal);
+  /** Something other than the store has answered. */
+  private static StoreRefusal foreign(ResponseHead head, String why) {
+    return new StoreRefusal(head, why + StoreRefusal.FOREIGN, Kind.UNAVAILABLE);
   }
 
-  /** Returns whether a refusal has the store's request id, and is no page of a web server. */
-  private static boolean isMarked(AwsServiceException refusal) {
-    AwsErrorDetails details = refusal.awsErrorDetails();
-    SdkHttpResponse response = details == null ? null : details.sdkHttpResponse();
-    return hasRequestId(response) && !isHtml(response);
-  }
-
-  /** Returns the code in the error document, or "" if there is no such document. */
-  static String code(AwsServiceException refusal) {
-    AwsErrorDetails details = refusal.awsErrorDetails();
-    return details == null ? "" : Objects.requireNonNullElse(details.errorCode(), "");
-  }
-
-  private static boolean mayBeErrorPage(SdkHttpResponse success, @Nullable String askedEtag) {
-    String etag = S3Identities.quoted(header(success, "ETag"));
-    boolean hasVersion = !etag.isEmpty() || !header(success, "Last-Modified").isEmpty();
+  private static boolean mayBeErrorPage(ResponseHead success, @Nullable String askedEtag) {
+    String etag = S3Identities.etag(success);
+    boolean hasVersion = !etag.isEmpty() || !success.header("last-modified").isEmpty();
     return !hasRequestId(success) && !etag.equals(askedEtag) && (isHtml(success) || !hasVersion);
   }
 
   /** The header x-amzn-RequestId does not count, because Amazon's API Gateway sends it too. */
-  private static boolean hasRequestId(@Nullable SdkHttpResponse response) {
-    return !header(response, "x-amz-request-id").isEmpty();
+  static boolean hasRequestId(ResponseHead head) {
+    return !head.header("x-amz-request-id").isEmpty();
   }
 
-  private static boolean isHtml(@Nullable SdkHttpResponse response) {
-    return header(response, "Content-Type").toLowerCase(Locale.ROOT).startsWith("text/html");
+  static boolean isHtml(ResponseHead head) {
+    return head.header("content-type").toLowerCase(Locale.ROOT).startsWith("text/html");
   }
 }

@@ -1,103 +1,199 @@
 package io.blockring.origin.s3;
 
-import io.blockring.origin.OriginLimits;
+import io.blockring.client.names.Digest;
+import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
+import io.blockring.origin.remote.ResponseHead;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.awscore.endpoint.DualstackEnabledProvider;
+import software.amazon.awssdk.awscore.endpoint.FipsEnabledProvider;
+import software.amazon.awssdk.awscore.endpoints.AwsEndpointAttribute;
+import software.amazon.awssdk.awscore.endpoints.authscheme.SigV4AuthScheme;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkClientException;
-import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.http.apache5.Apache5HttpClient;
-import software.amazon.awssdk.http.apache5.ProxyConfiguration;
+import software.amazon.awssdk.core.retry.ClockSkew;
+import software.amazon.awssdk.endpoints.Endpoint;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.auth.aws.internal.signer.CredentialScope;
+import software.amazon.awssdk.http.auth.aws.internal.signer.V4Properties;
+import software.amazon.awssdk.http.auth.aws.internal.signer.V4RequestSigner;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.endpoints.S3EndpointParams;
 import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
+import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
- * The SDK's client, set up to do one request and nothing on its own: no retries, no checksums that
- * other stores do not know, no redirects. Owns its connections and its credentials.
+ * The way to one bucket. The SDK finds the endpoint and the credentials, signs, and makes the rare
+ * calls; its client does one request and nothing on its own. Safe for many threads.
  */
-record S3Connection(
-    S3Client s3, SdkHttpClient http, AwsCredentialsProvider credentials, String route)
-    implements AutoCloseable {
-  private static final Duration MAX_IDLE = Duration.ofSeconds(20);
+final class S3Connection implements AutoCloseable {
+  private static final String HASH_OF_NOTHING =
+      HexFormat.of().formatHex(Digest.algorithm("SHA-256").digest());
 
   static {
     // Web identities, profiles with roles and single sign-on make clients of their own.
     System.setProperty(
-        SdkSystemSetting.SYNC_HTTP_SERVICE_IMPL.property(), SignInHttpService.class.getName());
+        SdkSystemSetting.SYNC_HTTP_SERVICE_IMPL.property(), SdkTransport.Service.class.getName());
   }
 
-  static S3Connection open(OriginSettings settings, BucketClock clock) {
+  final S3Client sdk;
+
+  /** See {@link io.blockring.origin.remote.OriginCalls.Errors#route}. */
+  final String route;
+
+  private final Http http;
+  private final AwsCredentialsProvider credentials;
+  private final SigV4AuthScheme scope;
+
+  /** The bucket's address without a slash at its end, and the headers of all requests. */
+  private final SdkHttpRequest bucket;
+
+  /** Follows the bucket's clock once a refusal has shown that ours is wrong. */
+  private volatile Clock clock = Clock.systemUTC();
+
+  S3Connection(OriginSettings settings) {
     Region region = region(settings);
     String profile = settings.credentials().text("profile");
     HostNetwork network = HostNetwork.of(settings, caBundle(profile));
-    SdkHttpClient http = http(network, settings.limits());
-    AwsCredentialsProvider credentials = S3Credentials.of(settings.credentials());
+    this.http = new Http(network, settings.limits());
+    AwsCredentialsProvider base = S3Credentials.of(settings.credentials());
     String role = settings.credentials().text("roleArn");
-    if (!role.isEmpty()) {
-      credentials = S3Credentials.assuming(role, credentials, region, http);
-    }
+    this.credentials =
+        role.isEmpty() ? base : S3Credentials.assuming(role, base, region, new SdkTransport(http));
     var overrides = ClientOverrideConfiguration.builder();
     overrides.defaultProfileName(profile.isEmpty() ? null : profile);
     overrides.retryStrategy(AwsRetryStrategy.doNotRetry());
-    overrides.addExecutionInterceptor(new PathTraversalGuard());
-    overrides.addExecutionInterceptor(clock);
-    overrides.addExecutionInterceptor(new BucketDetails.XmlCapture());
-    overrides.addExecutionInterceptor(new ListingReader());
     if (settings.options().flag("requesterPays")) {
       overrides.putHeader("x-amz-request-payer", "requester");
     }
-    S3ClientBuilder builder =
+    this.sdk =
         S3Client.builder()
-            .httpClient(http)
+            .httpClient(new SdkTransport(http))
             .region(region)
             .credentialsProvider(credentials)
+            .endpointOverride(
+                settings.endpoint().isEmpty() ? null : URI.create(settings.endpoint()))
             .forcePathStyle(settings.options().flag("pathStyle"))
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .overrideConfiguration(overrides.build());
-    if (!settings.endpoint().isEmpty()) {
-      builder.endpointOverride(URI.create(settings.endpoint()));
-    }
-    S3Client s3 = builder.build();
-    String source =
-        settings.credentials().flag("anonymous") ? "nowhere (anonymous)" : credentials.toString();
-    return new S3Connection(
-        s3, http, credentials, network.route(URI.create(url(s3, settings)), source));
+            .overrideConfiguration(overrides.build())
+            .build();
+    Endpoint endpoint = endpoint(sdk, settings, profileName(profile));
+    // Outposts name SigV4a before SigV4.
+    this.scope = (SigV4AuthScheme) endpoint.attribute(AwsEndpointAttribute.AUTH_SCHEMES).getLast();
+    URI url = URI.create(endpoint.endpointUrl().toUri().toString().replaceFirst("/$", ""));
+    this.bucket =
+        SdkHttpRequest.builder()
+            .method(SdkHttpMethod.GET)
+            .uri(url)
+            .headers(overrides.headers())
+            .build();
+    boolean isAnonymous = settings.credentials().flag("anonymous");
+    this.route = network.route(url, isAnonymous ? "nowhere (anonymous)" : credentials.toString());
   }
 
-  /** Returns the URL of the bucket, with a slash at its end. */
-  static String url(S3Client s3, OriginSettings settings) {
-    var client = s3.serviceClientConfiguration();
-    String given = client.endpointOverride().map(URI::toString).orElse(null);
+  /**
+   * Signs and sends a request, and returns the answer of any status.
+   *
+   * @param key in the bucket; empty for the bucket itself
+   * @param headers by lower-case names
+   * @param content the body of a write, whose answer may take minutes; null for a read
+   */
+  Download<ResponseHead> send(
+      String method,
+      String key,
+      Map<String, String> query,
+      Map<String, String> headers,
+      Http.@Nullable Content content)
+      throws IOException {
+    SdkHttpRequest.Builder request = bucket.toBuilder().method(SdkHttpMethod.fromValue(method));
+    if (!key.isEmpty()) {
+      request.encodedPath(bucket.encodedPath() + "/" + SdkHttpUtils.urlEncodeIgnoreSlashes(key));
+    }
+    query.forEach(request::putRawQueryParameter);
+    request.putHeader(S3Relay.PAYLOAD_HASH, content == null ? HASH_OF_NOTHING : "UNSIGNED-PAYLOAD");
+    // The signer hashes a value as UTF-8, and the HTTP client sends one byte for each character.
+    headers.forEach((name, value) -> request.putHeader(name, asUtf8(value)));
+    sign(request);
+    SdkHttpRequest signed = request.build();
+    Map<String, String> all = SdkTransport.headers(signed);
+    all.putAll(headers);
+    Download<ResponseHead> answer =
+        content == null
+            ? http.send(method, signed.getUri(), all, null)
+            : http.send(method, signed.getUri(), all, content, Origin.WRITE_TIMEOUT);
+    if (answer.head().status() == 403 && isSkewed(answer.head(), clock)) {
+      long offset = answer.head().epochMillis("date") - System.currentTimeMillis();
+      clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(offset));
+    }
+    return answer;
+  }
+
+  private static String asUtf8(String bytes) {
+    String text = new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+    return text.indexOf('\uFFFD') < 0 ? text : bytes;
+  }
+
+  /** Calls the signer's inner step, because the public one would read the body for its hash. */
+  private void sign(SdkHttpRequest.Builder request) {
+    AwsCredentials keys = credentials.resolveCredentials();
+    if (keys.secretAccessKey() != null) { // Otherwise the volume is anonymous.
+      var now = new CredentialScope(scope.signingRegion(), scope.signingName(), clock.instant());
+      var with = V4Properties.builder().credentials(keys).credentialScope(now).signingClock(clock);
+      V4RequestSigner.header(with.doubleUrlEncode(false).normalizePath(false).build())
+          .sign(request);
+    }
+  }
+
+  Clock clock() {
+    return clock;
+  }
+
+  /** Returns whether an answer's date is too far from a clock for a signature. */
+  static boolean isSkewed(ResponseHead answer, Clock ours) {
+    long theirs = answer.epochMillis("date");
+    return theirs != 0 && ClockSkew.isClockSkewed(ours.instant(), Instant.ofEpochMilli(theirs));
+  }
+
+  private static Endpoint endpoint(S3Client sdk, OriginSettings settings, String profile) {
+    var client = sdk.serviceClientConfiguration();
+    var fips = FipsEnabledProvider.builder().profileFile(ProfileFile::defaultProfileFile);
+    var dual = DualstackEnabledProvider.builder().profileFile(ProfileFile::defaultProfileFile);
+    var where =
+        S3EndpointParams.builder()
+            .bucket(settings.location().bucket())
+            .region(client.region())
+            .endpoint(client.endpointOverride().map(URI::toString).orElse(null))
+            .disableS3ExpressSessionAuth(true)
+            .useFips(fips.profileName(profile).build().isFipsEnabled().orElse(false))
+            .useDualStack(dual.profileName(profile).build().isDualstackEnabled().orElse(false))
+            .forcePathStyle(settings.options().flag("pathStyle"));
     try {
-      return S3EndpointProvider.defaultProvider()
-          .resolveEndpoint(
-              where ->
-                  where
-                      .bucket(settings.location().bucket())
-                      .region(client.region())
-                      .endpoint(given)
-                      .forcePathStyle(settings.options().flag("pathStyle")))
-          .join()
-          .endpointUrl()
-          .toUri()
-          .toString()
-          .replaceFirst("/?$", "/");
+      return S3EndpointProvider.defaultProvider().resolveEndpoint(where.build()).join();
     } catch (CompletionException e) {
       throw new IllegalArgumentException(
           "url: " + settings.location() + " has no endpoint: " + HostNetwork.whyNoAnswer(e), e);
@@ -111,42 +207,17 @@ record S3Connection(
    */
   static String caBundle(String profile) {
     String variable = HostNetwork.variable("AWS_CA_BUNDLE");
-    String name =
-        profile.isEmpty() ? ProfileFileSystemSetting.AWS_PROFILE.getStringValueOrThrow() : profile;
+
     return variable.isEmpty()
         ? ProfileFile.defaultProfileFile()
-            .profile(name)
+            .profile(profileName(profile))
             .flatMap(one -> one.property("ca_bundle"))
             .orElse("")
         : variable;
   }
 
-  /**
-   * Returns a client that takes its proxy and its trust from the network, and from nowhere else.
-   */
-  static Apache5HttpClient.Builder http(HostNetwork network) {
-    return Apache5HttpClient.builder()
-        .proxyConfiguration(
-            ProxyConfiguration.builder()
-                .useEnvironmentVariableValues(false)
-                .useSystemPropertyValues(false)
-                .build())
-        .httpRoutePlanner(network.routes())
-        .credentialsProvider(network.proxyPasswords())
-        .tlsTrustManagersProvider(network::trust);
-  }
-
-  private static SdkHttpClient http(HostNetwork network, OriginLimits limits) {
-    return http(network)
-        .maxConnections(limits.maxConcurrentRequests() + Http.SPARE_CONNECTIONS)
-        .connectionTimeout(limits.connectTimeout())
-        .connectionAcquisitionTimeout(limits.firstByteTimeout())
-        .socketTimeout(limits.stallTimeout())
-        .connectionMaxIdleTime(MAX_IDLE)
-        .useIdleConnectionReaper(true)
-        .tcpKeepAlive(true)
-        .expectContinueEnabled(false)
-        .build();
+  private static String profileName(String given) {
+    return given.isEmpty() ? ProfileFileSystemSetting.AWS_PROFILE.getStringValueOrThrow() : given;
   }
 
   private static Region region(OriginSettings settings) {
@@ -173,7 +244,7 @@ record S3Connection(
 
   @Override
   public void close() {
-    s3.close();
+    sdk.close();
     if (credentials instanceof SdkAutoCloseable closeable) {
       closeable.close();
     }

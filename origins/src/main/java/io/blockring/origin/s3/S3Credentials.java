@@ -5,6 +5,7 @@ import io.blockring.origin.OriginOptions;
 import io.blockring.origin.remote.CredentialsFailure;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.KeyFile;
+import io.blockring.origin.remote.StoreRefusal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,6 +20,7 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sts.StsClient;
@@ -98,7 +100,11 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
       String why =
           String.valueOf(e.getMessage())
               .replaceFirst("(?s)^Unable to load credentials from any .*", NOTHING_IN_CHAIN);
-      throw new CredentialsFailure(source + ": " + why, isLocal, e);
+      String message = StoreRefusal.shortened(source + ": " + why);
+      AwsServiceException byService = StoreRefusal.find(AwsServiceException.class, e);
+      throw byService == null
+          ? new CredentialsFailure(message, isLocal, e)
+          : new CredentialsFailure(message, byService.statusCode(), e);
     }
   }
 

@@ -2,31 +2,19 @@ package io.blockring.origin.s3;
 
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.origin.remote.CredentialsFailure;
-import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.OriginCalls;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
-import java.io.IOException;
-import java.time.DateTimeException;
+import io.blockring.origin.remote.StoreRefusal;
+import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
-import software.amazon.awssdk.core.retry.ClockSkew;
-import software.amazon.awssdk.http.SdkHttpResponse;
 
-/** Turns what the SDK throws into what a caller can act on. No other class does that. */
+/** Turns S3's refusals into what a caller can act on. {@link StoreRefusal} explains the rest. */
 record S3Errors(String route) implements OriginCalls.Errors {
-  private static final int MAX_TEXT_LENGTH = 300;
-
-  static final String FOREIGN =
-      " (this is not the store's own answer: check the endpoint, and any proxy on the way)";
 
   private static final Set<String> THROTTLING =
       Set.of(
@@ -56,66 +44,44 @@ record S3Errors(String route) implements OriginCalls.Errors {
 
   @Override
   public OriginException translate(Question question, Throwable thrown) {
-    if (thrown instanceof PathTraversalGuard.Refusal) {
-      String message = question.what() + ": " + thrown.getMessage();
-      return OriginException.ofCaller(Kind.DENIED, message, Duration.ZERO, thrown);
-    }
-    CredentialsFailure credentials = find(CredentialsFailure.class, thrown);
-    if (credentials != null) {
-      return noCredentials(question, credentials);
-    }
-    if (thrown instanceof S3Answers.Foreign) {
-      String message = question.what() + ": " + thrown.getMessage() + FOREIGN;
-      return new OriginException(Kind.UNAVAILABLE, message, thrown);
-    }
-    if (thrown instanceof S3Answers.Gone) {
-      String message = question.what() + ": " + thrown.getMessage();
-      return new OriginException(gone(question.isPinned()), message, thrown);
-    }
-    AwsServiceException refusal = find(AwsServiceException.class, thrown);
-    if (refusal != null) {
+    if (thrown instanceof S3Refusal refusal) {
       return refused(question, refusal);
     }
-    return new OriginException(
-        Kind.UNAVAILABLE,
-        question.what() + ": no answer: " + shortened(HostNetwork.whyNoAnswer(thrown)),
-        thrown);
+    if (thrown instanceof AwsServiceException refusal && refusal.awsErrorDetails() != null) {
+      AwsErrorDetails details = refusal.awsErrorDetails();
+      var head =
+          new ResponseHead(refusal.statusCode(), SdkTransport.headers(details.sdkHttpResponse()));
+      String code = Objects.toString(details.errorCode(), "");
+      return refused(
+          question, new S3Refusal(head, code, Objects.toString(details.errorMessage(), "")));
+    }
+    return StoreRefusal.translate(question, thrown);
   }
 
-  private static OriginException noCredentials(Question question, CredentialsFailure failure) {
-    AwsServiceException byService = find(AwsServiceException.class, failure);
-    boolean isOutage =
-        byService == null
-            ? find(IOException.class, failure) != null && !failure.isLocal()
-            : byService.statusCode() >= 500 || byService.statusCode() == 429;
-    String message = question.what() + ": no credentials: " + text(failure);
-    return isOutage
-        ? new OriginException(Kind.UNAVAILABLE, message, failure)
-        : OriginException.ofCredentials(message, failure);
-  }
-
-  private static OriginException refused(Question question, AwsServiceException refusal) {
-    int status = refusal.statusCode();
-    AwsErrorDetails details = refusal.awsErrorDetails();
-    String code = S3Answers.code(refusal);
-    SdkHttpResponse response = details == null ? null : details.sdkHttpResponse();
+  private static OriginException refused(Question question, S3Refusal refusal) {
+    int status = refusal.status();
+    String code = refusal.code;
     String shown = code.isEmpty() ? "without an S3 error code" : code;
-    String message = details == null ? null : details.errorMessage();
+    String message = refusal.getMessage();
     StringBuilder text =
         new StringBuilder(question.what()).append(": ").append(status).append(' ').append(shown);
     if (message != null && !message.isBlank()) {
-      text.append(": ").append(shortened(message));
+      text.append(": ").append(StoreRefusal.shortened(message));
     }
-    if (S3Answers.isDoubtful(refusal)) {
-      return new OriginException(Kind.UNAVAILABLE, text + FOREIGN, retryAfter(response), refusal);
+    if (refusal.isDoubtful()) {
+      return new OriginException(
+          Kind.UNAVAILABLE, text + StoreRefusal.FOREIGN, refusal.head.retryAfter(), refusal);
     }
     Kind kind = kind(status, code, question.isPinned());
-    text.append(hint(status, code, header(response, "x-amz-bucket-region")));
+    text.append(
+        hint(status, code, refusal.head.header("x-amz-bucket-region"), question.isPinned()));
     if (status == 401 || BAD_CREDENTIALS.contains(code)) {
       return OriginException.ofCredentials(text.toString(), refusal);
     }
     Duration retryAfter =
-        kind == Kind.THROTTLED || kind == Kind.UNAVAILABLE ? retryAfter(response) : Duration.ZERO;
+        kind == Kind.THROTTLED || kind == Kind.UNAVAILABLE
+            ? refusal.head.retryAfter()
+            : Duration.ZERO;
     return new OriginException(kind, text.toString(), retryAfter, refusal);
   }
 
@@ -154,17 +120,13 @@ record S3Errors(String route) implements OriginCalls.Errors {
   private static Kind missing(String code, boolean isPinned) {
     return switch (code) {
       case "NoSuchBucket" -> Kind.NO_BUCKET;
-      case "", "NoSuchKey", "NoSuchVersion", "NotFound" -> gone(isPinned);
+      case "", "NoSuchKey", "NoSuchVersion", "NotFound" -> isPinned ? Kind.CHANGED : Kind.NOT_FOUND;
       // Something else is missing, so there is no reason to believe that the key is gone.
       default -> Kind.UNAVAILABLE;
     };
   }
 
-  private static Kind gone(boolean isPinned) {
-    return isPinned ? Kind.CHANGED : Kind.NOT_FOUND;
-  }
-
-  private static String hint(int status, String code, String bucketRegion) {
+  private static String hint(int status, String code, String bucketRegion, boolean isPinned) {
     if (status == 301 || status == 307 || status == 308 || code.startsWith("AuthorizationHeader")) {
       return bucketRegion.isEmpty()
           ? " (the bucket is not at this endpoint or in this region)"
@@ -174,6 +136,7 @@ record S3Errors(String route) implements OriginCalls.Errors {
       case "AccessDenied" ->
           " (a missing key looks like this too where s3:ListBucket is not allowed;"
               + " a requester-pays bucket needs the setting requesterPays)";
+      case "NoSuchKey" -> isPinned ? " (the key was deleted)" : "";
       case "InvalidObjectState" -> " (the object is archived: restore it in the bucket)";
       case "RequestTimeTooSkewed" -> " (this machine's clock and the bucket's differ too much)";
       default -> "";
@@ -181,53 +144,13 @@ record S3Errors(String route) implements OriginCalls.Errors {
   }
 
   /**
-   * A refusal cures a wrong clock, because the SDK takes the bucket's time from it and signs with
-   * that time from then on. The refusal of a HEAD has no code, so only its date can show this.
+   * A refusal cures a wrong clock, because later requests are signed with the bucket's time. The
+   * refusal of a HEAD has no code, so only its date can show this.
    */
   @Override
   public boolean isCured(OriginException e) {
-    if (e.kind() != Kind.DENIED
-        || !(e.getCause() instanceof AwsServiceException refusal)
-        || refusal.awsErrorDetails() == null) {
-      return false;
-    }
-    try {
-      Instant theirs =
-          date(header(refusal.awsErrorDetails().sdkHttpResponse(), "Date")).toInstant();
-      return ClockSkew.isClockSkewed(Instant.now(), theirs);
-    } catch (DateTimeException noDate) {
-      return false;
-    }
-  }
-
-  static Duration retryAfter(@Nullable SdkHttpResponse response) {
-    Map<String, String> headers =
-        Map.of("retry-after", header(response, "Retry-After"), "date", header(response, "Date"));
-    return new ResponseHead(0, headers).retryAfter();
-  }
-
-  static ZonedDateTime date(String httpDate) {
-    return ZonedDateTime.parse(httpDate, DateTimeFormatter.RFC_1123_DATE_TIME);
-  }
-
-  static String header(@Nullable SdkHttpResponse response, String name) {
-    return response == null ? "" : response.firstMatchingHeader(name).orElse("");
-  }
-
-  private static <T extends Throwable> @Nullable T find(Class<T> type, Throwable thrown) {
-    for (Throwable t = thrown; t != null; t = t.getCause()) {
-      if (type.isInstance(t)) {
-        return type.cast(t);
-      }
-    }
-    return null;
-  }
-
-  private static String text(Throwable thrown) {
-    return shortened(String.valueOf(thrown.getMessage()));
-  }
-
-  private static String shortened(String text) {
-    return text.length() <= MAX_TEXT_LENGTH ? text : text.substring(0, MAX_TEXT_LENGTH) + "…";
+    return e.kind() == Kind.DENIED
+        && e.getCause() instanceof S3Refusal refusal
+        && S3Connection.isSkewed(refusal.head, Clock.systemUTC());
   }
 }

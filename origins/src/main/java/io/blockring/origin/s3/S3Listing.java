@@ -5,25 +5,19 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.remote.NameSource;
-import java.time.Instant;
+import io.blockring.origin.remote.OriginCalls;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.services.s3.model.EncodingType;
-import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
-import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import java.util.Map;
+import software.amazon.awssdk.utils.DateUtils;
 
 /** Lists a bucket with ListObjectsV2. */
-record S3Listing(String bucket, String volumePrefix, Ask ask) implements NameSource {
+record S3Listing(String bucket, String volumePrefix, OriginCalls calls, S3Answers answers)
+    implements NameSource {
   // No key sorts after a prefix followed by this but those that contain it themselves.
   private static final String LAST_CHARACTER = Character.toString(Character.MAX_CODE_POINT);
-
-  /** Sends one request. */
-  interface Ask {
-    ListObjectsV2Response send(String what, ListObjectsV2Request request, long deadlineNanos)
-        throws OriginException;
-  }
 
   /**
    * Buckets of S3 Express have no order, no start-after, and only prefixes that end with a slash.
@@ -38,71 +32,67 @@ record S3Listing(String bucket, String volumePrefix, Ask ask) implements NameSou
   }
 
   @Override
-  public boolean canSeek() {
-    return true;
-  }
-
-  @Override
   public Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos)
       throws OriginException {
-    ListObjectsV2Request request = request(query, cursor, maxKeys);
-    ListObjectsV2Response response = ask.send(what(query), request, deadlineNanos);
-    List<ListPage.Entry> entries = new ArrayList<>();
-    for (var object : response.contents()) {
-      String storageClass = object.storageClassAsString();
-      entries.add(
-          new ListPage.Entry(
-              relative(query, request, object.key()),
-              false,
-              Objects.requireNonNullElse(object.size(), 0L),
-              S3Identities.quoted(object.eTag()),
-              millis(object.lastModified()),
-              storageClass == null || storageClass.equals("STANDARD") ? "" : storageClass));
-    }
-    for (var folded : response.commonPrefixes()) {
-      entries.add(new ListPage.Entry(relative(query, request, folded.prefix()), true, 0, "", 0));
-    }
-    // The empty name is the object that marks the volume's own prefix as a folder.
-    entries.removeIf(entry -> entry.name().isEmpty() || !entry.name().startsWith(query.prefix()));
-    String token = Objects.requireNonNullElse(response.nextContinuationToken(), "");
-    return new Batch(entries, Boolean.TRUE.equals(response.isTruncated()) ? token : null);
+    return calls.ask(
+        new OriginCalls.Question(what(query), false),
+        deadlineNanos,
+        () -> batch(query, cursor, maxKeys));
   }
 
-  private ListObjectsV2Request request(Query query, String cursor, int maxKeys) {
+  private Batch batch(Query query, String cursor, int maxKeys) throws IOException, OriginException {
     String prefix = query.prefix();
-    String delimiter = query.delimiter();
     String start = query.startAfter();
-    String asked =
-        isDirectoryBucket(bucket) ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;
-    var request =
-        ListObjectsV2Request.builder()
-            .bucket(bucket)
-            .prefix(volumePrefix + asked)
-            .delimiter(
-                delimiter.isEmpty() || delimiter.equals(ListPage.ANY_NAME) ? null : delimiter)
-            .maxKeys(maxKeys)
-            // Keys may hold characters that XML cannot.
-            .encodingType(EncodingType.URL);
+    Map<String, String> more = new HashMap<>(Map.of("list-type", "2"));
     if (!cursor.isEmpty()) {
-      request.continuationToken(cursor);
+      more.put("continuation-token", cursor);
     } else if (!start.isEmpty() && KeyOrder.UTF_8.compare(start, prefix) >= 0) {
       // Older versions of MinIO list nothing after a name that sorts before the prefix.
-      request.startAfter(volumePrefix + start + (query.isStartFolded() ? LAST_CHARACTER : ""));
+      more.put("start-after", volumePrefix + start + (query.isStartFolded() ? LAST_CHARACTER : ""));
     }
-    return request.build();
+    String asked =
+        volumePrefix
+            + (isDirectoryBucket(bucket)
+                ? prefix.substring(0, prefix.lastIndexOf('/') + 1)
+                : prefix);
+    String delimiter = query.delimiter().equals(ListPage.ANY_NAME) ? "" : query.delimiter();
+    S3Answers.Page page = answers.list(asked, delimiter, maxKeys, more);
+    List<ListPage.Entry> entries = new ArrayList<>();
+    for (Element object : page.root().all("Contents")) {
+      String storageClass = object.text("StorageClass");
+      entries.add(
+          entry(
+              relative(page.name(object, "Key"), asked),
+              object,
+              storageClass.equals("STANDARD") ? "" : storageClass));
+    }
+    for (Element folded : page.root().all("CommonPrefixes")) {
+      entries.add(new ListPage.Entry(relative(page.name(folded, "Prefix"), asked), true, 0, "", 0));
+    }
+    // The empty name is the object that marks the volume's own prefix as a folder.
+    entries.removeIf(entry -> entry.name().isEmpty() || !entry.name().startsWith(prefix));
+    return new Batch(
+        entries, page.isTruncated() ? page.root().text("NextContinuationToken") : null);
   }
 
-  private String relative(Query query, ListObjectsV2Request request, @Nullable String key)
-      throws OriginException {
-    if (key == null || !key.startsWith(request.prefix())) {
+  /** Returns a listed key without the volume's prefix. */
+  String relative(String key, String asked) throws OriginException {
+    if (!key.startsWith(asked)) {
       throw new OriginException(
-          Kind.BROKEN,
-          "%s: '%s' does not start with '%s'".formatted(what(query), key, request.prefix()));
+          Kind.BROKEN, "LIST s3://%s: '%s' does not start with '%s'".formatted(bucket, key, asked));
     }
     return key.substring(volumePrefix.length());
   }
 
-  static long millis(@Nullable Instant time) {
-    return time == null ? 0 : time.toEpochMilli();
+  static ListPage.Entry entry(String name, Element object, String storageClass) {
+    String size = object.text("Size");
+    String time = object.text("LastModified");
+    return new ListPage.Entry(
+        name,
+        false,
+        size.isEmpty() ? 0 : Long.parseLong(size),
+        S3Identities.quoted(object.text("ETag")),
+        time.isEmpty() ? 0 : DateUtils.parseIso8601Date(time).toEpochMilli(),
+        storageClass);
   }
 }

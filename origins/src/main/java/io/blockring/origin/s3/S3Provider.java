@@ -27,9 +27,7 @@ public final class S3Provider implements OriginProvider {
           "url: '%s' is not a bucket's name (2 to 255 letters, digits, dots, dashes, underscores)"
               .formatted(bucket));
     }
-    String given = parts.length == 1 ? "" : parts[1];
-    String prefix = given.isEmpty() || given.endsWith("/") ? given : given + "/";
-    return new OriginLocation("s3://" + bucket + "/" + prefix, bucket, prefix);
+    return OriginLocation.folder("s3://" + bucket, bucket, parts.length == 1 ? "" : parts[1]);
   }
 
   @Override

@@ -1,45 +1,29 @@
 package io.blockring.origin.s3;
 
 import io.blockring.origin.Origin;
-import io.blockring.origin.OriginLimits;
-import io.blockring.origin.OriginSettings;
 import io.blockring.origin.remote.CredentialsFailure;
-import java.io.FilterInputStream;
+import io.blockring.origin.remote.Http;
+import io.blockring.origin.remote.ResponseHead;
+import io.blockring.origin.remote.StoreRefusal;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
-import java.net.URI;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Clock;
-import java.time.Duration;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.http.AbortableInputStream;
-import software.amazon.awssdk.http.ExecutableHttpRequest;
-import software.amazon.awssdk.http.HttpExecuteRequest;
-import software.amazon.awssdk.http.HttpExecuteResponse;
-import software.amazon.awssdk.http.SdkHttpMethod;
-import software.amazon.awssdk.http.SdkHttpRequest;
-import software.amazon.awssdk.http.SdkHttpResponse;
-import software.amazon.awssdk.http.auth.aws.internal.signer.CredentialScope;
-import software.amazon.awssdk.http.auth.aws.internal.signer.V4Properties;
-import software.amazon.awssdk.http.auth.aws.internal.signer.V4RequestSigner;
-import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
  * Passes a client's request on to a bucket, signed with the volume's credentials. Each request is
- * sent once and its body is streamed. The connections are not those of reads, so uploads cannot
- * hold up fills. Safe for many threads.
+ * sent once and its body is streamed. Safe for many threads.
  */
-public final class S3Relay implements AutoCloseable {
-  /** Callers must not send more concurrent requests than this. */
-  public static final int MAX_REQUESTS = 128;
+public final class S3Relay {
 
   /** The header that has the SHA-256 of the body, or names its framing. */
   public static final String PAYLOAD_HASH = "x-amz-content-sha256";
@@ -48,7 +32,7 @@ public final class S3Relay implements AutoCloseable {
   public static final String WRITE_ID = "x-amz-meta-blockring-write";
 
   private static final SecureRandom RANDOM = new SecureRandom();
-  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
+
   private static final int MAX_ANSWER_BYTES = 4 << 20;
 
   /** From this size on, the bucket is given the chance to refuse before the body is sent. */
@@ -84,25 +68,9 @@ public final class S3Relay implements AutoCloseable {
   public record Response(int status, Map<String, String> headers, byte[] body) {}
 
   private final S3Connection connection;
-  private final BucketClock clock;
-  private final String region;
-  private final boolean isRequesterPays;
 
-  /** The URL of the bucket, with a slash at its end. */
-  private final String url;
-
-  /** Makes no request. */
-  S3Relay(OriginSettings settings, BucketClock clock) {
-    this.clock = clock;
-    OriginLimits usual = settings.limits();
-    OriginLimits limits =
-        usual
-            .withMaxConcurrentRequests(MAX_REQUESTS)
-            .withTimeouts(usual.connectTimeout(), usual.firstByteTimeout(), Origin.WRITE_TIMEOUT);
-    this.connection = S3Connection.open(settings.withLimits(limits), clock);
-    this.isRequesterPays = settings.options().flag("requesterPays");
-    this.region = connection.s3().serviceClientConfiguration().region().id();
-    this.url = S3Connection.url(connection.s3(), settings);
+  S3Relay(S3Connection connection) {
+    this.connection = connection;
   }
 
   /** Returns an id that tells a write from every other write of its key: 16 hex digits. */
@@ -118,45 +86,41 @@ public final class S3Relay implements AutoCloseable {
    * @throws IOException when there is no answer; the bucket may have acted if it got the whole body
    */
   public Response send(Request request, Consumer<Response> onKeepAlive) throws IOException {
-    Clock signedBy = clock.get();
-    WatchedBody body = new WatchedBody(request.body(), request.length());
-    HttpExecuteRequest.Builder http =
-        HttpExecuteRequest.builder().request(signed(request, signedBy));
-    if (request.length() > 0) {
-      http.contentStreamProvider(() -> body);
+    Clock signedBy = connection.clock();
+    Map<String, String> headers = new HashMap<>(request.headers());
+    if (request.length() >= EXPECT_BYTES) {
+      headers.put("expect", "100-continue");
     }
-    ExecutableHttpRequest call = connection.http().prepareRequest(http.build());
-    Thread watchdog = Thread.ofVirtual().name("write-deadline").start(() -> body.watch(call));
-    try {
-      HttpExecuteResponse response = call.call();
-      SdkHttpResponse head = response.httpResponse();
-      Map<String, String> headers = S3Identities.headers(head, _ -> true);
-      int status = head.statusCode();
-      try (InputStream in = response.responseBody().orElseGet(AbortableInputStream::createEmpty)) {
-        String answer =
-            read(in, call, () -> onKeepAlive.accept(new Response(status, headers, new byte[0])));
-        if (clock.learn(head, signedBy)) {
-          throw new ConnectException(
-              "this machine's clock and the bucket's differ too much; the next write uses the bucket's");
-        }
-        requireStore(status, answer);
-        return new Response(status, headers, answer.getBytes(StandardCharsets.ISO_8859_1));
+    Http.Content body = new Http.Content(request.body(), request.length());
+    try (var response =
+        connection.send(request.method(), request.key(), request.query(), headers, body)) {
+      ResponseHead head = response.head();
+      Response empty = new Response(head.status(), head.headers(), new byte[0]);
+      String answer = read(response.stream(), () -> onKeepAlive.accept(empty));
+      if (head.status() == 403 && S3Connection.isSkewed(head, signedBy)) {
+        throw new ConnectException(
+            "this machine's clock and the bucket's differ too much; the next write uses the bucket's");
       }
-    } finally {
-      watchdog.interrupt();
+      requireStore(head.status(), answer);
+      return new Response(
+          head.status(), head.headers(), answer.getBytes(StandardCharsets.ISO_8859_1));
+    } catch (SdkException | CredentialsFailure e) {
+      throw new ConnectException("this node has no credentials for the bucket: " + e.getMessage());
     }
   }
 
   /** Returns the answer's body, with one character for each byte. */
-  private static String read(InputStream in, ExecutableHttpRequest call, Runnable onKeepAlive)
-      throws IOException {
+  private static String read(InputStream in, Runnable onKeepAlive) throws IOException {
     StringBuilder answer = new StringBuilder();
     byte[] piece = new byte[8192];
+    long end = System.nanoTime() + Origin.WRITE_TIMEOUT.toNanos();
     for (int count; (count = in.read(piece)) >= 0; ) {
       answer.append(new String(piece, 0, count, StandardCharsets.ISO_8859_1));
       if (answer.length() > MAX_ANSWER_BYTES) {
-        call.abort();
         throw new IOException("the answer has more than " + MAX_ANSWER_BYTES + " bytes");
+      }
+      if (System.nanoTime() - end > 0) {
+        throw new SocketTimeoutException("the answer does not end");
       }
       if (KEEP_ALIVE.matcher(answer).matches()) {
         onKeepAlive.run();
@@ -168,100 +132,11 @@ public final class S3Relay implements AutoCloseable {
   /** As for reads, a proxy's page is neither a success nor the bucket's 403 or 404. */
   private static void requireStore(int status, String answer) throws IOException {
     if (WEB_PAGE.matcher(answer).lookingAt()) {
-      String why = status + " with a web page" + S3Errors.FOREIGN;
+      String why = status + " with a web page" + StoreRefusal.FOREIGN;
       if (status < 300) {
         throw new IOException(why);
       } else if (status == 403 || status == 404) {
         throw new ConnectException(why);
-      }
-    }
-  }
-
-  private SdkHttpRequest signed(Request request, Clock signedBy) throws ConnectException {
-    URI uri = URI.create(url + SdkHttpUtils.urlEncodeIgnoreSlashes(request.key()));
-    SdkHttpRequest.Builder http =
-        SdkHttpRequest.builder().uri(uri).method(SdkHttpMethod.fromValue(request.method()));
-    request.query().forEach(http::putRawQueryParameter);
-    http.putHeader(PAYLOAD_HASH, "UNSIGNED-PAYLOAD");
-    if (isRequesterPays) {
-      http.putHeader("x-amz-request-payer", "requester");
-    }
-    // The signer hashes a value as UTF-8, and the HTTP client sends one byte for each character.
-    request.headers().forEach((name, value) -> http.putHeader(name, asUtf8(value)));
-    try {
-      sign(http, connection.credentials().resolveCredentials(), signedBy);
-    } catch (SdkException | CredentialsFailure e) {
-      throw new ConnectException("this node has no credentials for the bucket: " + e.getMessage());
-    }
-    request.headers().forEach(http::putHeader);
-    http.putHeader("content-length", Long.toString(request.length()));
-    if (request.length() >= EXPECT_BYTES) {
-      http.putHeader("expect", "100-continue");
-    }
-    return http.build();
-  }
-
-  private static String asUtf8(String bytes) {
-    String text = new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
-    return text.indexOf('\uFFFD') < 0 ? text : bytes;
-  }
-
-  /**
-   * Adds the headers of a signature, with the signer that signs reads. This calls its inner step,
-   * because the public one takes no given hash: it reads the body first, which is here only once.
-   */
-  private void sign(SdkHttpRequest.Builder http, AwsCredentials credentials, Clock signedBy) {
-    if (credentials.secretAccessKey() == null) {
-      return; // The volume is anonymous.
-    }
-    V4Properties properties =
-        V4Properties.builder()
-            .credentials(credentials)
-            .credentialScope(new CredentialScope(region, "s3", signedBy.instant()))
-            .signingClock(signedBy)
-            .doubleUrlEncode(false)
-            .normalizePath(false)
-            .build();
-    V4RequestSigner.header(properties).sign(http);
-  }
-
-  @Override
-  public void close() {
-    connection.close();
-  }
-
-  /** Gives a request its deadlines: a socket has none for sending. */
-  private static final class WatchedBody extends FilterInputStream {
-    private long left;
-    private volatile long deadlineNanos;
-
-    WatchedBody(InputStream body, long length) {
-      super(body);
-      left = length;
-      advance(0);
-    }
-
-    @Override
-    public int read(byte[] target, int offset, int length) throws IOException {
-      int count = in.read(target, offset, length);
-      advance(Math.max(0, count));
-      return count;
-    }
-
-    private void advance(int bytes) {
-      left -= bytes;
-      deadlineNanos =
-          System.nanoTime() + (left > 0 ? STALL_TIMEOUT : Origin.WRITE_TIMEOUT).toNanos();
-    }
-
-    void watch(ExecutableHttpRequest call) {
-      try {
-        for (long wait; (wait = deadlineNanos - System.nanoTime()) > 0; ) {
-          TimeUnit.NANOSECONDS.sleep(wait);
-        }
-        call.abort();
-      } catch (InterruptedException e) {
-        // The request has ended.
       }
     }
   }

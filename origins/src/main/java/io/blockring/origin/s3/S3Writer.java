@@ -3,43 +3,32 @@ package io.blockring.origin.s3;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
-import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.remote.OriginCalls.Question;
+import io.blockring.origin.remote.ResponseHead;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
-import javax.xml.stream.XMLInputFactory;
-import javax.xml.stream.XMLStreamException;
-import javax.xml.stream.XMLStreamReader;
-import org.apache.hc.core5.http.NoHttpResponseException;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
-import software.amazon.awssdk.http.SdkHttpResponse;
-import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
  * Writes to a bucket through its {@link S3Relay}. The SDK's own calls would read a body twice, or
  * hash it for the signature.
  */
-final class S3Writer implements OriginWriter {
+record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWriter {
   private static final int NOT_FOUND = 404;
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int NOT_IMPLEMENTED = 501;
-  private static final int MAX_CLOSED_CONNECTIONS = 8;
+
   private static final String COPY_SOURCE = "x-amz-copy-source";
   private static final String NO_OBJECTS_ETAG = "\"" + "0".repeat(32) + "\"";
   private static final Set<String> UPLOAD_LOST = Set.of("NoSuchUpload", "InvalidPart");
@@ -53,16 +42,6 @@ final class S3Writer implements OriginWriter {
   /** The probes whose keys differ only in their last word run one after the other. */
   private static final Pattern PROBE_SERIES =
       Pattern.compile("(.*" + Pattern.quote(Origin.PROBE_KEY) + "-\\w+-)\\w+");
-
-  private final S3Relay relay;
-  private final String bucket;
-  private final String prefix;
-
-  S3Writer(S3Relay relay, OriginLocation location) {
-    this.relay = relay;
-    this.bucket = location.bucket();
-    this.prefix = location.prefix();
-  }
 
   @Override
   public Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
@@ -121,11 +100,6 @@ final class S3Writer implements OriginWriter {
       String writeId,
       Map<String, String> headers)
       throws OriginException {
-    return complete(upload, partEtags, expectedEtag);
-  }
-
-  private Stored complete(Upload upload, List<String> partEtags, String expectedEtag)
-      throws OriginException {
     StringBuilder parts = new StringBuilder("<CompleteMultipartUpload>");
     for (int i = 0; i < partEtags.size(); i++) {
       String etag = partEtags.get(i).replace("&", "&amp;").replace("<", "&lt;");
@@ -142,7 +116,7 @@ final class S3Writer implements OriginWriter {
 
   @Override
   public void abort(Upload upload) throws OriginException {
-    new Call("DELETE", upload.key()).query("uploadId", upload.id()).mayMiss().sendAgainIfClosed();
+    new Call("DELETE", upload.key()).query("uploadId", upload.id()).mayMiss().send();
   }
 
   @Override
@@ -152,16 +126,10 @@ final class S3Writer implements OriginWriter {
 
   /** Returns the open uploads whose keys begin with this text. */
   private List<Upload> uploadsFrom(String key) throws OriginException {
-    Call list =
-        new Call("GET", null)
-            .query("uploads", "")
-            .query("prefix", prefix + key)
-            .sendAgainIfClosed();
-    List<String> keys = list.texts("Key");
-    List<String> ids = list.texts("UploadId");
-    return IntStream.range(0, Math.min(keys.size(), ids.size()))
-        .filter(i -> keys.get(i).startsWith(prefix + key))
-        .mapToObj(i -> new Upload(keys.get(i).substring(prefix.length()), ids.get(i)))
+    Call list = new Call("GET", null).query("uploads", "").query("prefix", prefix + key).send();
+    return list.document.all("Upload").stream()
+        .filter(one -> one.text("Key").startsWith(prefix + key))
+        .map(one -> new Upload(one.text("Key").substring(prefix.length()), one.text("UploadId")))
         .toList();
   }
 
@@ -173,7 +141,7 @@ final class S3Writer implements OriginWriter {
 
   @Override
   public @Nullable Stored current(String key) throws OriginException {
-    Call head = new Call("HEAD", key).mayMiss().sendAgainIfClosed();
+    Call head = new Call("HEAD", key).mayMiss().send();
     // Some stores give the marker of a folder no ETag.
     return head.status == NOT_FOUND ? null : head.stored(head.answered.getOrDefault("etag", ""));
   }
@@ -210,7 +178,8 @@ final class S3Writer implements OriginWriter {
     Upload upload =
         new Upload(key, new Call("POST", key).query("uploads", "").send().required("UploadId"));
     try {
-      complete(upload, List.of(part(upload, 1).send("probe").stored().etag()), failing);
+      String etag = part(upload, 1).send("probe").stored().etag();
+      complete(upload, List.of(etag), failing, "", Map.of());
     } finally {
       abort(upload);
       abortEarlierProbes(key);
@@ -234,7 +203,7 @@ final class S3Writer implements OriginWriter {
 
   private void deleteProbe(String key) {
     try {
-      new Call("DELETE", key).mayMiss().sendAgainIfClosed();
+      new Call("DELETE", key).mayMiss().send();
     } catch (OriginException e) {
       System.getLogger(S3Writer.class.getName())
           .log(System.Logger.Level.WARNING, "a probe stays in the bucket: " + e.getMessage());
@@ -247,7 +216,7 @@ final class S3Writer implements OriginWriter {
     private final String key;
     private final Map<String, String> query = new TreeMap<>();
     private final Map<String, String> headers = new TreeMap<>();
-    private final Map<String, List<String>> elements = new HashMap<>();
+    private Element document = Element.NONE;
     private Map<String, String> answered = Map.of();
     private boolean mayMiss;
     private int status;
@@ -284,20 +253,6 @@ final class S3Writer implements OriginWriter {
       return send("");
     }
 
-    /** Some stores close a connection after they have refused a body, and do not say so. */
-    Call sendAgainIfClosed() throws OriginException {
-      for (int attempt = 1; ; attempt++) {
-        try {
-          return send();
-        } catch (OriginException e) {
-          if (attempt == MAX_CLOSED_CONNECTIONS
-              || !(e.getCause() instanceof NoHttpResponseException)) {
-            throw e;
-          }
-        }
-      }
-    }
-
     Call send(String body) throws OriginException {
       byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
       return send(new ByteArrayInputStream(bytes), bytes.length);
@@ -309,19 +264,26 @@ final class S3Writer implements OriginWriter {
         S3Relay.Response response = relay.send(request, _ -> {});
         status = response.status();
         answered = response.headers();
-        parse(response.body());
+        document = Element.parse(response.body());
+        if (status < 300
+            && document.name().isEmpty()
+            && !new String(response.body(), StandardCharsets.UTF_8).isBlank()) {
+          throw new IOException("the answer is no complete XML document");
+        }
       } catch (IOException e) {
         throw new OriginException(Kind.UNAVAILABLE, this + ": no answer: " + e.getMessage(), e);
       }
       // A copy or a completion can fail with the status 200.
-      if ((status >= 300 || !texts("Code").isEmpty()) && !(mayMiss && status == NOT_FOUND)) {
+      if ((status >= 300 || !document.text("Code").isEmpty())
+          && !(mayMiss && status == NOT_FOUND)) {
         throw refusal();
       }
       return this;
     }
 
     private OriginException refusal() {
-      String code = String.join("", texts("Code"));
+      S3Refusal refusal = S3Refusal.of(new ResponseHead(status, answered), document);
+      String code = refusal.code;
       String text = this + ": " + status + " " + code;
       if (status == PRECONDITION_FAILED || code.equals("PreconditionFailed")) {
         return new OriginException(Kind.CHANGED, text);
@@ -336,53 +298,14 @@ final class S3Writer implements OriginWriter {
         // The bucket has met another write of the key, or has failed after it sent its status.
         return new OriginException(Kind.UNAVAILABLE, text);
       }
-      SdkHttpResponse.Builder head = SdkHttpResponse.builder().statusCode(status);
-      answered.forEach(head::putHeader);
-      AwsErrorDetails details =
-          AwsErrorDetails.builder()
-              .errorCode(code)
-              .errorMessage(String.join("", texts("Message")))
-              .sdkHttpResponse(head.build())
-              .build();
-      return new S3Errors("")
-          .translate(
-              new Question(toString(), true),
-              S3Exception.builder().statusCode(status).awsErrorDetails(details).build());
-    }
-
-    /** Collects the texts of a document's elements. A refusal need not have a document. */
-    private void parse(byte[] body) throws IOException {
-      String document = new String(body, StandardCharsets.UTF_8).strip();
-      if (document.isEmpty()) {
-        return;
-      }
-      XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
-      factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
-      factory.setProperty(XMLInputFactory.IS_COALESCING, true);
-      try {
-        XMLStreamReader xml = factory.createXMLStreamReader(new StringReader(document));
-        for (String element = ""; xml.hasNext(); ) {
-          if (xml.next() == XMLStreamReader.CHARACTERS) {
-            elements.computeIfAbsent(element, _ -> new ArrayList<>()).add(xml.getText());
-          }
-          element = xml.isStartElement() ? xml.getLocalName() : "";
-        }
-      } catch (XMLStreamException e) {
-        if (status < 300) {
-          throw new IOException("the answer is no complete XML document", e);
-        }
-      }
-    }
-
-    List<String> texts(String element) {
-      return elements.getOrDefault(element, List.of());
+      return new S3Errors("").translate(new Question(toString(), true), refusal);
     }
 
     String required(String element) throws OriginException {
-      if (texts(element).isEmpty()) {
+      if (document.text(element).isEmpty()) {
         throw new OriginException(Kind.UNAVAILABLE, this + ": the answer has no " + element);
       }
-      return texts(element).getFirst();
+      return document.text(element);
     }
 
     Stored stored() throws OriginException {

@@ -4,6 +4,7 @@ import static io.blockring.origin.s3.ScriptedBucket.answer;
 import static io.blockring.origin.s3.ScriptedBucket.answerAndDrop;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Identity;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
@@ -242,7 +243,7 @@ class S3BodiesTest extends ScriptedBucketTests {
     origin.close();
     origin =
         open(
-            OriginLimits.DEFAULT.withTimeouts(
+            PATIENT.withTimeouts(
                 Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofMillis(200)),
             IdentityMode.AUTO);
     bucket.then(bucket.hangAfter(answer(206, headers(0, 5000, 5000), slice(0, 100))));
@@ -257,7 +258,7 @@ class S3BodiesTest extends ScriptedBucketTests {
     origin.close();
     origin =
         open(
-            OriginLimits.DEFAULT.withTimeouts(
+            PATIENT.withTimeouts(
                 Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofMillis(500)),
             IdentityMode.AUTO);
     ScriptedBucket.Reply head = answer(206, headers(0, 5000, 5000), slice(0, 100));
@@ -306,5 +307,32 @@ class S3BodiesTest extends ScriptedBucketTests {
     bucket.close();
 
     assertFails(Kind.UNAVAILABLE, () -> origin.head("key", in(5000)), "no answer: ");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_body_that_breaks_off_goes_on_at_its_first_missing_byte(boolean isById) throws Exception {
+    origin.close();
+    origin = open(PATIENT.withMaxAttempts(3), IdentityMode.AUTO);
+    for (int from = 1000; from < 4000; from += 1000) {
+      Map<String, String> headers = headers(from, 4000 - from, 4000 - from);
+      if (isById && from == 3000) { // The key is overwritten meanwhile.
+        headers.put("x-amz-version-id", "v2");
+        bucket.then(answer(206, headers, new byte[1000]));
+      }
+      headers.put("x-amz-version-id", isById ? "v1" : "null");
+      bucket.then(answerAndDrop(206, headers, slice(from, 1000)));
+    }
+    Identity identity = isById ? new Identity(Identity.Kind.VERSION_ID, "v1") : IDENTITY;
+    try (Origin.Body body =
+        origin.getRange("key", identity, OBJECT.length, 1000, 3000, in(60_000))) {
+      assertThat(readDirect(body)).isEqualTo(slice(1000, 3000));
+    }
+    assertThat(bucket.requests())
+        .hasSize(isById ? 4 : 3)
+        .map(request -> request.header("Range"))
+        .startsWith("bytes=1000-3999", "bytes=2000-3999", "bytes=3000-3999");
+    ScriptedBucket.Request last = bucket.requests().getLast();
+    assertThat(last.target() + last.header("If-Match")).endsWith(isById ? "versionId=v1" : ETAG);
   }
 }

@@ -8,11 +8,12 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.origin.remote.CopyMark;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -47,11 +48,34 @@ class S3CopiesTest extends ScriptedBucketTests {
   @Test
   void a_copy_that_does_not_say_whose_it_is_is_none() throws Exception {
     Map<String, String> marks = new HashMap<>(MARK.write(WANTED));
-    marks.remove("blockring-source");
+    marks.remove("x-amz-meta-blockring-source");
     try (Copies same = copies("s3://far/prod", "http://far:9000")) {
       bucket.then(marked(200, marks));
       assertThat(same.head("key", in(5000))).isNull();
     }
+  }
+
+  @Test
+  void uploads_carry_the_mark_and_an_md5_and_unfinished_parts_are_deleted() throws Exception {
+    byte[] xml = "<Result><UploadId>u</UploadId></Result>".getBytes(StandardCharsets.UTF_8);
+    bucket.then(answer(200, Map.of("ETag", ETAG, "Content-Length", "" + xml.length), xml));
+    try (Copies copies = copies("s3://far/prod", "http://far:9000")) {
+      copies.put("key", WANTED, ByteBuffer.wrap(OBJECT), in(60_000));
+      try (Copies.Upload upload = copies.begin("key", WANTED, in(60_000))) {
+        upload.part(ByteBuffer.wrap(OBJECT), in(60_000));
+        upload.complete(in(60_000));
+      }
+      copies.begin("key", WANTED, in(60_000)).close();
+    }
+    var requests = bucket.requests();
+    assertThat(requests)
+        .map(ScriptedBucket.Request::method)
+        .containsExactly("PUT", "POST", "PUT", "POST", "POST", "DELETE");
+    assertThat(requests.get(0).headers())
+        .containsAllEntriesOf(MARK.write(WANTED))
+        .containsKey("content-md5");
+    assertThat(requests.get(1).headers()).containsAllEntriesOf(MARK.write(WANTED));
+    assertThat(requests.get(2).headers()).containsKey("content-md5");
   }
 
   private Copies copies(String source, String endpoint) {
@@ -60,7 +84,7 @@ class S3CopiesTest extends ScriptedBucketTests {
             .withEndpoint(bucket.endpoint())
             .withOption("pathStyle", true)
             .withCredentials(OriginOptions.NONE.with("anonymous", true))
-            .withLimits(OriginLimits.DEFAULT.withMaxAttempts(1));
+            .withLimits(PATIENT);
     return Origins.openCopies(
         own, OriginSettings.at(source).withEndpoint(endpoint), new OriginCounters());
   }
@@ -71,7 +95,7 @@ class S3CopiesTest extends ScriptedBucketTests {
         status == 206
             ? headers(0, 100, 100)
             : new HashMap<>(Map.of("ETag", ETAG, "Content-Length", "" + OBJECT.length));
-    marks.forEach((name, value) -> headers.put("x-amz-meta-" + name, value));
+    headers.putAll(marks);
     return answer(status, headers, status == 206 ? slice(0, 100) : new byte[0]);
   }
 }

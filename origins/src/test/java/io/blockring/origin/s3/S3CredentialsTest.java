@@ -17,6 +17,8 @@ import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
@@ -81,7 +83,7 @@ class S3CredentialsTest {
   @Test
   void a_role_is_assumed_with_the_credentials_and_signs_from_then_on() throws Exception {
     try (ScriptedBucket sts = new ScriptedBucket()) {
-      sts.then(stsAnswer());
+      sts.then(stsAnswer("AssumeRole"));
       System.setProperty("aws.endpointUrlSts", sts.endpoint());
       try (Origin origin =
           open(
@@ -192,6 +194,71 @@ class S3CredentialsTest {
     assertThat(((AwsSessionCredentials) renewed).sessionToken()).isEqualTo("token");
   }
 
+  @Test
+  void a_web_identity_signs_in_through_our_client() throws Exception {
+    String profile =
+        "role_arn = arn:aws:iam::123456789012:role/models\nweb_identity_token_file = "
+            + file("token", "jwt");
+    assertThat(signIn(profile, stsAnswer("AssumeRoleWithWebIdentity")).method()).isEqualTo("POST");
+  }
+
+  @Test
+  void single_sign_on_goes_through_our_client() throws Exception {
+    String start = "https://company.test/start";
+    byte[] name = MessageDigest.getInstance("SHA-1").digest(start.getBytes(StandardCharsets.UTF_8));
+    Path cache = Files.createDirectories(directory.resolve(".aws/sso/cache"));
+    Files.writeString(
+        cache.resolve(HexFormat.of().formatHex(name) + ".json"),
+        "{\"accessToken\": \"bearer\", \"expiresAt\": \"2999-01-01T00:00:00Z\"}");
+    String keys =
+        """
+    {"roleCredentials": {"accessKeyId": "ASIAROLE", "secretAccessKey": "s",
+     "sessionToken": "role-token", "expiration": 32472144000000}}
+    """;
+    String profile =
+        "sso_account_id = 1\nsso_role_name = r\nsso_region = eu-test-1\nsso_start_url = " + start;
+    assertThat(signIn(profile, ScriptedBucket.text(200, keys)).header("x-amz-sso_bearer_token"))
+        .isEqualTo("bearer");
+  }
+
+  /** The SDK finds its sign-on cache by the variable HOME, so this takes a process of its own. */
+  private ScriptedBucket.Request signIn(String profile, ScriptedBucket.Reply keys)
+      throws Exception {
+    try (ScriptedBucket proxy = new ScriptedBucket().then(keys)) {
+      var java =
+          new ProcessBuilder(
+              System.getProperty("java.home") + "/bin/java",
+              "-XX:TieredStopAtLevel=1",
+              "-XX:+UseSerialGC",
+              SignIn.class.getName(),
+              bucket.endpoint());
+      Map<String, String> variables = java.environment();
+      variables.clear();
+      variables.put("CLASSPATH", System.getProperty("java.class.path"));
+      variables.put("HOME", directory.toString());
+      variables.put("AWS_CONFIG_FILE", file("config", "[default]\n" + profile).toString());
+      variables.put("AWS_REGION", "eu-test-1");
+      variables.put("AWS_ENDPOINT_URL", "http://sign-in.test");
+      variables.put("all_proxy", proxy.endpoint()); // No client of the SDK knows this one.
+      Process process = java.redirectErrorStream(true).start();
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertThat(process.waitFor()).as(output).isZero();
+      assertThat(bucket.requests().getLast().header("Authorization")).contains("ASIAROLE/");
+      return proxy.requests().getFirst();
+    }
+  }
+
+  static final class SignIn {
+    private SignIn() {}
+
+    public static void main(String[] endpoint) throws IOException {
+      try (var connection =
+          new S3Connection(OriginSettings.at("s3://bucket").withEndpoint(endpoint[0]))) {
+        connection.send("HEAD", "key", Map.of(), Map.of(), null).close();
+      }
+    }
+  }
+
   private void assertSignedBy(String accessKey, String token, OriginOptions credentials)
       throws OriginException {
     try (Origin origin = open(credentials, "")) {
@@ -224,7 +291,7 @@ class S3CredentialsTest {
     return new S3Origin(settings, new OriginCounters());
   }
 
-  private static ScriptedBucket.Reply stsAnswer() {
+  private static ScriptedBucket.Reply stsAnswer(String action) {
     byte[] xml =
         """
         <AssumeRoleResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleResult>
@@ -232,6 +299,7 @@ class S3CredentialsTest {
         <SessionToken>role-token</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration>
         </Credentials></AssumeRoleResult></AssumeRoleResponse>\
         """
+            .replace("AssumeRole", action)
             .getBytes(StandardCharsets.UTF_8);
     return ScriptedBucket.answer(
         200, Map.of("Content-Type", "text/xml", "Content-Length", String.valueOf(xml.length)), xml);

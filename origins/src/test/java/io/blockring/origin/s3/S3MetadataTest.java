@@ -232,8 +232,8 @@ class S3MetadataTest extends ScriptedBucketTests {
   @CsvSource(
       delimiter = '|',
       value = {
-        "a//b | /bucket/prod/a/%2Fb",
-        "/lead | /bucket/prod/%2Flead",
+        "a//b | /bucket/prod/a//b",
+        "/lead | /bucket/prod//lead",
         "a../..b/... | /bucket/prod/a../..b/...",
         "./a | /bucket/prod/./a",
         "a b+c%d | /bucket/prod/a%20b%2Bc%25d",
@@ -252,13 +252,13 @@ class S3MetadataTest extends ScriptedBucketTests {
   @ParameterizedTest
   @CsvSource({"..", "../other", "a/../../other", "a/..", "a\\..\\b"})
   void a_name_that_could_leave_the_volume_never_reaches_the_bucket(String name) {
-    assertFails(Kind.DENIED, () -> origin.head(name, in(60_000)), "Key has a segment '..'");
-    assertFails(Kind.DENIED, () -> origin.getFirst(name, 9, in(60_000)), "Key");
-    assertFails(Kind.DENIED, () -> origin.list(name, "/", null, 9, in(60_000)), "Prefix");
+    assertFails(Kind.DENIED, () -> origin.head(name, in(60_000)), name, "has a segment '..'");
+    assertFails(Kind.DENIED, () -> origin.getFirst(name, 9, in(60_000)), name);
+    assertFails(Kind.DENIED, () -> origin.list(name, "/", null, 9, in(60_000)), name);
     assertThat(bucket.requests()).isEmpty();
 
     bucket.then(answer(206, withVersion("v2"), slice(0, 5000)));
-    assertFails(Kind.DENIED, () -> readVersion(origin, name), "VersionId");
+    assertFails(Kind.DENIED, () -> readVersion(origin, name), name);
     assertThat(bucket.requests()).hasSize(1);
   }
 

@@ -69,7 +69,7 @@ class S3RefusalsTest extends ScriptedBucketTests {
     origin = open(OriginLimits.DEFAULT, IdentityMode.AUTO);
     bucket.then(error(500, "InternalError", Map.of()));
 
-    assertFails(Kind.UNAVAILABLE, () -> getRange(0, 5000), "500 InternalError");
+    assertFails(Kind.UNAVAILABLE, () -> origin.getFirst("key", 9, in(60_000)), "500 InternalError");
     assertThat(bucket.requests()).hasSize(OriginLimits.DEFAULT.maxAttempts());
   }
 

@@ -156,7 +156,7 @@ final class ScriptedBucket implements AutoCloseable {
   private void serve(Socket socket) {
     try (socket) {
       InputStream in = new BufferedInputStream(socket.getInputStream());
-      for (Request request = read(in); request != null; request = read(in)) {
+      for (Request request = read(in, socket); request != null; request = read(in, socket)) {
         requests.add(request);
         Reply reply = script.poll();
         if (!(reply == null ? last : reply).write(request, socket.getOutputStream())) {
@@ -168,7 +168,7 @@ final class ScriptedBucket implements AutoCloseable {
     }
   }
 
-  private static @Nullable Request read(InputStream in) throws IOException {
+  private static @Nullable Request read(InputStream in, Socket socket) throws IOException {
     String line = line(in);
     if (line.isEmpty()) {
       return null;
@@ -179,6 +179,11 @@ final class ScriptedBucket implements AutoCloseable {
       int colon = header.indexOf(':');
       headers.put(
           header.substring(0, colon).toLowerCase(Locale.ROOT), header.substring(colon + 1).strip());
+    }
+    if (headers.containsKey("expect")) {
+      socket
+          .getOutputStream()
+          .write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.UTF_8));
     }
     in.readNBytes(Integer.parseInt(headers.getOrDefault("content-length", "0")));
     return new Request(parts[0], parts[1], headers);

@@ -60,14 +60,15 @@ abstract class ScriptedBucketTests {
 
   Origin open(OriginLimits limits, IdentityMode mode) {
     counters = new OriginCounters();
-    OriginSettings settings =
-        OriginSettings.at("s3://bucket/prod")
-            .withEndpoint(bucket.endpoint())
-            .withOption("pathStyle", true)
-            .withIdentityMode(mode)
-            .withCredentials(OriginOptions.NONE.with("anonymous", true))
-            .withLimits(limits);
-    return new S3Origin(settings, counters);
+    return new S3Origin(settings().withIdentityMode(mode).withLimits(limits), counters);
+  }
+
+  OriginSettings settings() {
+    return OriginSettings.at("s3://bucket/prod")
+        .withEndpoint(bucket.endpoint())
+        .withOption("pathStyle", true)
+        .withCredentials(OriginOptions.NONE.with("anonymous", true))
+        .withLimits(PATIENT);
   }
 
   Origin.Body getRange(int offset, int length) throws OriginException {

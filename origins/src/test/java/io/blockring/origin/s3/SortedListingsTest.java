@@ -6,24 +6,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
-import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.remote.NameSource;
+import io.blockring.origin.remote.OriginCalls;
 import io.blockring.origin.remote.SortedListings;
+import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import software.amazon.awssdk.services.s3.model.CommonPrefix;
-import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
-import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
-import software.amazon.awssdk.services.s3.model.S3Object;
 
-class SortedListingsTest {
+class SortedListingsTest extends ScriptedBucketTests {
   private static final int PER_ANSWER = 40;
 
   /** In the bucket's order. */
@@ -31,35 +33,50 @@ class SortedListingsTest {
       new ArrayList<>(
           IntStream.range(0, 200).mapToObj(i -> "d%d/%03d".formatted(i / 50, i)).toList());
 
-  private final List<ListObjectsV2Request> requests = new ArrayList<>();
-  private SortedListings listings = new SortedListings(source("bucket"), false, 100);
-  private int failingRequest;
+  private final List<Map<String, String>> requests = new CopyOnWriteArrayList<>();
+  private SortedListings listings;
+  private S3Connection connection;
+  private volatile int failingRequest;
 
-  private ListObjectsV2Response respond(
-      String what, ListObjectsV2Request request, long deadlineNanos) throws OriginException {
-    requests.add(request);
+  @BeforeEach
+  void connect() {
+    bucket.then((request, out) -> respond(request).write(request, out));
+    connection = new S3Connection(settings());
+    listings = new SortedListings(source("bucket"), false, 100);
+  }
+
+  @AfterEach
+  void disconnect() {
+    connection.close();
+  }
+
+  private ScriptedBucket.Reply respond(ScriptedBucket.Request request) {
+    Map<String, String> query = new HashMap<>();
+    new QueryStringDecoder(request.target())
+        .parameters()
+        .forEach((name, values) -> query.put(name, values.getFirst()));
+    requests.add(query);
     if (requests.size() == failingRequest) {
-      throw new OriginException(Kind.UNAVAILABLE, what);
+      return ScriptedBucket.error(500, "InternalError", Map.of());
     }
-    List<String> all = keys.stream().filter(key -> key.startsWith(request.prefix())).toList();
-    int from =
-        request.continuationToken() != null
-            ? Integer.parseInt(request.continuationToken())
-            : all.indexOf(request.startAfter()) + 1;
-    int to = Math.min(all.size(), from + Math.min(PER_ANSWER, request.maxKeys()));
-    var response = ListObjectsV2Response.builder().isTruncated(to < all.size());
-    Stream<String> names = all.subList(from, to).stream();
-    if (request.delimiter() == null) {
-      response.contents(
-          names.map(key -> S3Object.builder().key(key).storageClass("GLACIER").build()).toList());
-    } else {
-      response.commonPrefixes(
-          names
-              .map(key -> CommonPrefix.builder().prefix(key.substring(0, 3)).build())
-              .distinct()
-              .toList());
-    }
-    return response.nextContinuationToken(Integer.toString(to)).build();
+    List<String> all = keys.stream().filter(key -> key.startsWith(query.get("prefix"))).toList();
+    String token = query.get("continuation-token");
+    int from = token != null ? Integer.parseInt(token) : all.indexOf(query.get("start-after")) + 1;
+    int to =
+        Math.min(all.size(), from + Math.min(PER_ANSWER, Integer.parseInt(query.get("max-keys"))));
+    String entry =
+        query.containsKey("delimiter")
+            ? "<CommonPrefixes><Prefix>%.3s</Prefix></CommonPrefixes>"
+            : "<Contents><Key>%s</Key><StorageClass>GLACIER</StorageClass></Contents>";
+    String names =
+        all.subList(from, to).stream()
+            .map(entry::formatted)
+            .distinct()
+            .collect(Collectors.joining());
+    return ScriptedBucket.text(
+        200,
+        "<R>%s<IsTruncated>%s</IsTruncated><NextContinuationToken>%d</NextContinuationToken></R>"
+            .formatted(names, to < all.size(), to));
   }
 
   private ListPage page(String prefix, String delimiter, String after, int most)
@@ -68,30 +85,9 @@ class SortedListingsTest {
     return listings.page(query, most, ScriptedBucketTests.in(60_000));
   }
 
-  private NameSource source(String bucket) {
-    return new S3Listing(bucket, "", this::respond);
-  }
-
-  /** The same bucket, if it had only cursors. */
-  private NameSource withoutSeeking() {
-    NameSource bucket = source("bucket");
-    return new NameSource() {
-      @Override
-      public String what(Query query) {
-        return bucket.what(query);
-      }
-
-      @Override
-      public boolean canSeek() {
-        return false;
-      }
-
-      @Override
-      public Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos)
-          throws OriginException {
-        return bucket.batch(query.after(""), cursor, maxKeys, deadlineNanos);
-      }
-    };
+  private NameSource source(String name) {
+    OriginCalls calls = new OriginCalls(settings(), counters, new S3Errors(""));
+    return new S3Listing(name, "", calls, new S3Answers(connection, counters));
   }
 
   private List<String> all(String prefix, String delimiter, int most) throws OriginException {
@@ -128,26 +124,6 @@ class SortedListingsTest {
     assertThat(all("", "/", most)).containsExactly("d0/", "d1/", "d2/", "d3/");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {8, PER_ANSWER})
-  void a_store_with_only_cursors_costs_one_request_for_a_page(int most) throws Exception {
-    listings = new SortedListings(withoutSeeking(), false, 100);
-
-    assertThat(all("", "", most)).isEqualTo(keys);
-    assertThat(requests).hasSize(keys.size() / most);
-  }
-
-  @Test
-  void a_store_with_only_cursors_is_read_from_its_start_for_an_unknown_name() throws Exception {
-    listings = new SortedListings(withoutSeeking(), false, 100);
-
-    ListPage page = page("", "", keys.get(89), PER_ANSWER);
-
-    assertThat(page.entries()).extracting(ListPage.Entry::name).isEqualTo(keys.subList(90, 120));
-    assertThat(page.isSortedHere()).isFalse();
-    assertThat(requests).hasSize(3);
-  }
-
   @Test
   void disorder_within_a_later_page_is_sorted() throws Exception {
     keys.addAll(100, List.of("d1/😀", "d1/！"));
@@ -182,6 +158,7 @@ class SortedListingsTest {
     assertThat(page("d0/", ListPage.ANY_NAME, "", 1).entries()).hasSize(1);
     assertThat(requests).hasSize(1);
     assertThat(all("d0/01", "", 3)).isEqualTo(sorted().subList(10, 20));
-    assertThat(requests).allMatch(one -> one.prefix().equals("d0/") && one.startAfter() == null);
+    assertThat(requests)
+        .allMatch(one -> "d0/".equals(one.get("prefix")) && !one.containsKey("start-after"));
   }
 }

@@ -78,6 +78,8 @@ public final class Cluster implements AutoCloseable {
   private Ring heldUnder;
 
   private final BooleanSupplier hasBlocks;
+  private final boolean hasRunBefore;
+  private final long startEpochMillis;
   private volatile ClusterView view;
 
   /**
@@ -108,6 +110,8 @@ public final class Cluster implements AutoCloseable {
     this.clusterState = clusterState;
     this.hasBlocks = hasBlocks;
     this.records = new MemberRecords(clusterState);
+    this.hasRunBefore = !records.living().isEmpty();
+    this.startEpochMillis = wallMillis.getAsLong();
     this.membership = membership;
     this.seeds = seeds;
     this.presence = new Presence(settings.grace());
@@ -202,6 +206,24 @@ public final class Cluster implements AutoCloseable {
   /** Returns the current view. Never blocks. */
   public ClusterView view() {
     return view;
+  }
+
+  /**
+   * Returns a text that all members know, and no other cluster, whatever its names: the random
+   * number of the process that wrote this node's record. It is empty without that record.
+   */
+  public String mark() {
+    return records.marks().getOrDefault(nodeId, "");
+  }
+
+  /** Whether a text is the {@link #mark} of a member. Never blocks. */
+  public boolean hasMark(String mark) {
+    return records.marks().containsValue(mark);
+  }
+
+  /** Whether others may have filled this node's blocks while it was away. A founder never was. */
+  public boolean mayHaveBeenAway() {
+    return hasRunBefore || slotBits.wasUsedBefore(startEpochMillis);
   }
 
   /** Calls back with every new view, in order, on the thread that made it; must not block. */

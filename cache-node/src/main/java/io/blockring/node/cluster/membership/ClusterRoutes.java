@@ -20,7 +20,7 @@ public final class ClusterRoutes implements Routes {
   private static final int NEXT_CANDIDATES = 2;
 
   private final Supplier<ClusterView> view;
-  private final long afterStartNanos;
+  private final Supplier<Duration> afterStart;
   private final LongSupplier nanoTime;
   private final long startNanos;
 
@@ -29,9 +29,10 @@ public final class ClusterRoutes implements Routes {
    * @param afterStart how long this member peeks at those that filled in its absence
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
-  public ClusterRoutes(Supplier<ClusterView> view, Duration afterStart, LongSupplier nanoTime) {
+  public ClusterRoutes(
+      Supplier<ClusterView> view, Supplier<Duration> afterStart, LongSupplier nanoTime) {
     this.view = view;
-    this.afterStartNanos = afterStart.toNanos();
+    this.afterStart = afterStart;
     this.nanoTime = nanoTime;
     this.startNanos = nanoTime.getAsLong();
   }
@@ -48,7 +49,7 @@ public final class ClusterRoutes implements Routes {
   public List<Routes.Member> previousOwners(long placementHash) {
     List<Routes.Member> previousOwners = new ArrayList<>();
     view.get().previousOwners(placementHash).forEach(member -> previousOwners.add(member.route()));
-    if (nanoTime.getAsLong() - startNanos < afterStartNanos) {
+    if (nanoTime.getAsLong() - startNanos < afterStart.get().toNanos()) {
       candidates(placementHash).stream()
           .filter(member -> !member.isSelf())
           .limit(NEXT_CANDIDATES)

@@ -8,6 +8,7 @@ import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.MemberRecord;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +27,11 @@ final class MemberRecords {
 
   static final String OPERATOR = "operator";
 
-  private record Parsed(String fingerprint, SortedMap<String, MemberRecord> members) {}
+  private record Parsed(
+      String fingerprint, SortedMap<String, MemberRecord> members, Map<String, String> marks) {}
 
   private final ClusterState clusterState;
-  private volatile Parsed parsed = new Parsed("", new TreeMap<>());
+  private volatile Parsed parsed = new Parsed("", new TreeMap<>(), Map.of());
 
   MemberRecords(ClusterState clusterState) {
     this.clusterState = clusterState;
@@ -41,11 +43,20 @@ final class MemberRecords {
     String fingerprint = clusterState.fingerprint();
     if (!last.fingerprint().equals(fingerprint)) {
       SortedMap<String, MemberRecord> members = new TreeMap<>();
-      clusterState.living(MEMBER).forEach(record -> members.put(record.key().id(), parse(record)));
-      last = new Parsed(fingerprint, Collections.unmodifiableSortedMap(members));
+      Map<String, String> marks = new HashMap<>();
+      for (StateRecord record : clusterState.living(MEMBER)) {
+        members.put(record.key().id(), parse(record));
+        marks.put(record.key().id(), record.process());
+      }
+      last = new Parsed(fingerprint, Collections.unmodifiableSortedMap(members), marks);
       parsed = last;
     }
     return last.members();
+  }
+
+  /** Returns who wrote each record that {@link #living} saw last, by member. Never blocks. */
+  Map<String, String> marks() {
+    return parsed.marks();
   }
 
   /** Returns the addresses of all members, including removed ones. */

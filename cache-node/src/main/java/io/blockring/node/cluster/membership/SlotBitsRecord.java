@@ -75,6 +75,12 @@ final class SlotBitsRecord {
     }
   }
 
+  /** Returns whether any member had stored blocks before this time. */
+  boolean wasUsedBefore(long epochMillis) {
+    StateRecord record = clusterState.get(KEY);
+    return record != null && record.version() > OLDEST_RANK - epochMillis;
+  }
+
   private void propose(long rank) {
     clusterState.propose(
         KEY,

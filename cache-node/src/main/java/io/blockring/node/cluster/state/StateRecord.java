@@ -77,6 +77,11 @@ public record StateRecord(
     return record == null || record.isTombstone ? absent : record.read(parser);
   }
 
+  /** Returns the random part of the author, which names no node. */
+  public String process() {
+    return author.substring(author.lastIndexOf('~') + 1);
+  }
+
   /** Whether this state wins over the other. */
   boolean supersedes(StateRecord other) {
     return STANDING.compare(this, other) > 0;

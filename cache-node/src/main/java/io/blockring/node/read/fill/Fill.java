@@ -1,15 +1,18 @@
 package io.blockring.node.read.fill;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ArrivingBlock;
 import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Fills.FillEnd;
 import io.blockring.store.BlockStore;
+import io.blockring.store.CellChecksums;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -26,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * returned when the last reference is released.
  */
 final class Fill {
+  final CellChecksums checksums;
+  private final ByteBudget budget;
   private final BlockRange block;
   private final ArrivingBlock arriving;
   private final Executor afterLag;
   private final AtomicInteger references = new AtomicInteger(1);
+  private final AtomicInteger followers = new AtomicInteger();
   private final CompletableFuture<FillEnd> end = new CompletableFuture<>();
   private final AtomicReference<TrafficClass> trafficClass;
   private final List<Tier> fillers;
@@ -47,7 +53,15 @@ final class Fill {
    * @param fillers the members that are asked to bring it in first
    * @param lag how far behind the end of the fill a follower may read from its buffer
    */
-  Fill(BlockRange wholeBlock, int first, TrafficClass begunFor, List<Tier> fillers, Duration lag) {
+  Fill(
+      BlockRange wholeBlock,
+      int first,
+      TrafficClass begunFor,
+      List<Tier> fillers,
+      Duration lag,
+      ByteBudget budget) {
+    this.budget = budget;
+    this.checksums = new CellChecksums(wholeBlock.length());
     this.fillers = fillers;
     this.block = wholeBlock;
     this.trafficClass = new AtomicReference<>(begunFor);
@@ -107,6 +121,14 @@ final class Fill {
     arriving.begin(borrowed.buffer());
   }
 
+  /**
+   * Whether nobody will read the stored block soon: it is warmed up, or its one reader takes it
+   * from the buffer. A hinted block has yet to meet its reader, and a crowd has latecomers.
+   */
+  boolean needsNoPageCache() {
+    return trafficClass() == TrafficClass.WARM_UP || (fillers.isEmpty() && followers.get() == 1);
+  }
+
   BlockStore.@Nullable Reservation reservation() {
     return reservation;
   }
@@ -137,7 +159,9 @@ final class Fill {
 
     private volatile @Nullable TierName reported;
 
-    private View() {}
+    private View() {
+      followers.incrementAndGet();
+    }
 
     /** Reports the SSD if the block has arrived and only waits for its write. */
     void countAsHitIfArrived() {
@@ -156,6 +180,26 @@ final class Fill {
      */
     synchronized @Nullable View hold() {
       return isClosed ? null : follow();
+    }
+
+    @Override
+    public synchronized @Nullable Loaded lend(int offset, int count, Permits.Holder holder) {
+      Runnable giveBack = isClosed ? null : budget.trySending(holder);
+      if (giveBack == null) {
+        return null;
+      }
+      references.incrementAndGet();
+      return new Loaded(
+          arriving.bytes(offset, count),
+          () -> {
+            giveBack.run();
+            release();
+          });
+    }
+
+    @Override
+    public CellChecksums checksums() {
+      return checksums;
     }
 
     /** See {@link Fill#end}. */
@@ -213,6 +257,7 @@ final class Fill {
     public synchronized void close() {
       if (!isClosed) {
         isClosed = true;
+        followers.decrementAndGet();
         mine.forEach(arriving::removeListener);
         release();
       }

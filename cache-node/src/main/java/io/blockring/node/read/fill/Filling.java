@@ -1,7 +1,10 @@
 package io.blockring.node.read.fill;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
+import io.blockring.store.CellChecksums;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,18 @@ public interface Filling extends AutoCloseable {
    * @throws IndexOutOfBoundsException beyond {@link #availableFrom}
    */
   boolean read(int offset, ByteBuffer target);
+
+  /**
+   * Lends bytes that have arrived, in the fill's own buffer. They outlive this object.
+   *
+   * @return null when the reader must copy them, because buffers are scarce and it may be slow
+   */
+  default @Nullable Loaded lend(int offset, int count, Permits.Holder holder) {
+    return null;
+  }
+
+  /** Returns the checksums that all readers of this fill share with the store. */
+  CellChecksums checksums();
 
   /**
    * Says that this reader can continue from the block's extent. A while after the block is stored,

@@ -273,7 +273,7 @@ public final class Fills {
     if (loan == null) {
       return null;
     }
-    Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag());
+    Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag(), budget);
     BlockStore.Reservation room = reserve(fill);
     fill.begin(loan, room);
     if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
@@ -337,7 +337,7 @@ public final class Fills {
   public void adopt(Version version, Origin.Body body, TierName tier, ReadScope scope) {
     BlockRange block = BlockRange.whole(version, 0);
     BlockSource open = (range, sink, _) -> pourOpenBody(body, range, sink, tier);
-    Fill fill = new Fill(block, 0, scope.trafficClass(), List.of(), limits.lag());
+    Fill fill = new Fill(block, 0, scope.trafficClass(), List.of(), limits.lag(), budget);
     if (store.contains(block.key()) || running.putIfAbsent(block.key(), fill) != null) {
       body.close();
       return;
@@ -382,7 +382,7 @@ public final class Fills {
         return joined;
       }
       List<Tier> fillers = kind == Kind.READ ? tiers.fillers(block) : List.of();
-      Fill fresh = new Fill(block, first, scope.trafficClass(), fillers, limits.lag());
+      Fill fresh = new Fill(block, first, scope.trafficClass(), fillers, limits.lag(), budget);
       Fill.View view = Objects.requireNonNull(fresh.follow(), "its maker holds it");
       if (mapOf(fresh).putIfAbsent(block.key(), fresh) == null) {
         // The fill of an open may have ended since this reader looked into the store.
@@ -602,7 +602,10 @@ public final class Fills {
       return;
     }
     reservation
-        .commit(fill.arriving().bytes(0, fill.block().length()))
+        .commit(
+            fill.arriving().bytes(0, fill.block().length()),
+            fill.checksums,
+            fill.needsNoPageCache())
         .whenComplete(
             (isKept, error) -> {
               if (error != null || !isKept) {

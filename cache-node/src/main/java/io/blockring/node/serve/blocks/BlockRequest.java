@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param ring the fingerprint of the reader's ring, empty when it names none
  * @param member the id of the node that asks, escaped; null for a client
  * @param isSuspect bytes of this block failed their checksums at the reader
+ * @param frameBytes the most data bytes in a frame of the reply
  * @param isLast the reader wants no further reply on this connection
  */
 record BlockRequest(
@@ -36,6 +37,7 @@ record BlockRequest(
     String ring,
     @Nullable String member,
     boolean isSuspect,
+    int frameBytes,
     boolean isLast) {
   /** The deadline of a request that names none. */
   private static final long DEFAULT_DEADLINE_MILLIS = 30_000;
@@ -78,6 +80,9 @@ record BlockRequest(
         token(head, BlockWire.RING),
         member(head),
         "1".equals(head.value(BlockWire.SUSPECT)),
+        "1".equals(head.value(BlockWire.LARGE_FRAMES))
+            ? BlockWire.LARGE_FRAME_BYTES
+            : BlockWire.FRAME_BYTES,
         head.asksToClose());
   }
 

@@ -5,9 +5,12 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.http.BlockTransfer;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.CRC32C;
@@ -15,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A reply from a block that is being filled: its bytes leave as they come in, framed for verified
- * readers. It sends copies, and the channel's water mark bounds them. A verified reader that lags
- * behind the end of the fill must ask again: it reads on from the extent.
+ * readers. It sends from the fill's buffer, and copies only while buffers are scarce. A verified
+ * reader that lags behind the end of the fill must ask again: it reads on from the extent.
  */
 final class FillingReply extends Reply {
   private static final long KEEP_ALIVE_NANOS =
@@ -24,7 +27,7 @@ final class FillingReply extends Reply {
 
   private final Filling filling;
   private final AtomicBoolean isPumpDue = new AtomicBoolean();
-  private final CRC32C crc = new CRC32C();
+
   private int writesUnderWay;
   private int sent;
   private int heartbeatsLeft;
@@ -121,13 +124,19 @@ final class FillingReply extends Reply {
   }
 
   /**
-   * How many bytes can leave next. Verified readers get the first piece without delay, then whole
+   * How many bytes can leave next. Verified readers get the first bytes without delay, then whole
    * frames only.
    */
   private int nextPiece(int available) {
-    int frame = Math.min(BlockWire.FRAME_BYTES, range.length() - sent);
-    int there = Math.min(frame, available - sent);
-    return there == frame || sent == 0 || !request.isVerified() ? there : 0;
+    int most =
+        connection.isEncrypted()
+            ? BlockTransfer.SMALL_CHUNK_BYTES
+            : BlockTransfer.LARGE_CHUNK_BYTES;
+    int there = Math.min(most, available - sent);
+    boolean isFirst = sent == 0 && there < BlockWire.FRAME_BYTES;
+    return isFirst || sent + there == range.length() || !request.isVerified()
+        ? there
+        : there - there % BlockWire.FRAME_BYTES;
   }
 
   private void sendHead(int available) {
@@ -146,21 +155,14 @@ final class FillingReply extends Reply {
 
   private void sendPieces(int available) {
     int piece = nextPiece(available);
-    int chunk = 0;
-    while (piece > 0
-        && chunk < BlockTransfer.SMALL_CHUNK_BYTES
-        && connection.channel().isWritable()) {
-      if (!sendPiece(piece)) {
-        lags();
-        return;
+    if (piece > 0 && connection.channel().isWritable() && !sendPiece(piece)) {
+      lags();
+    } else if (sent < range.length()) { // The reply's end leaves together with its last piece.
+      connection.channel().flush();
+      if (nextPiece(available) > 0 && connection.channel().isWritable()) {
+        hasYielded = true;
+        connection.later(this::resume, 0); // The loop serves its other connections first.
       }
-      chunk += piece;
-      piece = nextPiece(available);
-    }
-    connection.channel().flush();
-    if (piece > 0 && connection.channel().isWritable()) {
-      hasYielded = true;
-      connection.later(this::resume, 0); // The loop serves its other connections first.
     }
   }
 
@@ -170,24 +172,45 @@ final class FillingReply extends Reply {
   }
 
   /** Returns false when the fill has released its buffer, because this reader is too slow. */
-  private boolean sendPiece(int length) {
-    int head = request.isVerified() ? BlockWire.FRAME_HEAD_BYTES : 0;
-    ByteBuf out = connection.buffer(head + length);
-    if (!filling.read(range.offset() + sent, out.nioBuffer(head, length))) {
-      out.release();
+  private boolean sendPiece(int most) {
+    Loaded lent = filling.lend(range.offset() + sent, most, request.scope().holder());
+    Loaded piece = lent != null ? lent : copy(Math.min(most, BlockTransfer.SMALL_CHUNK_BYTES));
+    if (piece == null) {
       return false;
     }
-    if (request.isVerified()) {
-      crc.reset();
-      crc.update(out.nioBuffer(head, length));
-      out.writeInt(length).writeInt((int) crc.getValue());
-      heartbeatsLeft -= BlockWire.framesOver(range.length() - sent, length);
+    int length = piece.bytes().remaining();
+    for (int at = 0; at < length; at += request.frameBytes()) {
+      int count = Math.min(request.frameBytes(), length - at);
+      ByteBuffer frame = piece.bytes().slice(at, count);
+      if (request.isVerified()) {
+        write(frameHead(count, filling.checksums().ofRange(range.offset() + sent, frame)), false);
+        heartbeatsLeft -= BlockWire.framesOver(range.length() - sent, count);
+      }
+      boolean isLast = at + count == length;
+      writesUnderWay++;
+      connection.write(
+          Unpooled.wrappedBuffer(frame),
+          false,
+          _ -> {
+            writesUnderWay--;
+            if (isLast) {
+              piece.close();
+            }
+          });
+      sent += count;
     }
-    write(out.writerIndex(head + length), false);
-    sent += length;
     movedNanos = System.nanoTime();
     exchange.sent(filling.tier(), length);
     return true;
+  }
+
+  private @Nullable Loaded copy(int length) {
+    ByteBuf copy = connection.buffer(length);
+    if (filling.read(range.offset() + sent, copy.nioBuffer(0, length))) {
+      return new Loaded(copy.nioBuffer(0, length), copy::release);
+    }
+    copy.release();
+    return null;
   }
 
   private void lags() {
@@ -252,7 +275,7 @@ final class FillingReply extends Reply {
       exchange.reset();
       return;
     }
-    crc.reset();
+    CRC32C crc = new CRC32C();
     crc.update(payload);
     ByteBuf frame = frameHead(BlockWire.TROUBLE_FLAG | payload.length, (int) crc.getValue());
     write(frame.writeBytes(payload), true, exchange::endBrokenOff);

@@ -18,6 +18,7 @@ import io.blockring.node.serve.http.RequestBody;
 import io.blockring.node.serve.http.RequestCounters;
 import io.blockring.node.serve.http.RequestRunner;
 import io.blockring.node.serve.s3.S3Settings;
+import io.blockring.origin.OwnCluster;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.DuplexChannel;
@@ -26,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,7 @@ public final class HubEndpoint implements AutoCloseable {
   private final RequestRunner requests;
   private final ConnectionLimit connections;
   private final HostNames hostNames;
+  private final Predicate<String> isOwnMark;
   private final HubService service;
   private final HttpPort<HubConnection> http;
 
@@ -61,10 +64,12 @@ public final class HubEndpoint implements AutoCloseable {
       S3Settings.Limits limits,
       @Nullable TlsIdentity tls,
       HostNames hostNames,
+      Predicate<String> isOwnMark,
       Repositories repositories,
       ServedObjects objects) {
     TlsEngines engines = tls == null ? null : TlsEngines.ofS3Port(tls);
     this.hostNames = hostNames;
+    this.isOwnMark = isOwnMark;
     this.connections = new ConnectionLimit("Hub", limits.maxConnections(), new LongAdder());
     this.requests = new RequestRunner("hub", limits, counters);
     this.service = new HubService(repositories, objects, requests.reads(), tls != null);
@@ -153,6 +158,10 @@ public final class HubEndpoint implements AutoCloseable {
       HubReply begun = begin(line, openBody(head), isLast);
       begun.start(
           () -> {
+            String mark = head.joined(OwnCluster.HEADER);
+            if (mark != null && isOwnMark.test(mark)) {
+              throw HubException.ownCluster();
+            }
             String stranger = hasCertificate ? null : hostNames.refusal(head.joined("host"));
             if (stranger != null) {
               throw new HubException(421, stranger);

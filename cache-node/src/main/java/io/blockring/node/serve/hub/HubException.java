@@ -1,5 +1,6 @@
 package io.blockring.node.serve.hub;
 
+import io.blockring.origin.OwnCluster;
 import io.blockring.origin.hub.Access;
 import io.blockring.origin.hub.Repository;
 
@@ -24,6 +25,10 @@ final class HubException extends Exception {
     this.status = status;
     this.code = code;
     this.commit = commit;
+  }
+
+  static HubException ownCluster() {
+    return new HubException(OwnCluster.STATUS, OwnCluster.CODE, OwnCluster.RULE, "");
   }
 
   static HubException notAllowed(String repository) {

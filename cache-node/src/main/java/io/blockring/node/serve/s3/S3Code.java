@@ -1,6 +1,8 @@
 package io.blockring.node.serve.s3;
 
-/** The error codes of the S3 endpoint. The names on the wire are Amazon's. */
+import io.blockring.origin.OwnCluster;
+
+/** The error codes of the S3 endpoint. The names on the wire are Amazon's, but for one. */
 public enum S3Code {
   ACCESS_DENIED("AccessDenied", 403),
   AUTHORIZATION_HEADER_MALFORMED("AuthorizationHeaderMalformed", 400),
@@ -26,6 +28,7 @@ public enum S3Code {
   NO_SUCH_BUCKET("NoSuchBucket", 404),
   NO_SUCH_KEY("NoSuchKey", 404),
   NO_SUCH_VERSION("NoSuchVersion", 404),
+  OWN_CLUSTER(OwnCluster.CODE, OwnCluster.STATUS),
   PRECONDITION_FAILED("PreconditionFailed", 412),
   REQUEST_HEADER_SECTION_TOO_LARGE("RequestHeaderSectionTooLarge", 400),
   REQUEST_TIMEOUT("RequestTimeout", 400),

@@ -13,10 +13,12 @@ import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.write.Writes;
+import io.blockring.origin.OwnCluster;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,7 @@ final class S3Service {
   private final SigV4 signatures = new SigV4(InstantSource.system());
   private final FailedLogins failedLogins = new FailedLogins("S3", System::nanoTime);
   private final HostNames hostNames;
+  private final Predicate<String> isOwnMark;
   private final ConnectionLimit connections;
   private final Namespace namespace;
   private final Buckets origins;
@@ -75,6 +78,7 @@ final class S3Service {
     Details details = new Details(namespace, buckets);
     this.writes = new WriteHandler(writes, counters);
     this.hostNames = settings.hostNames();
+    this.isOwnMark = settings.isOwnMark();
     this.connections = connections;
     this.keys = settings.keys();
     this.namespace = namespace;
@@ -133,6 +137,11 @@ final class S3Service {
 
   /** Returns who asks, and gives the connection a place within the port's limit. */
   private ApiKey admit(S3Request request, HttpConnection connection) throws S3Exception {
+    String mark = request.header(OwnCluster.HEADER);
+    if (mark != null && isOwnMark.test(mark)) {
+      throw new S3Exception(S3Code.OWN_CLUSTER, OwnCluster.RULE)
+          .header("X-Error-Code", OwnCluster.CODE);
+    }
     ApiKeys known = keys.get();
     ApiKey asker = known.isEmpty() ? anyone(request) : login(connection, request, known);
     if (!connection.admit(Role.READER, asker.name())) {

@@ -7,6 +7,7 @@ import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.RequestRunner;
 import java.time.Duration;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -19,6 +20,7 @@ import java.util.function.Supplier;
  *     style only
  * @param region what HeadBucket and GetBucketLocation say; signatures of any region are accepted
  * @param hostNames checked while there are no keys
+ * @param isOwnMark knows the marks of this cluster's requests to its origins
  */
 public record S3Settings(
     Supplier<ApiKeys> keys,
@@ -26,6 +28,7 @@ public record S3Settings(
     String domain,
     String region,
     HostNames hostNames,
+    Predicate<String> isOwnMark,
     Limits limits) {
 
   /**

@@ -130,7 +130,7 @@ class MetricsTest {
             metrics,
             new Warmups(
                 cluster, client, new StoredWarmSets(cluster, clusterState), new EmptyCluster()));
-        ClusterRoutes routes = new ClusterRoutes(cluster::view, SECOND, System::nanoTime);
+        ClusterRoutes routes = new ClusterRoutes(cluster::view, () -> SECOND, System::nanoTime);
         try (ReplicaCopies copies =
             new ReplicaCopies(new VolumeTable(List.of()), routes, client::fill)) {
           PeerMeters.bindReplicas(metrics, copies);
@@ -169,7 +169,8 @@ class MetricsTest {
             new LiveVolumes(
                 "a",
                 new DeclaredVolumes(clusterState, settings),
-                new VolumeFactory(settings, budgets, 4 << 20, _ -> OriginContext.ALONE.members()),
+                new VolumeFactory(
+                    settings, budgets, 4 << 20, _ -> OriginContext.ALONE.members(), () -> ""),
                 table,
                 mirrors,
                 _ -> {},

@@ -55,7 +55,7 @@ class ClusterRoutesTest {
             .map(id -> member(id, id.equals("a") ? Liveness.ALIVE : ofOthers))
             .toList();
     ClusterView view = new ClusterView("a", RING, 1, List.of(), Map.of(), members, Map.of());
-    return new ClusterRoutes(() -> view, AFTER_START, now::get);
+    return new ClusterRoutes(() -> view, () -> AFTER_START, now::get);
   }
 
   private static Member member(String id, Liveness liveness) {

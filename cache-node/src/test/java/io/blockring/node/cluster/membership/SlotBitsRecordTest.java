@@ -76,4 +76,17 @@ class SlotBitsRecordTest {
         .as("the slots in which it may have blocks")
         .isEqualTo(RoaringBitmap.bitmapOfRange(0, 1 << 10));
   }
+
+  @Test
+  void only_a_founder_has_never_been_away() {
+    SimulatedCluster cluster = new SimulatedCluster(directory, 1);
+    SimulatedCluster.Node founder = cluster.add("a", 100);
+    cluster.pass(CONVERGED);
+    SimulatedCluster.Node late = cluster.add("b", 100);
+    cluster.pass(CONVERGED);
+    assertThat(founder.cluster.mayHaveBeenAway()).isFalse();
+    assertThat(late.cluster.mayHaveBeenAway()).isTrue();
+    founder.restart();
+    assertThat(founder.cluster.mayHaveBeenAway()).isTrue();
+  }
 }

@@ -1,7 +1,6 @@
 package io.blockring.node.read.fill;
 
 import io.blockring.client.flow.Permits;
-import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -140,11 +139,6 @@ public final class FakeOrigin implements Origin {
                         0))
             .toList();
     return new ListPage(entries, "");
-  }
-
-  @Override
-  public RetryBudget retries() {
-    return new RetryBudget(System::nanoTime);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockStore.KeepCounts;
 import io.blockring.store.BlockStore.Reservation;
 import io.blockring.store.BlockWalk;
+import io.blockring.store.CellChecksums;
 import io.blockring.store.StoreStatistics;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -95,7 +96,8 @@ public final class FakeStore implements BlockStore {
       private boolean isClosed;
 
       @Override
-      public CompletableFuture<Boolean> commit(ByteBuffer block) {
+      public CompletableFuture<Boolean> commit(
+          ByteBuffer block, CellChecksums cells, boolean isDirect) {
         commits.incrementAndGet();
         return disk.thenApply(
             isKept -> {

@@ -13,17 +13,18 @@ import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.StoreSource;
 import io.blockring.origin.OriginSource;
-import io.blockring.origin.PersistentSource;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -32,6 +33,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -120,14 +122,6 @@ class FillsTest {
       gate.countDown();
       await(() -> filling.outcome() instanceof Answer.Complete);
     }
-  }
-
-  @Test
-  void goes_on_where_a_body_broke_off_without_asking_for_bytes_twice() throws Exception {
-    origin.breaks.set(2);
-    assertThat(read(2, 0, BLOCK)).isEqualTo(slice(2 * BLOCK, BLOCK));
-    assertThat(origin.gets).hasValue(3);
-    assertThat(origin.bytes).hasValue(BLOCK);
   }
 
   @Test
@@ -376,10 +370,29 @@ class FillsTest {
     await(() -> budget.bytesInFlight() == 0);
   }
 
+  @Test
+  void lent_bytes_keep_their_buffer_and_few_are_lent_at_once() throws Exception {
+    Loaded lent;
+    try (Filling filling = fills.fill(BlockRange.whole(version, 1), scope, Kind.READ)) {
+      await(() -> fills.inFlight() == 0);
+      lent = Objects.requireNonNull(filling.lend(7, 100, scope.holder()));
+      List<Loaded> more =
+          Stream.generate(() -> filling.lend(0, 1, scope.holder()))
+              .limit(budget.buffers())
+              .takeWhile(Objects::nonNull)
+              .toList();
+      assertThat(more).hasSizeLessThan(budget.buffers() / 3);
+      more.forEach(Loaded::close);
+    }
+    read(2, 0, BLOCK); // This fill would take the same buffer.
+    assertThat(lent.bytes()).isEqualTo(ByteBuffer.wrap(slice(BLOCK + 7, 100)));
+    lent.close();
+    await(() -> budget.bytesInFlight() == 0);
+  }
+
   private Fills fills(Duration bufferWait) {
     StoreSource own = new StoreSource(store, budget);
-    PersistentSource bucket =
-        new PersistentSource(new OriginSource(origin, TierName.ORIGIN), origin.retries());
+    OriginSource bucket = new OriginSource(origin, TierName.ORIGIN);
     return new Fills(
         budget,
         store,

@@ -40,6 +40,7 @@ class BlockPortReadTest {
   @TempDir Path folder;
   private PortFixture fixture;
   private PeerClient client;
+  private TrafficClass trafficClass = TrafficClass.READ;
   private PeerCredentials shown = PeerCredentials.none();
 
   /** What the port asks for and its readers show; others run the same tests with more. */
@@ -167,6 +168,8 @@ class BlockPortReadTest {
     long seed = 12;
     Random random = new Random(seed);
     for (int round = 0; round < 60 / slowness(); round++) {
+      // Read-ahead gets large frames.
+      trafficClass = round % 2 == 0 ? TrafficClass.READ : TrafficClass.READ_AHEAD;
       Version version = FakeBlocks.version("fill-" + round, 1 + random.nextInt(900_000));
       BlockRange range = anyRange(version, random, 0);
       FakeFilling filling = new FakeFilling(FakeBlocks.content(version, 0));
@@ -448,7 +451,8 @@ class BlockPortReadTest {
   }
 
   private Answer read(Kind kind, BlockRange range, ByteSink sink) throws IOException {
-    return client.read(fixture.address(), kind, range, sink, ReadScope.forReader(60_000), "ring-a");
+    ReadScope scope = ReadScope.forReader(60_000).as(trafficClass);
+    return client.read(fixture.address(), kind, range, sink, scope, "ring-a");
   }
 
   private CompletableFuture<Answer> readLater(BlockRange range, ByteSink sink) {

@@ -3,6 +3,7 @@ package io.blockring.node.serve.blocks;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TierName;
 import io.blockring.node.read.fill.Filling;
+import io.blockring.store.CellChecksums;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -107,5 +108,10 @@ final class FakeFilling implements Filling {
   @Override
   public void close() {
     closings.incrementAndGet();
+  }
+
+  @Override
+  public CellChecksums checksums() {
+    return new CellChecksums(length());
   }
 }

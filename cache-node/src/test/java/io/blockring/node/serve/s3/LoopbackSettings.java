@@ -8,7 +8,13 @@ final class LoopbackSettings {
   /** No keys, path style and the default limits. */
   static final S3Settings DEFAULT =
       new S3Settings(
-          ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, S3Settings.Limits.of(2));
+          ApiKeys::none,
+          false,
+          "",
+          "us-east-1",
+          HostNames.PRIVATE_ONLY,
+          _ -> false,
+          S3Settings.Limits.of(2));
 
   private LoopbackSettings() {}
 }

@@ -48,7 +48,8 @@ class S3FaultsTest {
     stop();
     endpoint =
         new S3Endpoint(
-            new S3Settings(ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, limits),
+            new S3Settings(
+                ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, _ -> false, limits),
             null,
             namespace,
             _ -> null,

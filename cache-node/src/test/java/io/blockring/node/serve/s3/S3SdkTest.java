@@ -83,6 +83,7 @@ class S3SdkTest {
                 "",
                 "eu-central-1",
                 HostNames.PRIVATE_ONLY,
+                _ -> false,
                 S3Settings.Limits.of(2)),
             tls(),
             namespace,

@@ -54,6 +54,7 @@ class S3ToolsIT {
                 "",
                 "us-east-1",
                 HostNames.PRIVATE_ONLY,
+                _ -> false,
                 S3Settings.Limits.of(2)),
             null,
             namespace,

@@ -1,0 +1,77 @@
+package io.blockring.store;
+
+import static io.blockring.client.names.Blocks.CELL_BYTES;
+
+import io.blockring.client.names.Blocks;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/**
+ * The CRC32C of each cell of one block on its way in. Whoever needs a cell first computes it, so a
+ * fill's readers and the store share the work. The checksum of a range is joined from those of its
+ * cells, as zlib's {@code crc32_combine} does. Safe for many threads: a race computes a cell twice.
+ */
+public final class CellChecksums {
+  // Polynomials have their lowest coefficient in the highest bit.
+  private static final int CASTAGNOLI = 0x82F63B78;
+  private static final int ONE = 1 << 31;
+  private static final int SHIFT_OF_CELL = shiftOf(CELL_BYTES);
+
+  /** A 0 stands for a cell that is not computed yet. */
+  private final int[] cells;
+
+  /**
+   * @param length of the block, in bytes
+   */
+  public CellChecksums(int length) {
+    this.cells = new int[Blocks.cells(length)];
+  }
+
+  /** Returns the CRC32C of a buffer's remaining bytes, which are the block's from an offset on. */
+  public int ofRange(int offset, ByteBuffer range) {
+    ByteBuffer bytes = range.slice();
+    CRC32C crc = new CRC32C();
+    int all = 0;
+    while (bytes.hasRemaining()) {
+      int at = offset + bytes.position();
+      int count = Math.min(CELL_BYTES - at % CELL_BYTES, bytes.remaining());
+      all =
+          count == CELL_BYTES
+              ? multiply(all, SHIFT_OF_CELL) ^ ofCell(at / CELL_BYTES, bytes, crc)
+              : multiply(all, shiftOf(count)) ^ BlockHeader.crc(crc, bytes, count);
+    }
+    return all;
+  }
+
+  /** Returns the checksum of the cell that is next in the buffer, and consumes its bytes. */
+  int ofCell(int cell, ByteBuffer bytes, CRC32C crc) {
+    int count = Math.min(CELL_BYTES, bytes.remaining());
+    int checksum = cells[cell];
+    if (checksum == 0) {
+      checksum = BlockHeader.crc(crc, bytes, count);
+      cells[cell] = checksum;
+    } else {
+      bytes.position(bytes.position() + count);
+    }
+    return checksum;
+  }
+
+  /** Returns x to the power of the bits in this many bytes. */
+  private static int shiftOf(int bytes) {
+    int power = ONE;
+    for (int left = bytes, square = ONE >>> Byte.SIZE; left > 0; left >>= 1) {
+      power = (left & 1) == 0 ? power : multiply(power, square);
+      square = multiply(square, square);
+    }
+    return power;
+  }
+
+  private static int multiply(int one, int other) {
+    int product = 0;
+    for (int bits = one, term = other; bits != 0; bits <<= 1) {
+      product ^= term & (bits >> 31);
+      term = (term >>> 1) ^ (CASTAGNOLI & -(term & 1));
+    }
+    return product;
+  }
+}

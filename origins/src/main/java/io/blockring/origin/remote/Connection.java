@@ -1,0 +1,200 @@
+package io.blockring.origin.remote;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultLastHttpContent;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
+import io.netty.handler.timeout.IdleStateEvent;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/** One HTTP/1.1 connection of {@link Http}. It carries one request at a time. */
+final class Connection extends SimpleChannelInboundHandler<HttpObject> {
+  private static final int PIECE_BYTES = 128 * 1024;
+
+  /** Some servers ignore {@code Expect: 100-continue}, and wait for the body. */
+  private static final long CONTINUE_NANOS = Duration.ofSeconds(3).toNanos();
+
+  private static final long MAX_WRITE_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /** The scheme, the host and the port that this connection leads to. */
+  final String server;
+
+  /** The proxy that reads the requests; null for none, and within a tunnel. */
+  @Nullable URI proxy;
+
+  final Channel channel;
+  private final Deque<Connection> idle;
+  private volatile @Nullable Exchange exchange;
+  private volatile boolean hasBody;
+
+  // Only the event loop uses these two.
+  private boolean isReusable;
+  private boolean isKeptAlive;
+
+  /**
+   * @param idle the pool in which the connection waits after a whole answer
+   */
+  Connection(String server, Channel channel, Deque<Connection> idle) {
+    this.server = server;
+    this.channel = channel;
+    this.idle = idle;
+  }
+
+  /** Sends a request, and waits for the head of its answer. */
+  Download<ResponseHead> send(
+      HttpRequest request, Http.@Nullable Content content, long timeoutNanos) throws IOException {
+    if (proxy != null && proxy.getUserInfo() != null) {
+      String user =
+          proxy.getUserInfo().contains(":") ? proxy.getUserInfo() : proxy.getUserInfo() + ":";
+      request
+          .headers()
+          .set(
+              "Proxy-Authorization",
+              "Basic " + Base64.getEncoder().encodeToString(user.getBytes(UTF_8)));
+    }
+    Exchange own = new Exchange(channel, timeoutNanos);
+    hasBody = content != null && content.length() > 0;
+    exchange = own;
+    try {
+      if (!channel.isActive()) {
+        throw new ConnectException("the server has closed the connection");
+      }
+      channel.write(request);
+      ByteBuf last = content == null ? Unpooled.EMPTY_BUFFER : sendBody(request, content, own);
+      if (last != null) {
+        boolean isLast =
+            !HttpUtil.isKeepAlive(request) || request.method().equals(HttpMethod.CONNECT);
+        channel.writeAndFlush(
+            new DefaultLastHttpContent(last),
+            channel.newPromise().addListener(sent -> isReusable = sent.isSuccess() && !isLast));
+      }
+      ResponseHead head = own.awaitHead();
+      if (head.status() == HttpResponseStatus.PROXY_AUTHENTICATION_REQUIRED.code()) {
+        throw new ConnectException(
+            "the proxy wants another user and password than its variable has");
+      }
+      return new Download<>(head, own);
+    } catch (IOException | RuntimeException e) {
+      own.close();
+      throw e;
+    }
+  }
+
+  /** Sends all but the last piece, and returns that one; null when the server wants no more. */
+  private @Nullable ByteBuf sendBody(HttpRequest request, Http.Content content, Exchange own)
+      throws IOException {
+    if (HttpUtil.is100ContinueExpected(request)) {
+      channel.flush();
+      own.await(own::isContinued, CONTINUE_NANOS);
+    }
+    byte[] piece = new byte[(int) Math.min(PIECE_BYTES, content.length())];
+    for (long left = content.length(); !own.isRefused(); ) {
+      int count =
+          left == 0 ? 0 : content.bytes().read(piece, 0, (int) Math.min(piece.length, left));
+      if (count < 0) {
+        throw new IOException("the request's body ended " + left + " bytes early");
+      }
+      ByteBuf bytes = channel.alloc().directBuffer(count).writeBytes(piece, 0, count);
+      left -= count;
+      if (left == 0) {
+        return bytes;
+      }
+      channel.writeAndFlush(bytes);
+      if (!own.await(
+          () -> channel.isWritable() || own.isRefused(),
+          Math.min(MAX_WRITE_NANOS, own.timeoutNanos()))) {
+        throw new SocketTimeoutException("the server takes no more of the request's body");
+      }
+    }
+    return null;
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, HttpObject message)
+      throws IOException {
+    Exchange own = exchange;
+    if (own == null || message.decoderResult().isFailure()) {
+      throw new IOException("the answer is not HTTP", message.decoderResult().cause());
+    }
+    if (message instanceof HttpResponse head) {
+      // Some stores close a connection after they have refused a body, and do not say so.
+      isKeptAlive = HttpUtil.isKeepAlive(head) && !(hasBody && head.status().code() >= 300);
+      own.received(head);
+    }
+    synchronized (own) { // The reader must not see the end before the pool has the connection.
+      if (!(message instanceof HttpContent piece && own.received(piece))) {
+        return;
+      }
+      release();
+    }
+    own.wake();
+  }
+
+  private void release() {
+    exchange = null;
+    channel.config().setAutoRead(true);
+    if (isReusable && isKeptAlive && channel.isActive()) {
+      isReusable = false;
+      idle.addFirst(this);
+    } else if (proxy == null || !server.startsWith("https:")) { // Otherwise a tunnel begins.
+      channel.close();
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    Exchange own = exchange;
+    if (own != null) {
+      own.wake();
+    }
+  }
+
+  @Override
+  public void channelWritabilityChanged(ChannelHandlerContext context) {
+    channelReadComplete(context);
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof SslCloseCompletionEvent
+        || (event instanceof IdleStateEvent && idle.remove(this))) {
+      channel.close();
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    exceptionCaught(context, new EOFException("the server has closed the connection"));
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    idle.remove(this);
+    channel.close();
+    Exchange own = exchange;
+    if (own != null) {
+      own.failed(cause);
+      own.wake();
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package io.blockring.origin.remote;
+
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** An answer that is no success. It is unchecked, so that it can pass through an SDK. */
+public final class StoreRefusal extends RuntimeException {
+  public static final int RANGE_NOT_SATISFIABLE = 416;
+  public static final String FOREIGN =
+      " (this is not the store's own answer: check the endpoint, and any proxy on the way)";
+
+  private static final long serialVersionUID = 1L;
+  private static final int MAX_TEXT_LENGTH = 300;
+
+  private final int status;
+  private final Kind kind;
+  private final Duration retryAfter;
+  private final boolean isOfCredentials;
+
+  private StoreRefusal(ResponseHead head, String text, Kind kind, boolean isOfCredentials) {
+    super((head.status() + " " + shortened(text)).strip());
+    this.status = head.status();
+    this.kind = kind;
+    this.retryAfter = head.retryAfter();
+    this.isOfCredentials = isOfCredentials;
+  }
+
+  /** Creates a refusal that means something else than its status. */
+  public StoreRefusal(ResponseHead head, String text, Kind kind) {
+    this(head, text, kind, false);
+  }
+
+  /** Returns the store's own refusal, which means what its status usually means. */
+  public static StoreRefusal of(ResponseHead head, String text) {
+    Kind kind =
+        switch (head.status()) {
+          case 401, 403 -> Kind.DENIED;
+          case 404 -> Kind.NOT_FOUND;
+          case 408 -> Kind.UNAVAILABLE;
+          case 412, RANGE_NOT_SATISFIABLE -> Kind.CHANGED;
+          case 429, 503 -> Kind.THROTTLED;
+          default -> head.status() >= 500 ? Kind.UNAVAILABLE : Kind.BROKEN;
+        };
+    return new StoreRefusal(head, text, kind, head.status() == 401);
+  }
+
+  /** Returns the refusal of credentials that are wrong or have expired. */
+  public static StoreRefusal ofCredentials(ResponseHead head, String text) {
+    return new StoreRefusal(head, text, Kind.DENIED, true);
+  }
+
+  /** Returns an answer that is not the store's own. It says nothing about a key. */
+  public static StoreRefusal foreign(ResponseHead head) {
+    Kind kind = head.status() == 429 ? Kind.THROTTLED : Kind.UNAVAILABLE;
+    return new StoreRefusal(head, FOREIGN.strip(), kind);
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+
+  public int status() {
+    return status;
+  }
+
+  /** Turns what a request to a store throws into what a caller can act on. */
+  public static OriginException translate(OriginCalls.Question question, Throwable thrown) {
+    StoreRefusal refusal = find(StoreRefusal.class, thrown);
+    if (refusal != null) {
+      String message = question.what() + ": " + refusal.getMessage();
+      return refusal.isOfCredentials
+          ? OriginException.ofCredentials(message, refusal)
+          : new OriginException(
+              question.meaning(refusal.kind), message, refusal.retryAfter, refusal);
+    }
+    CredentialsFailure credentials = find(CredentialsFailure.class, thrown);
+    if (credentials != null) {
+      String message = question.what() + ": no credentials: " + credentials.getMessage();
+      return credentials.isOutage
+          ? new OriginException(Kind.UNAVAILABLE, message, credentials)
+          : OriginException.ofCredentials(message, credentials);
+    }
+    // A writer learns from the cause whether its request can have arrived.
+    IOException network = find(IOException.class, thrown);
+    String message = question.what() + ": no answer: " + shortened(HostNetwork.whyNoAnswer(thrown));
+    return new OriginException(Kind.UNAVAILABLE, message, network == null ? thrown : network);
+  }
+
+  /** Returns the first exception of a type among an exception and its causes. */
+  public static <T extends Throwable> @Nullable T find(Class<T> type, @Nullable Throwable thrown) {
+    return thrown == null || type.isInstance(thrown)
+        ? type.cast(thrown)
+        : find(type, thrown.getCause());
+  }
+
+  public static String shortened(String text) {
+    return text.length() <= MAX_TEXT_LENGTH ? text : text.substring(0, MAX_TEXT_LENGTH) + "…";
+  }
+}

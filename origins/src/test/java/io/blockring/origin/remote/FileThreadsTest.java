@@ -1,0 +1,81 @@
+package io.blockring.origin.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blockring.client.names.ObjectMetadata;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A disk that hangs, and ignores interrupts. */
+@Timeout(20)
+class FileThreadsTest {
+  private final FileThreads threads = new FileThreads("disk-", 1);
+  private final Semaphore disk = new Semaphore(0);
+  private final CountDownLatch reading = new CountDownLatch(1);
+  private final CountDownLatch closed = new CountDownLatch(1);
+
+  @AfterEach
+  void close() {
+    disk.release();
+    threads.close();
+  }
+
+  @Test
+  void a_file_that_opens_after_its_caller_has_left_is_closed() throws Exception {
+    Thread caller = Thread.currentThread();
+    Callable<Download<?>> late =
+        () -> {
+          caller.interrupt();
+          disk.acquireUninterruptibly();
+          return open();
+        };
+    assertThatThrownBy(() -> threads.run(late)).isInstanceOf(InterruptedException.class);
+
+    disk.release();
+    closed.await();
+  }
+
+  @Test
+  void a_late_read_leaves_the_callers_buffer_alone() throws Exception {
+    ByteBuffer target = ByteBuffer.allocate(1);
+    abandonRead(target);
+
+    disk.release();
+    assertThat(threads.run(() -> target.get(0))).isZero();
+    closed.await();
+  }
+
+  @Test
+  void a_disk_that_hangs_gets_no_further_thread() throws Exception {
+    for (int i = 0; i < 3; i++) {
+      abandonRead(ByteBuffer.allocate(1));
+    }
+
+    assertThatThrownBy(() -> threads.run(() -> 1)).hasMessageContaining("threads hang");
+  }
+
+  private void abandonRead(ByteBuffer target) throws Exception {
+    try (Download<?> file = open()) {
+      assertThat(file.source().read(target, true, 0)).isZero();
+      reading.await();
+    }
+  }
+
+  private Download<?> open() {
+    FileThreads.ChunkReader reader =
+        (_, buffer, _) -> {
+          reading.countDown();
+          disk.acquireUninterruptibly();
+          buffer[0] = 1;
+          return ByteBuffer.wrap(buffer);
+        };
+    ObjectMetadata file = new ObjectMetadata(null, 1, 0, "", "");
+    return threads.download(file, new Range("file", 0, 1), 1, closed::countDown, reader);
+  }
+}
