@@ -30,7 +30,12 @@ public final class LoopbackServer implements AutoCloseable {
    */
   public static LoopbackServer start(InetAddress address, int port, Handler handler)
       throws IOException {
-    LoopbackServer started = new LoopbackServer(new ServerSocket(port, BACKLOG, address), handler);
+    return start(new ServerSocket(port, BACKLOG, address), handler);
+  }
+
+  /** Takes over a socket that is bound. */
+  public static LoopbackServer start(ServerSocket bound, Handler handler) {
+    LoopbackServer started = new LoopbackServer(bound, handler);
     Thread.ofVirtual().start(started::accept);
     return started;
   }

@@ -11,8 +11,9 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,6 +37,7 @@ final class DistantBucket implements AutoCloseable {
 
   private static final Duration DELAY = Duration.ofMillis(40);
   private static final long BYTES_PER_SECOND = 90_000_000;
+  private static final int BACKLOG = 1024;
   private static final int STEP_BYTES = 512 << 10;
   private static final int TRICKLE_BYTES = 1 << 10;
   private static final Duration TRICKLE_PAUSE = Duration.ofMillis(200);
@@ -73,8 +75,7 @@ final class DistantBucket implements AutoCloseable {
             .build();
     server =
         LoopbackServer.start(
-            InetAddress.getByName(ADDRESS),
-            0,
+            ServerSocketChannel.open().bind(new InetSocketAddress(ADDRESS, 0), BACKLOG).socket(),
             socket -> {
               try (TlsStreams streams = new TlsStreams(tls, socket)) {
                 bucket.serve(streams.input(), streams.output());

@@ -9,6 +9,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -22,11 +24,13 @@ import javax.net.ssl.SSLEngineResult.Status;
 final class TlsStreams implements AutoCloseable {
   private static final int BUFFER_BYTES = 128 << 10;
 
+  /** All connections share these, the last used first, so they stay in the processor's cache. */
+  private static final Deque<ByteBuffer> IDLE = new ConcurrentLinkedDeque<>();
+
   private final SSLEngine engine;
   private final Socket socket;
   private final ByteBuffer received = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
   private final ByteBuffer decrypted = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
-  private final ByteBuffer encrypted = ByteBuffer.allocate(BUFFER_BYTES);
 
   TlsStreams(SslContext tls, Socket socket) {
     this.engine = tls.newEngine(ByteBufAllocator.DEFAULT);
@@ -62,7 +66,11 @@ final class TlsStreams implements AutoCloseable {
 
       @Override
       public void write(byte[] source, int offset, int length) throws IOException {
-        send(ByteBuffer.wrap(source, offset, length));
+        ByteBuffer plain = borrow();
+        for (int at = 0; at < length; at += BUFFER_BYTES) {
+          send(plain.clear().put(source, offset + at, Math.min(BUFFER_BYTES, length - at)).flip());
+        }
+        IDLE.push(plain);
       }
     };
   }
@@ -91,17 +99,27 @@ final class TlsStreams implements AutoCloseable {
     return true;
   }
 
+  /** BoringSSL and the socket would each copy a buffer on the heap. */
+  private static ByteBuffer borrow() {
+    ByteBuffer idle = IDLE.poll();
+    return idle == null ? ByteBuffer.allocateDirect(2 * BUFFER_BYTES) : idle.clear();
+  }
+
   private void send(ByteBuffer plain) throws IOException {
+    ByteBuffer encrypted = borrow();
     do {
       Status status = engine.wrap(plain, encrypted).getStatus();
       if (status == Status.CLOSED) {
         throw new EOFException("the client has closed its connection");
       }
       if (status == Status.BUFFER_OVERFLOW || !plain.hasRemaining()) {
-        socket.getOutputStream().write(encrypted.array(), 0, encrypted.position());
+        for (encrypted.flip(); encrypted.hasRemaining(); ) {
+          socket.getChannel().write(encrypted);
+        }
         encrypted.clear();
       }
     } while (plain.hasRemaining());
+    IDLE.push(encrypted);
   }
 
   @Override
