@@ -200,7 +200,7 @@ final class AdminParts {
         "limits", () -> HostChecks.limits(node.declaredVolumes.withDeclared(), node.memoryPlan));
     checks.put("kernel", HostChecks::kernel);
     checks.put("ports", () -> PortChecks.run(node.cluster));
-    checks.put("buckets", new BucketChecks(node.volumes, node.settings));
+    checks.put("buckets", new BucketChecks(node.volumes, node.settings, node.cluster::mark));
     checks.put("certificates", () -> CertificateChecks.run(node.security, host, Instant.now()));
     return new LocalChecks(checks);
   }

@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.PrematureChannelClosureException;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpMethod;
@@ -15,6 +16,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.timeout.IdleStateEvent;
 import java.io.EOFException;
@@ -134,7 +136,14 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
       throws IOException {
     Exchange own = exchange;
     if (own == null || message.decoderResult().isFailure()) {
-      throw new IOException("the answer is not HTTP", message.decoderResult().cause());
+      // People are shown the deepest cause, and the decoder's other messages quote raw bytes.
+      Throwable cause = message.decoderResult().cause();
+      if (cause instanceof PrematureChannelClosureException
+          || cause instanceof TooLongHttpHeaderException) {
+        throw new IOException(cause);
+      }
+      String hint = server.startsWith("http:") ? ", and whether the address needs https://" : "";
+      throw new IOException("the answer is not valid HTTP: check the port" + hint);
     }
     if (message instanceof HttpResponse head) {
       // Some stores close a connection after they have refused a body, and do not say so.

@@ -2,9 +2,11 @@ package io.blockring.origin.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.origin.OriginSettings;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -176,6 +178,10 @@ public class HostNetwork {
     return switch (cause) {
       case UnknownHostException _ -> "the host's name is unknown: " + text;
       case SocketTimeoutException _ -> "the time ran out: " + text;
+      case ConnectException _ when text.contains("Connection refused") ->
+          "the connection was refused: nothing listens at that host and port";
+      case NotSslRecordException _ ->
+          "the server does not speak TLS: its address may need http:// instead of https://";
       default -> text;
     };
   }

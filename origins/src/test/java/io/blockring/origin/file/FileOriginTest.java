@@ -66,6 +66,17 @@ class FileOriginTest extends OriginContract {
         .containsExactly(Files.getLastModifiedTime(root.resolve("dir/file")).toMillis());
   }
 
+  /** A link to itself stands for a disk's fault: both are errors without a meaning of their own. */
+  @Test
+  void a_call_that_fails_is_repeated_but_not_one_for_a_missing_file() throws Exception {
+    assertFails(Kind.NOT_FOUND, () -> origin.head("loop", in(60_000)));
+    assertThat(counters.retries.sum()).isZero();
+
+    Files.createSymbolicLink(root.resolve("loop"), Path.of("loop"));
+    assertFails(Kind.UNAVAILABLE, () -> origin.head("loop", in(60_000)), "cannot be read");
+    assertThat(counters.retries.sum()).isEqualTo(OriginLimits.DEFAULT.maxAttempts() - 1L);
+  }
+
   // ---- changes
 
   @Test

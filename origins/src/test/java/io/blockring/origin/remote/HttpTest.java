@@ -221,6 +221,30 @@ class HttpTest {
   }
 
   @Test
+  void a_refused_connection_is_told_in_plain_words() throws Exception {
+    server.close();
+    assertWhy(get(store()), "the connection was refused: nothing listens at that host and port");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "https, the server does not speak TLS: its address may need http:// instead of https://",
+    "http, 'the answer is not valid HTTP: check the port, and whether the address needs https://'"
+  })
+  void another_protocol_is_told_in_plain_words(String scheme, String why) throws Exception {
+    var answer = get(store().replace("http", scheme));
+    Socket store = accept();
+    assertThat(store.getInputStream().read()).isPositive();
+    store.getOutputStream().write((scheme.equals("http") ? "220 a b\r\n" : OK).getBytes(UTF_8));
+    assertWhy(answer, why);
+  }
+
+  private static void assertWhy(Future<?> answer, String why) {
+    assertThatThrownBy(answer::get)
+        .satisfies(thrown -> assertThat(HostNetwork.whyNoAnswer(thrown)).isEqualTo(why));
+  }
+
+  @Test
   void a_header_cannot_add_a_line() {
     var answer = put(Map.of("a", "b\r\nx-amz-acl: public-read"), Http.Content.of(new byte[0]));
     assertThatThrownBy(answer::get).hasCauseInstanceOf(ConnectException.class);

@@ -24,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Lists a page of a location and reads a range of one object there, as a volume does, with this
@@ -35,7 +36,8 @@ public final class OriginProbe {
 
   private OriginProbe() {}
 
-  static OriginFindings answer(Call call, VolumeTable volumes, AllowedOrigins allowed)
+  static OriginFindings answer(
+      Call call, VolumeTable volumes, AllowedOrigins allowed, Supplier<String> clusterMark)
       throws OperationException {
     Call.Fields fields = call.fields(Set.of("url", "endpoint", "region", "pathStyle"));
     String url = fields.text("url");
@@ -54,6 +56,7 @@ public final class OriginProbe {
       OriginSettings settings =
           place
               .plainSettings()
+              .withClusterMark(clusterMark)
               .withOption("region", fields.text("region", ""))
               .withOption("pathStyle", fields.flag("pathStyle", false));
       return probe(url, settings, call.deadlineNanos());

@@ -25,7 +25,10 @@ public record VolumesHandler(
         Route.of("GET", "volumes", this::volumes),
         Route.of("POST", "volumes/{volume}/bypass", this::setBypass),
         Route.of("GET", "mirrors", _ -> Map.of("mirrors", mirrors.all())),
-        Route.of("POST", "origin-probe", call -> OriginProbe.answer(call, volumes, allowed)));
+        Route.of(
+            "POST",
+            "origin-probe",
+            call -> OriginProbe.answer(call, volumes, allowed, cluster::mark)));
   }
 
   private Map<String, List<VolumeStatus>> volumes(Call call) {

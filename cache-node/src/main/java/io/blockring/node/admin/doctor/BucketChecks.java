@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * Lists and reads the buckets of each volume with the volume's credentials, and compares the
  * clocks.
  */
-public record BucketChecks(VolumeTable volumes, NodeSettings node)
+public record BucketChecks(VolumeTable volumes, NodeSettings node, Supplier<String> clusterMark)
     implements Callable<List<Finding>> {
   private static final int MAX_CONCURRENT = 16;
   private static final int SAMPLE_NAMES = 1000;
@@ -61,7 +61,7 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node)
     return findings;
   }
 
-  private static List<Finding> probe(String subject, OriginSettings place, long deadlineNanos) {
+  private List<Finding> probe(String subject, OriginSettings place, long deadlineNanos) {
     if (System.nanoTime() - deadlineNanos >= 0) {
       return List.of(
           Diagnosis.CHECK_INCOMPLETE.of(
@@ -71,7 +71,9 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node)
     long beginMillis = System.currentTimeMillis();
     OriginFindings.Finding last;
     try {
-      last = OriginProbe.probe(subject, place, counters, deadlineNanos).getFindingsList().getLast();
+      OriginSettings marked = place.withClusterMark(clusterMark);
+      last =
+          OriginProbe.probe(subject, marked, counters, deadlineNanos).getFindingsList().getLast();
     } catch (IllegalArgumentException e) {
       return List.of(Diagnosis.BUCKET_UNUSABLE.of(subject, subject + ": " + e.getMessage()));
     }

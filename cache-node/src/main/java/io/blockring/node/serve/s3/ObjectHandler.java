@@ -34,7 +34,7 @@ final class ObjectHandler {
           "response-content-disposition", "Content-Disposition",
           "response-content-encoding", "Content-Encoding");
 
-  private static final int MAX_OVERRIDE_CHARACTERS = 1024;
+  private static final int MAX_OVERRIDE_BYTES = 1024;
 
   private record EncodedHeaders(OpenObject object, String lines) {}
 
@@ -214,15 +214,16 @@ final class ObjectHandler {
     for (Map.Entry<String, String> override : OVERRIDES.entrySet()) {
       String value = request.parameter(override.getKey());
       if (value != null) {
-        if (value.length() > MAX_OVERRIDE_CHARACTERS
-            || !value.chars().allMatch(c -> c >= 0x20 && c < 0x7F)) {
+        String bytes = S3Request.asHeader(value);
+        if (bytes.length() > MAX_OVERRIDE_BYTES
+            || value.chars().anyMatch(Character::isISOControl)) {
           throw S3Exception.argument(
               override.getKey(),
               value,
-              "a header's value is at most %s printable ASCII characters, this one has %s"
-                  .formatted(MAX_OVERRIDE_CHARACTERS, value.length()));
+              "a header's value has no control characters and at most %s bytes, this one has %s"
+                  .formatted(MAX_OVERRIDE_BYTES, bytes.length()));
         }
-        reply.header(override.getValue(), value);
+        reply.header(override.getValue(), bytes);
       }
     }
   }

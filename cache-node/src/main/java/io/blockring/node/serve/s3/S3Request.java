@@ -139,6 +139,11 @@ record S3Request(
     return method.equals("HEAD");
   }
 
+  /** Returns a parameter's value as a header has it: one character for each byte of its UTF-8. */
+  static String asHeader(String value) {
+    return new String(value.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+  }
+
   /** See {@link HttpHead#joined}. */
   @Nullable String header(String name) {
     return headers.joined(name);

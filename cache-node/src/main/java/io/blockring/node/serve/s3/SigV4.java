@@ -7,6 +7,7 @@ import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.http.HttpDates;
 import io.blockring.node.serve.s3.S3Request.Parameter;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.DateTimeException;
@@ -65,8 +66,15 @@ record SigV4(InstantSource clock) {
     requireInTime(claim);
     requireAllAmzHeadersSigned(request, claim);
     String canonical = canonicalRequest(request, claim);
-    String text = stringToSign(claim, canonical);
-    if (!isSignature(claim.signature(), signingKey(claim, key.secretAccessKey().reveal()), text)) {
+    byte[] signingKey = signingKey(claim, key.secretAccessKey().reveal());
+    // A header has one character for each byte, and most clients sign those bytes. The Java SDK
+    // sends Latin-1, but signs UTF-8.
+    String text = stringToSign(claim, canonical, StandardCharsets.ISO_8859_1);
+    if (!isSignature(claim.signature(), signingKey, text)
+        && !isSignature(
+            claim.signature(),
+            signingKey,
+            stringToSign(claim, canonical, StandardCharsets.UTF_8))) {
       throw new S3Exception(
               S3Code.SIGNATURE_DOES_NOT_MATCH,
               "The request signature we calculated does not match the signature you provided."
@@ -141,13 +149,13 @@ record SigV4(InstantSource clock) {
     return stripped.contains("  ") ? stripped.replaceAll(" +", " ") : stripped;
   }
 
-  private static String stringToSign(Claim claim, String canonicalRequest) {
+  private static String stringToSign(Claim claim, String canonicalRequest, Charset charset) {
     return String.join(
         "\n",
         Claim.ALGORITHM,
         Claim.TIMESTAMP.format(claim.signedAt()),
         claim.scope(),
-        HexFormat.of().formatHex(sha256(canonicalRequest)));
+        HexFormat.of().formatHex(sha256(canonicalRequest.getBytes(charset))));
   }
 
   /** Compares in constant time. */
@@ -179,7 +187,7 @@ record SigV4(InstantSource clock) {
    * request's.
    */
   static final class Chain {
-    private static final String NO_HEADERS = HexFormat.of().formatHex(sha256(""));
+    private static final String NO_HEADERS = HexFormat.of().formatHex(sha256(new byte[0]));
 
     private final byte[] key;
     private final String timeAndScope;
@@ -211,8 +219,8 @@ record SigV4(InstantSource clock) {
     }
   }
 
-  private static byte[] sha256(String text) {
-    return Digest.algorithm("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+  private static byte[] sha256(byte[] bytes) {
+    return Digest.algorithm("SHA-256").digest(bytes);
   }
 
   private static byte[] hmac(byte[] key, String text) {

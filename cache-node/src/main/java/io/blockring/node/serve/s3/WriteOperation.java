@@ -122,7 +122,7 @@ enum WriteOperation {
     for (S3Request.Parameter parameter : request.parameters()) {
       if (parameter.name().matches("(?i)x-amz-(?!sdk-checksum-).*")
           && !isPlaceholder(parameter, request)) {
-        add(parameter.name(), parameter.value(), headers);
+        add(parameter.name(), S3Request.asHeader(parameter.value()), headers);
       }
     }
     for (String name : request.headers().names()) {
@@ -156,7 +156,7 @@ enum WriteOperation {
     if (name.equals("x-amz-acl")
         ? OWNER_ACLS.contains(value)
         : PASSED.matcher(name).matches() && !name.equals(UNPACK)) {
-      if (!value.matches("[\\t\\x20-\\x7E\\xA0-\\xFF]*")) {
+      if (!value.matches("[\\t\\x20-\\x7E\\x80-\\xFF]*")) {
         throw S3Exception.argument(
             name,
             value,

@@ -26,7 +26,7 @@ class OriginProbeTest {
     byte[] body = "{\"url\": \"file://%s\"}".formatted(path).getBytes(StandardCharsets.UTF_8);
     Call call = new Call(Map.of(), Map.of(), body, null, null, "", deadline, ApiKey.ANYONE);
     var own = Settings.read(List.of("--security.declaredOrigins=file://" + path), Map.of());
-    return OriginProbe.answer(call, new VolumeTable(List.of()), new AllowedOrigins(own))
+    return OriginProbe.answer(call, new VolumeTable(List.of()), new AllowedOrigins(own), () -> "")
         .getFindingsList();
   }
 

@@ -9,6 +9,8 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
@@ -206,6 +208,21 @@ class S3EndpointTest {
     RawHttp.Response bad = http.get("/models/k?response-content-type=a%0d%0aSet-Cookie:%20x");
     assertThat(bad.status()).isEqualTo(400);
     assertThat(bad.text()).contains("<ArgumentName>response-content-type</ArgumentName>");
+  }
+
+  @Test
+  void a_header_in_utf_8_leaves_unchanged_from_an_object_or_an_override() throws IOException {
+    // The low bytes of č and Ċ are CR and LF.
+    String value = "inline; filename=日本čĊvoilà";
+    namespace.put("models", "k", 10);
+    namespace.put(
+        "models", "named", 10, "v1", Map.of("content-disposition", S3Request.asHeader(value)));
+    String overridden = "/models/k?response-content-disposition=" + PercentCoding.encode(value);
+    for (String target : List.of("/models/named", overridden)) {
+      assertThat(http.get(target).header("Content-Disposition")).isEqualTo(value);
+      assertThat(http.exchange("HEAD", target).header("Content-Disposition")).isEqualTo(value);
+    }
+    assertThat(http.get(overridden + "%C2%85").status()).isEqualTo(400);
   }
 
   @Test

@@ -20,6 +20,18 @@ class S3RequestTest {
   }
 
   @Test
+  void a_write_passes_utf_8_on_but_no_line_break() throws S3Exception {
+    String bytes = S3Request.asHeader("日");
+    Headers headers = new Headers().add("Content-Disposition", bytes);
+    S3Request put = S3Request.parse("PUT", "/m/k?x-amz-meta-a=%E6%97%A5", headers.head(), "");
+    assertThat(WriteOperation.headers(put))
+        .containsEntry("content-disposition", bytes)
+        .containsEntry("x-amz-meta-a", bytes);
+    S3Request broken = parse("/m/k?x-amz-meta-a=1%0D%0Aevil:1");
+    assertThatThrownBy(() -> WriteOperation.headers(broken)).isInstanceOf(S3Exception.class);
+  }
+
+  @Test
   void keys_keep_every_slash_and_dot() throws S3Exception {
     assertThat(parse("/m//a").key()).isEqualTo("/a");
     assertThat(parse("/m/a//b/").key()).isEqualTo("a//b/");

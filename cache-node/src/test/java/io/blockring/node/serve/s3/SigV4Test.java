@@ -152,6 +152,28 @@ class SigV4Test {
   }
 
   @Test
+  void a_signed_header_may_arrive_as_utf_8_or_as_latin_1() throws S3Exception {
+    // In UTF-8 the last two end with 0x85 and 0xA0, which are blanks in Latin-1.
+    for (String name : List.of("résumé 日本.txt", "Å", "voilà")) {
+      assertThat(signatures.check(named(name, S3Request.asHeader(name)), KEYS)).isEqualTo(ALICE);
+    }
+    assertThat(signatures.check(named("résumé", "résumé"), KEYS)).isEqualTo(ALICE);
+    assertRefused(named("日本", S3Request.asHeader("本日")), S3Code.SIGNATURE_DOES_NOT_MATCH);
+  }
+
+  private static S3Request named(String signedName, String sentName) throws S3Exception {
+    String uri = "http://node:7070/m/k";
+    SdkHttpRequest plain =
+        SdkHttpRequest.builder()
+            .uri(URI.create(uri))
+            .method(SdkHttpMethod.GET)
+            .putHeader("x-amz-meta-name", signedName)
+            .build();
+    SdkHttpRequest request = signed(ALICE, uri, NOW, sign -> sign.request(plain));
+    return received(request.toBuilder().putHeader("x-amz-meta-name", sentName).build());
+  }
+
+  @Test
   void a_header_is_good_for_fifteen_minutes_either_way() throws S3Exception {
     Duration skew = SigV4.MAX_SKEW;
     signatures.check(received(signed(ALICE, NOW.minus(skew))), KEYS);
