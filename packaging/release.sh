@@ -9,7 +9,8 @@ cd "$(dirname "$(readlink -f "$0")")/.."
 
 readonly PROGRAMS=(cache-node cache-mount cachectl-cli) OUT=$PWD/target/release
 # Libraries load parts of java.se by reflection. jcmd and the flight recorder are for operators.
-readonly MODULES=java.se,jdk.unsupported,jdk.management,jdk.net,jdk.naming.dns,jdk.security.auth,jdk.security.jgss,jdk.zipfs,jdk.jcmd,jdk.jfr
+# Without the two modules for smart cards, the first TLS connection searches all jars for their providers.
+readonly MODULES=java.se,java.smartcardio,jdk.crypto.cryptoki,jdk.unsupported,jdk.management,jdk.net,jdk.naming.dns,jdk.security.auth,jdk.security.jgss,jdk.zipfs,jdk.jcmd,jdk.jfr
 declare -rA DEBIAN_ARCH=([x86_64]=amd64 [aarch64]=arm64) TEMURIN_ARCH=([x86_64]=x64 [aarch64]=aarch64) ELF_MACHINE=([x86_64]=62 [aarch64]=183)
 
 say() { echo "release: $*" >&2; }

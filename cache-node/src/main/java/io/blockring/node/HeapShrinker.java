@@ -8,8 +8,8 @@ import java.time.Duration;
 /**
  * Gives the host back the heap that a burst of work, such as an import, has made grow. G1 shrinks
  * the heap only in a marking cycle. A large and nearly empty heap causes none, and G1's own
- * periodic cycle waits for an idle process. So this task asks for one while the heap is above its
- * initial size.
+ * periodic cycle waits for an idle process. So this task asks for one while the heap is well above
+ * its initial size.
  */
 final class HeapShrinker {
   private static final Duration INTERVAL = Duration.ofSeconds(20);
@@ -24,7 +24,7 @@ final class HeapShrinker {
   private static void collectIfGrown() {
     var jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     long initialBytes = Long.parseLong(jvm.getVMOption("InitialHeapSize").getValue());
-    if (Runtime.getRuntime().totalMemory() > initialBytes
+    if (Runtime.getRuntime().totalMemory() > initialBytes + initialBytes / 4
         && Boolean.parseBoolean(jvm.getVMOption("UseG1GC").getValue())
         && Boolean.parseBoolean(jvm.getVMOption("ExplicitGCInvokesConcurrent").getValue())) {
       System.gc();

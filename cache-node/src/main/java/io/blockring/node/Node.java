@@ -7,6 +7,7 @@ import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.StartException;
+import io.blockring.node.warm.Background;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,6 +90,7 @@ public final class Node {
         log.info("{}", node.greeting());
         notifySystemd(log);
         HeapShrinker.start();
+        Background.includeCompilers();
         stop.await();
         log.info("stopping; slots and blocks stay this node's");
       }

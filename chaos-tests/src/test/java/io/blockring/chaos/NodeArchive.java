@@ -110,6 +110,12 @@ final class NodeArchive {
     Path launcher = home.resolve("launcher");
     Files.writeString(launcher, LAUNCHER.formatted(String.join("' '", java)));
     Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
-    Programs.run("../packaging/bin/train", launcher.toString(), home.toString(), "cache-node");
+    Programs.run(
+        "env",
+        "CACHECTL_TRAIN_BRIEFLY=1",
+        "../packaging/bin/train",
+        launcher.toString(),
+        home.toString(),
+        "cache-node");
   }
 }

@@ -41,6 +41,15 @@ class LauncherTest {
   }
 
   @Test
+  void only_a_practised_cache_delays_the_second_compiler() throws IOException {
+    assertThat(serve()).contains("-XX:Tier4InvocationThreshold=2000");
+
+    write("cache-node.practised.aot", "");
+
+    assertThat(serve()).contains("-XX:Tier4InvocationThreshold=15000");
+  }
+
+  @Test
   void a_cache_that_is_older_than_a_library_is_not_used() throws IOException {
     Files.setLastModifiedTime(home.resolve("lib/ring.jar"), FileTime.fromMillis(2_000_000));
 

@@ -2,10 +2,14 @@ package io.blockring.node.warm;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import java.io.IOException;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
 import java.lang.reflect.Constructor;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
@@ -54,20 +58,48 @@ public final class Background {
     }
   }
 
-  /** On Linux each thread has its own nice value, and the id 0 means the calling thread. */
+  /**
+   * Lets the JVM's compilers give way too. They take half of the processor time of a young node's
+   * first reads. Compiler threads that start later inherit the nice value.
+   */
+  public static void includeCompilers() {
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
+      for (Path thread : threads) {
+        if (isCompiler(thread)) {
+          giveWay(Integer.parseInt(thread.getFileName().toString()));
+        }
+      }
+    } catch (IOException e) {
+      LOG.info("the compilers have the same priority as reads: {}", e.toString());
+    }
+  }
+
+  private static boolean isCompiler(Path thread) {
+    try {
+      return Files.readString(thread.resolve("comm")).contains(" CompilerThre");
+    } catch (IOException e) {
+      return false; // The thread has ended.
+    }
+  }
+
   private static void runNicely(Runnable run) {
+    giveWay(0);
+    run.run();
+  }
+
+  /** On Linux each thread has its own nice value, and the id 0 means the calling thread. */
+  private static void giveWay(int threadId) {
     try {
       Linker linker = Linker.nativeLinker();
       MethodHandle setPriority =
           linker.downcallHandle(
               linker.defaultLookup().findOrThrow("setpriority"),
               FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-      if ((int) setPriority.invokeExact(0, 0, NICE) != 0) {
+      if ((int) setPriority.invokeExact(0, threadId, NICE) != 0) {
         LOG.info("background work has the same priority as reads: setpriority was refused");
       }
     } catch (Throwable e) {
       LOG.info("background work has the same priority as reads: {}", e.toString());
     }
-    run.run();
   }
 }

@@ -13,6 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends each request to the first node of a cluster that can be reached. It tries the next node
@@ -27,6 +31,9 @@ public final class AdminClient {
   private final Duration timeout;
   private final Login login;
   private int current;
+
+  /** It keeps the sessions, so that a poll needs no full handshake. */
+  private @Nullable SSLSocketFactory tls;
 
   /**
    * @param addresses at least one, in the order in which they are tried
@@ -125,7 +132,13 @@ public final class AdminClient {
   private Socket encrypted(Socket socket, Address address) throws IOException, CommandFailure {
     try {
       socket.setSoTimeout(Math.toIntExact(timeout.toMillis()));
-      return login.encrypted(socket, address);
+      tls = tls == null ? login.context().getSocketFactory() : tls;
+      SSLSocket secure = (SSLSocket) tls.createSocket(socket, address.host(), address.port(), true);
+      SSLParameters parameters = secure.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      secure.setSSLParameters(parameters);
+      secure.startHandshake();
+      return secure;
     } catch (SSLHandshakeException e) {
       if (e.getCause() instanceof CertificateException) {
         throw new CommandFailure(

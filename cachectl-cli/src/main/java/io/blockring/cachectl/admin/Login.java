@@ -6,7 +6,6 @@ import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -14,8 +13,6 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
@@ -52,18 +49,6 @@ public record Login(String token, String caFile) {
               .formatted(address, address.authority()));
     }
     return resolved;
-  }
-
-  /** Starts TLS on a connection, and checks that the node's certificate names the host. */
-  Socket encrypted(Socket plain, Address address) throws IOException, CommandFailure {
-    SSLSocket socket =
-        (SSLSocket)
-            context().getSocketFactory().createSocket(plain, address.host(), address.port(), true);
-    SSLParameters parameters = socket.getSSLParameters();
-    parameters.setEndpointIdentificationAlgorithm("HTTPS");
-    socket.setSSLParameters(parameters);
-    socket.startHandshake();
-    return socket;
   }
 
   /** Returns a context that trusts the certificates that the authority has signed. */
