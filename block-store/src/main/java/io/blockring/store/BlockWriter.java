@@ -23,9 +23,6 @@ final class BlockWriter {
   /** Beyond this many flushes' worth of bytes not yet durable, the disk cannot keep up. */
   private static final int MAX_FLUSHES_BEHIND = 2;
 
-  /** Behind so many tasks the page cache takes a block, so that a slow disk holds few buffers. */
-  private static final int MAX_QUEUED_FOR_DIRECT = 8;
-
   /** Compression must save an eighth. A smaller saving does not pay for decoding at each read. */
   private static final int MIN_SAVED = 8;
 
@@ -225,8 +222,9 @@ final class BlockWriter {
           place.encoding(),
           stored.remaining(),
           header);
+      // The page cache takes a burst, which a full queue would refuse.
       boolean isDirect =
-          bytes.isDirect && !place.isSmall() && disk.queuedTasks() < MAX_QUEUED_FOR_DIRECT;
+          bytes.isDirect && !place.isSmall() && disk.queuedTasks() < disk.settings.queueBound() / 4;
       if (isDirect) {
         disk.verifiedCells.forget(place);
         file.writeDirect(stored.duplicate(), disk.files.dataPosition(place));

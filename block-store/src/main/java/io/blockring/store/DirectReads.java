@@ -20,6 +20,12 @@ final class DirectReads {
   /** After this many direct reads, a block is hot enough for the page cache. */
   private static final int MAX_READS = 2;
 
+  /**
+   * A block that the page cache has lost gets another try after this many reads. So the epochs over
+   * a data set that is larger than the memory stay cheap.
+   */
+  private static final int READS_PER_TRY = 8;
+
   /** Two reads of a block within this time may come from a crowd, such as the ranks of one job. */
   private static final long CROWD_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -57,7 +63,7 @@ final class DirectReads {
   boolean admit(long fingerprint, Place place) {
     long now = nanoTime.getAsLong();
     int index = Math.floorMod(place.isSmall() ? fingerprint : place.extent(), ENTRIES);
-    Reads before = recent.getAndSet(index, null);
+    Reads before = recent.get(index);
     int count = 0;
     if (before != null && before.fingerprint == fingerprint) {
       count = before.count;
@@ -66,11 +72,9 @@ final class DirectReads {
         noteRepeat(now);
       }
     }
-    boolean isDirect = count < MAX_READS && now - pausedUntilNanos >= 0;
-    if (isDirect) {
-      recent.set(index, new Reads(fingerprint, count + 1, now));
-    }
-    return isDirect;
+    boolean isPaused = now - pausedUntilNanos < 0;
+    recent.set(index, isPaused ? null : new Reads(fingerprint, (count + 1) % READS_PER_TRY, now));
+    return !isPaused && count != MAX_READS;
   }
 
   private synchronized void noteRepeat(long now) {

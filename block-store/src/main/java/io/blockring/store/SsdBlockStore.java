@@ -130,7 +130,12 @@ public final class SsdBlockStore implements BlockStore {
   @Override
   public boolean contains(BlockKey key) {
     long fingerprint = FingerprintMap.of(key);
-    return disks.stream().anyMatch(disk -> disk.contains(fingerprint));
+    for (Disk disk : disks) {
+      if (disk.contains(fingerprint)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**

@@ -20,7 +20,9 @@ class DirectReadsTest {
     assertThat(isDirectAfter(10, 1)).isTrue();
     assertThat(isDirectAfter(10, 1)).isFalse();
     assertThat(isDirectAfter(0, 2)).as("another block").isTrue();
-    assertThat(isDirectAfter(10, 1)).as("the page cache has lost it again").isTrue();
+    for (int epoch = 1; epoch <= 8; epoch++) {
+      assertThat(isDirectAfter(10, 1)).as("the page cache has lost it again").isEqualTo(epoch < 8);
+    }
   }
 
   @Test
@@ -37,7 +39,7 @@ class DirectReadsTest {
   void a_small_file_that_many_read_is_no_crowd() {
     Place small = TestBlocks.small(1, 0, 100_000);
     for (int read = 0; read < 30; read++) {
-      assertThat(reads.admit(7, small)).isEqualTo(read % 3 < 2);
+      assertThat(reads.admit(7, small)).isEqualTo(read % 8 != 2);
     }
     assertThat(isDirectAfter(0, 2)).isTrue();
   }

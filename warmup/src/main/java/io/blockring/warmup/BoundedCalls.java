@@ -27,6 +27,7 @@ final class BoundedCalls {
   /** This keeps 128 owners busy with a batch of small objects each. */
   private static final int DEFAULT_MAX_REQUESTS = 8_192;
 
+  private static final int MIN_BATCH = 64;
   private static final int MAX_ATTEMPTS = 4;
   private static final Backoff BACKOFF =
       new Backoff(Duration.ofMillis(200), Duration.ofSeconds(10));
@@ -84,7 +85,10 @@ final class BoundedCalls {
 
   /** Returns how many blocks or objects one call may ask for. */
   int batchSize(int useful) {
-    return Math.min(useful, maxRequests);
+    // Many owners share the requests, so that all of them are busy.
+    return Math.min(
+        Math.min(useful, maxRequests),
+        Math.max(MIN_BATCH, maxRequests / Math.max(1, shares.size())));
   }
 
   /**

@@ -23,7 +23,10 @@ final class OwnerQueues<T> implements AutoCloseable {
   static final int MAX_BATCHES = 256;
 
   /** The most batches under way at one owner. So a slow owner leaves requests for the others. */
-  static final int MAX_BATCHES_AT_OWNER = 16;
+  private static final int MAX_BATCHES_AT_OWNER = 16;
+
+  /** All batches at an owner proceed together, so more things would miss their deadline sooner. */
+  private static final int MAX_THINGS_AT_OWNER = 1_024;
 
   /** Sends one batch, and reports its own failures. */
   interface Sender<T> {
@@ -32,10 +35,13 @@ final class OwnerQueues<T> implements AutoCloseable {
 
   private static final class Line<T> {
     private final String owner;
-    private final Semaphore turns = new Semaphore(MAX_BATCHES_AT_OWNER, true);
+    private final Semaphore turns;
     private List<T> things = new ArrayList<>();
+    private int weight;
 
-    Line(String owner) {
+    Line(String owner, int batchSize) {
+      this.turns =
+          new Semaphore(Math.clamp(MAX_THINGS_AT_OWNER / batchSize, 1, MAX_BATCHES_AT_OWNER), true);
       this.owner = owner;
     }
   }
@@ -51,11 +57,15 @@ final class OwnerQueues<T> implements AutoCloseable {
     this.sender = sender;
   }
 
-  void add(String owner, T thing) throws InterruptedException {
-    Line<T> line = lines.computeIfAbsent(owner, Line::new);
+  /**
+   * @param weight how much of a batch's size the thing takes
+   */
+  void add(String owner, T thing, int weight) throws InterruptedException {
+    Line<T> line = lines.computeIfAbsent(owner, _ -> new Line<>(owner, batchSize));
     line.things.add(thing);
     waiting++;
-    if (line.things.size() == batchSize) {
+    line.weight += weight;
+    if (line.weight >= batchSize) {
       send(line);
     } else if (waiting == MAX_WAITING) {
       send(Collections.max(lines.values(), Comparator.comparingInt(one -> one.things.size())));
@@ -75,6 +85,7 @@ final class OwnerQueues<T> implements AutoCloseable {
   private void send(Line<T> line) throws InterruptedException {
     List<T> batch = line.things;
     line.things = new ArrayList<>();
+    line.weight = 0;
     waiting -= batch.size();
     threads.submit(
         () -> {

@@ -43,7 +43,11 @@ final class WarmupPass {
    */
   private static final int MIN_CALLS_FOR_OBJECT = 256;
 
-  private static final int OBJECTS_IN_CALL = 64;
+  private static final int OBJECTS_IN_CALL = 256;
+
+  /** A call has fewer objects if they are larger than this. */
+  private static final int USUAL_OBJECT_BYTES = 1 << 20;
+
   private static final int BLOCKS_IN_CALL = 8;
 
   enum Kind {
@@ -235,7 +239,8 @@ final class WarmupPass {
               }
             });
       } else {
-        queues.add(cluster.owner(version, 0), new Small(entry, version));
+        int weight = (int) Math.ceilDiv(version.size(), USUAL_OBJECT_BYTES);
+        queues.add(cluster.owner(version, 0), new Small(entry, version), weight);
       }
     }
 

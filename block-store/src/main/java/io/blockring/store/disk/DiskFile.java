@@ -94,12 +94,14 @@ public final class DiskFile implements AutoCloseable {
    */
   public static ByteBuffer newBlockBuffer(int bytes) {
     MemorySegment memory =
-        Arena.ofAuto()
-            .allocate(bytes, bytes < HUGE_PAGE_BYTES ? DIRECT_UNIT_BYTES : HUGE_PAGE_BYTES);
-    MemorySegment whole = memory.asSlice(0, bytes - bytes % HUGE_PAGE_BYTES);
-    Kernel.advise(whole, Kernel.HUGEPAGE);
-    Kernel.advise(whole, Kernel.DONTNEED); // Java has zeroed it, in small pages.
+        Kernel.allocate(bytes, bytes < HUGE_PAGE_BYTES ? DIRECT_UNIT_BYTES : HUGE_PAGE_BYTES);
+    Kernel.advise(memory.asSlice(0, bytes - bytes % HUGE_PAGE_BYTES), Kernel.HUGEPAGE);
     return memory.asByteBuffer();
+  }
+
+  /** Returns the size of all buffers of {@link #newBlockBuffer}, which the JVM does not count. */
+  public static long blockBufferBytes() {
+    return Kernel.ALLOCATED.sum();
   }
 
   public Path path() {

@@ -14,6 +14,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The system calls that Java's own files do not offer, or offer only with a catch: a thread that is
@@ -35,11 +36,13 @@ final class Kernel {
 
   static final int RANDOM = 1;
   static final int WILLNEED = 3;
-  static final int DONTNEED = 4;
+
   static final int HUGEPAGE = 14;
 
   private static final int PROT_READ = 1;
+  private static final int PROT_READ_WRITE = 3;
   private static final int MAP_SHARED = 1;
+  private static final int MAP_PRIVATE_ANONYMOUS = 0x22;
   private static final int RWF_NOWAIT = 8;
 
   /** The same number on every architecture; glibc has no wrapper yet. */
@@ -86,6 +89,9 @@ final class Kernel {
   /** Bytes of a page of this machine's page cache. */
   static final int PAGE_BYTES =
       (int) result(state -> (int) bind("getpagesize", JAVA_INT).invokeExact(state));
+
+  /** The bytes of {@link #allocate} that are not freed yet. */
+  static final LongAdder ALLOCATED = new LongAdder();
 
   private Kernel() {}
 
@@ -140,6 +146,29 @@ final class Kernel {
   /** Tells the kernel how a range will be read. A length of 0 means up to the end. */
   static void advise(int fd, long position, long length, int advice) {
     result(state -> (int) FADVISE.invokeExact(state, fd, position, length, advice));
+  }
+
+  /** Returns memory that takes pages only when it is used. The collector frees it. */
+  static MemorySegment allocate(long bytes, long alignment) {
+    long mapped = bytes + alignment;
+    long address =
+        result(
+            state ->
+                (long)
+                    MMAP.invokeExact(
+                        state, 0L, mapped, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0L));
+    if (address < 0) {
+      throw new OutOfMemoryError("mmap of " + bytes + " bytes: errno " + -address);
+    }
+    ALLOCATED.add(bytes);
+    return MemorySegment.ofAddress(Math.ceilDiv(address, alignment) * alignment)
+        .reinterpret(
+            bytes,
+            Arena.ofAuto(),
+            _ -> {
+              ALLOCATED.add(-bytes);
+              result(state -> (int) MUNMAP.invokeExact(state, address, mapped));
+            });
   }
 
   /** Tells the kernel how to keep some memory. */

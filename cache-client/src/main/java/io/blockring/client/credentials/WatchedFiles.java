@@ -8,8 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +37,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
 
   // The stamps of the files that are in use, or that were tried last.
   @GuardedBy("this")
-  private String stamps;
+  private List<Map<String, Object>> stamps;
 
   // Why those files are not in use, or null when they are.
   @GuardedBy("this")
@@ -79,7 +79,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
 
   synchronized void look() {
     // The stamps are taken first, so that a change during the reading causes another reading.
-    String now = stamps();
+    List<Map<String, Object>> now = stamps();
     if (!now.equals(stamps) || problem != null) {
       stamps = now;
       read();
@@ -102,16 +102,16 @@ public final class WatchedFiles<T> implements Supplier<T> {
     }
   }
 
-  private String stamps() {
-    return files.stream().map(WatchedFiles::stamp).collect(Collectors.joining(" "));
+  private List<Map<String, Object>> stamps() {
+    return files.stream().map(WatchedFiles::stamp).toList();
   }
 
-  private static String stamp(Path file) {
+  private static Map<String, Object> stamp(Path file) {
     try {
       // The time of the last change of the file's state: permissions count too.
-      return Files.readAttributes(file, "unix:lastModifiedTime,ctime,size,fileKey").toString();
+      return Files.readAttributes(file, "unix:lastModifiedTime,ctime,size,fileKey");
     } catch (IOException e) {
-      return "none";
+      return Map.of();
     }
   }
 }

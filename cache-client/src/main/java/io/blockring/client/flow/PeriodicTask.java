@@ -49,9 +49,17 @@ public final class PeriodicTask implements AutoCloseable {
     return new PeriodicTask(Thread.ofPlatform().daemon().name(name).factory(), () -> pause, step);
   }
 
-  /** Creates a task on a virtual thread, for steps that are short or wait for the network. */
+  /**
+   * Creates a task on a virtual thread, for steps that are short or wait for the network. A pause
+   * of up to a second ends at the clock's next multiple of it, so that such tasks share a wake-up.
+   */
   public static PeriodicTask onVirtualThread(String name, Duration pause, Step step) {
-    return new PeriodicTask(Thread.ofVirtual().name(name).factory(), () -> pause, step);
+    boolean isAligned = pause.isPositive() && pause.toMillis() <= 1_000;
+    return new PeriodicTask(
+        Thread.ofVirtual().name(name).factory(),
+        () ->
+            isAligned ? pause.minusNanos(Math.floorMod(System.nanoTime(), pause.toNanos())) : pause,
+        step);
   }
 
   /** Delays a woken step by this long, so that one step serves a whole burst of wake-ups. */

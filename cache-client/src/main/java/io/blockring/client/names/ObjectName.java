@@ -19,7 +19,7 @@ public record ObjectName(VolumeId volume, String key) {
 
   /** Whether a key or path has a segment {@code ..}. No such name can be read. */
   public static boolean hasParentSegment(String name) {
-    return PARENT.matcher(name).find();
+    return name.contains("..") && PARENT.matcher(name).find();
   }
 
   /**

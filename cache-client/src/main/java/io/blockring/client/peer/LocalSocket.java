@@ -8,6 +8,7 @@ import java.nio.file.Path;
 /**
  * The Unix socket of the one node of a host. The node and a reader show their certificates there in
  * a TLS handshake. The node then sends {@link #PLAIN_FROM_HERE}, and both go on without encryption.
+ * With tokens, they shake hands as on the port.
  *
  * <p>Whoever listens on the socket could relay that handshake and then send wrong bytes. So both
  * sides use the folder only if it {@linkplain #isSafe is safe}. See ADR 0061.

@@ -97,10 +97,12 @@ final class PeerConnection implements Watchdog.Watched {
       boolean isLocal = address instanceof UnixDomainSocketAddress;
       await("the TLS handshake with", 3 * timeout, () -> handshake(tls, isLocal));
     } else if (pool.login.credentials() instanceof PeerCredentials.Token token) {
+      InetSocketAddress port =
+          address instanceof InetSocketAddress dialled ? dialled : pool.resolve(scope);
       await(
           "the token handshake with",
           3 * timeout,
-          () -> handshake(token.connect(peer.host(), (InetSocketAddress) address)));
+          () -> handshake(token.connect(peer.host(), port)));
     }
   }
 

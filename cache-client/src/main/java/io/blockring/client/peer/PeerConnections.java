@@ -4,6 +4,7 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
+import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,9 +27,12 @@ final class PeerConnections {
   record Login(PeerCredentials credentials, @Nullable TlsEngines tls, @Nullable LocalSocket local) {
     /** Members encrypt what they send each other, also on one host. */
     static Login of(PeerCredentials credentials, boolean isMember) {
-      return credentials instanceof PeerCredentials.Mtls(PeerTls tls)
-          ? new Login(credentials, TlsEngines.ofCaller(tls), isMember ? null : LocalSocket.ofHost())
-          : new Login(credentials, null, null);
+      return new Login(
+          credentials,
+          credentials instanceof PeerCredentials.Mtls(PeerTls tls)
+              ? TlsEngines.ofCaller(tls)
+              : null,
+          isMember || credentials instanceof PeerCredentials.None ? null : LocalSocket.ofHost());
     }
   }
 
@@ -136,9 +140,14 @@ final class PeerConnections {
         }
       }
     }
+    return PeerConnection.open(this, resolve(scope), scope);
+  }
+
+  /** Returns the address of the peer's port. */
+  InetSocketAddress resolve(ReadScope scope) throws PeerFault {
     long timeout =
         Math.min(settings.connectTimeout().toNanos(), scope.deadlineNanos() - System.nanoTime());
-    return PeerConnection.open(this, names.resolve(peer, timeout), scope);
+    return names.resolve(peer, timeout);
   }
 
   void keep(PeerConnection connection) {

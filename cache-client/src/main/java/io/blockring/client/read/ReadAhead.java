@@ -376,6 +376,7 @@ public final class ReadAhead {
     private int size = MIN_BLOCKS;
     private int claim;
     private int senders;
+    private int positionAtTick = -1;
 
     /** The hints in a row that were needless, and the first block without a hint since; else -1. */
     private int needless;
@@ -418,7 +419,7 @@ public final class ReadAhead {
         nextTick.execute(this::tick);
       }
       // One more sender at a time, so that an owner without room refuses few hints.
-      int first = senders < MAX_SENDERS ? take() : -1;
+      int first = senders < MAX_SENDERS && isBurstDue() ? take() : -1;
       if (first >= 0) {
         senders++;
         if (!runs.isEmpty()) {
@@ -427,6 +428,13 @@ public final class ReadAhead {
         threads.execute(() -> send(first));
       }
       return share();
+    }
+
+    /** Hints that follow each other cost both sides less, so a moving reader lets some gather. */
+    private boolean isBurstDue() {
+      return position == positionAtTick
+          || share() < 4 * MIN_BLOCKS
+          || next - position <= share() * 3 / 4 + 1;
     }
 
     private void claim(int blocks) {
@@ -454,6 +462,7 @@ public final class ReadAhead {
         } else {
           refresh();
         }
+        positionAtTick = position;
       }
     }
 

@@ -108,6 +108,21 @@ class ReadAheadTest {
   }
 
   @Test
+  void a_moving_reader_hints_in_bursts_and_a_waiting_one_at_once() {
+    ahead = withBudget(32);
+    try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
+      tick(5);
+      read.advance(7);
+      assertThat(lastHinted()).isEqualTo(32);
+      read.advance(8);
+      assertThat(lastHinted()).isEqualTo(40);
+      read.advance(9);
+      tick(2);
+      assertThat(lastHinted()).isEqualTo(41);
+    }
+  }
+
+  @Test
   void the_window_of_a_slow_reader_shrinks() {
     try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
       tick(4);
@@ -150,8 +165,8 @@ class ReadAheadTest {
       alone.waits(true);
       alone.advance(1_000);
       tick(4);
-      alone.advance(1_010);
-      assertThat(lastHinted()).isEqualTo(1_010 + 64);
+      alone.advance(1_020);
+      assertThat(lastHinted()).isEqualTo(1_020 + 64);
 
       hinted.clear();
       readInPieces(2 * BLOCK, 3 * BLOCK);

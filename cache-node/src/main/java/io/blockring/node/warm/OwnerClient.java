@@ -38,7 +38,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -206,20 +205,21 @@ public record OwnerClient(
     int own = replicasOfVolume(version);
     int length = Math.max(replicas, own);
     long hash = version.placement().hash(block);
-    Stream<Member> members =
-        length == 1
-            ? cluster.view().owner(hash).stream()
-            : cluster.view().candidates(hash, own).stream().limit(length);
-    List<String> ids = members.map(Member::id).toList();
+    if (length == 1) {
+      return List.of(cluster.view().owner(hash).map(Member::id).orElse(NOBODY));
+    }
+    List<String> ids =
+        cluster.view().candidates(hash, own).stream().limit(length).map(Member::id).toList();
     return ids.isEmpty() ? List.of(NOBODY) : ids;
   }
 
   private int replicasOfVolume(Version version) {
-    return namespace.volumes().stream()
-        .filter(volume -> volume.id().equals(version.name().volume()))
-        .mapToInt(VolumeInfo::replicas)
-        .findFirst()
-        .orElse(1);
+    for (VolumeInfo volume : namespace.volumes()) {
+      if (volume.id().equals(version.name().volume())) {
+        return volume.replicas();
+      }
+    }
+    return 1;
   }
 
   @Override

@@ -27,8 +27,7 @@ public final class WarmSetFreshness implements AutoCloseable {
     this.sets = sets;
     this.paths = paths;
     this.epochMillis = epochMillis;
-    this.ticks =
-        new PeriodicTask(Thread.ofVirtual().name("freshness").factory(), () -> TICK, this::update);
+    this.ticks = PeriodicTask.onVirtualThread("freshness", TICK, this::update);
   }
 
   /** Sets the paths before it returns, and again after each change until it is closed. */

@@ -6,6 +6,8 @@ import io.blockring.client.flow.HostShare;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OwnCluster;
 import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -68,13 +70,19 @@ public final class Http implements AutoCloseable {
   private static final String ANSWERS = "answers";
 
   /** All origins share half as many loops as the node has processors. Each starts when needed. */
+  private static final int LOOP_COUNT =
+      Math.ceilDiv(
+          Integer.getInteger("io.netty.availableProcessors", HostShare.current().processors()), 2);
+
   private static final EventLoopGroup LOOPS =
       new MultiThreadIoEventLoopGroup(
-          Math.ceilDiv(
-              Integer.getInteger("io.netty.availableProcessors", HostShare.current().processors()),
-              2),
+          LOOP_COUNT,
           new DefaultThreadFactory("origin-loop", true),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+
+  /** It lends the same memory again, which the processor still caches. Chunks have 4 MiB. */
+  private static final ByteBufAllocator BUFFERS =
+      new PooledByteBufAllocator(true, 0, LOOP_COUNT, 8192, 9, 256, 64, false);
 
   /**
    * The body of a request.
@@ -103,6 +111,7 @@ public final class Http implements AutoCloseable {
             .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) limits.connectTimeout().toMillis())
             .option(ChannelOption.SO_KEEPALIVE, true)
+            .option(ChannelOption.ALLOCATOR, BUFFERS)
             // A server that refuses a body and closes may still have sent its reason.
             .option(ChannelOption.AUTO_CLOSE, false)
             .option(

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * may bring the rest.
  */
 final class StreamBody implements Origin.Body {
-  /** The bytes of a slow body wait no longer than this for the rest of the buffer. */
+  /** The bytes of a slow body wait no longer than this for each MiB of the buffer. */
   private static final long LINGER_NANOS = Duration.ofMillis(50).toNanos();
 
   private final OriginCalls.Get call;
@@ -79,7 +79,9 @@ final class StreamBody implements Origin.Body {
     Download.Source source = request.answer().source();
     long stall = call.stallNanos(metadata());
     boolean isEager = delivered == 0 && room.remaining() < length();
-    int count = isEager || call.leftNanos() <= 0 ? 0 : source.read(room, false, LINGER_NANOS);
+    long linger =
+        Math.min(call.leftNanos(), LINGER_NANOS * Math.clamp(room.remaining() >> 20, 1, 4));
+    int count = isEager || call.leftNanos() <= 0 ? 0 : source.read(room, false, linger);
     if (count == 0 && call.leftNanos() > 0) {
       count = source.read(room, true, Math.min(stall, call.leftNanos()));
     }

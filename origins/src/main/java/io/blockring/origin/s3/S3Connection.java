@@ -130,7 +130,7 @@ final class S3Connection implements AutoCloseable {
       Map<String, String> headers,
       Http.@Nullable Content content)
       throws IOException {
-    SdkHttpRequest.Builder request = bucket.toBuilder().method(SdkHttpMethod.fromValue(method));
+    SdkHttpRequest.Builder request = bucket.toBuilder().method(SdkHttpMethod.valueOf(method));
     if (!key.isEmpty()) {
       request.encodedPath(bucket.encodedPath() + "/" + SdkHttpUtils.urlEncodeIgnoreSlashes(key));
     }

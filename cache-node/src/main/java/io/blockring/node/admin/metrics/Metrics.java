@@ -1,6 +1,7 @@
 package io.blockring.node.admin.metrics;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.blockring.store.disk.DiskFile;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Tag;
@@ -52,10 +53,11 @@ public final class Metrics implements AutoCloseable {
     gauge(
         NodeMeter.JVM_DIRECT_USED_BYTES,
         () ->
-            pools.stream()
-                .filter(pool -> pool.getName().equals("direct"))
-                .mapToLong(BufferPoolMXBean::getTotalCapacity)
-                .sum());
+            DiskFile.blockBufferBytes()
+                + pools.stream()
+                    .filter(pool -> pool.getName().equals("direct"))
+                    .mapToLong(BufferPoolMXBean::getTotalCapacity)
+                    .sum());
     gauge(NodeMeter.JVM_THREADS, () -> ManagementFactory.getThreadMXBean().getThreadCount());
     List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
     counter(

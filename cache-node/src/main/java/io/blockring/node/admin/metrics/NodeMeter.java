@@ -334,7 +334,7 @@ public enum NodeMeter {
   JVM_HEAP_USED_BYTES(Type.GAUGE, "Java heap in use."),
   JVM_HEAP_MAX_BYTES(Type.GAUGE, "Largest Java heap allowed."),
   JVM_NON_HEAP_USED_BYTES(Type.GAUGE, "Code, classes and the like."),
-  JVM_DIRECT_USED_BYTES(Type.GAUGE, "Direct buffers that the JVM counts."),
+  JVM_DIRECT_USED_BYTES(Type.GAUGE, "Buffers of blocks, and direct buffers that the JVM counts."),
   JVM_THREADS(Type.GAUGE, "Platform threads."),
   JVM_GC_SECONDS(Type.COUNTER, "Time spent in garbage collections."),
   PROCESS_CPU_SECONDS(Type.COUNTER, "Processor time used."),

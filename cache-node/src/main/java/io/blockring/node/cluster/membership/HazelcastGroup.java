@@ -123,6 +123,7 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
     config
         .getExecutorConfig(ExecutionService.IO_EXECUTOR)
         .setPoolSize(2 * HazelcastGate.MAX_WAITING);
+    config.getCRDTReplicationConfig().setReplicationPeriodMillis(Integer.MAX_VALUE);
     config.getJetConfig().setEnabled(false);
     config.getMetricsConfig().setEnabled(false);
     config.getManagementCenterConfig().setConsoleEnabled(false).setDataAccessEnabled(false);

@@ -30,6 +30,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fill {
   final CellChecksums checksums;
+
+  /** Completes when somebody joins who has not begun this fill, or nobody is awaited any more. */
+  final CompletableFuture<Boolean> joined = new CompletableFuture<>();
+
+  /** Whether the fill began before its reader came. */
+  volatile boolean isHinted;
+
   private final ByteBudget budget;
   private final BlockRange block;
   private final ArrivingBlock arriving;
@@ -123,10 +130,11 @@ final class Fill {
 
   /**
    * Whether nobody will read the stored block soon: it is warmed up, or its one reader takes it
-   * from the buffer. A hinted block has yet to meet its reader, and a crowd has latecomers.
+   * from the buffer. A crowd has latecomers. While buffers are scarce, none waits for the device.
    */
   boolean needsNoPageCache() {
-    return trafficClass() == TrafficClass.WARM_UP || (fillers.isEmpty() && followers.get() == 1);
+    return budget.isQuiet()
+        && (trafficClass() == TrafficClass.WARM_UP || (fillers.isEmpty() && followers.get() == 1));
   }
 
   BlockStore.@Nullable Reservation reservation() {

@@ -28,10 +28,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +52,8 @@ public final class Fills {
    * @param bufferWait how long a fill waits for a buffer
    * @param deadline the timeout for one whole block
    * @param lag how long after its end a follower may still read from a fill's buffer when it can
-   *     read from the extent as well
+   *     read from the extent as well. A hinted block waits half as long for its reader, which then
+   *     needs neither the page cache nor the disk
    */
   public record Limits(Duration bufferWait, Duration deadline, Duration lag) {}
 
@@ -77,6 +81,9 @@ public final class Fills {
           .asMap();
 
   private final List<Consumer<BlockRange>> listeners;
+
+  /** Hinted blocks that have arrived, and are not stored yet. */
+  private final Set<Fill> awaitingReaders = ConcurrentHashMap.newKeySet();
 
   /** Fills that wait for no other member: anyone may join them. They alone ask the bucket. */
   private final ConcurrentMap<BlockKey, Fill> running = new ConcurrentHashMap<>();
@@ -156,7 +163,7 @@ public final class Fills {
   public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
     Fill.View view = join(relayed, block.key(), scope);
     if (view == null) {
-      view = startIfRoom(block, scope);
+      view = startIfRoom(block, false, scope);
     }
     try (Fill.View own = view) {
       return own == null ? new Answer.Absent("no room now") : send(own, block, sink, scope);
@@ -177,7 +184,7 @@ public final class Fills {
     Fill.View view =
         joined != null
             ? joined
-            : startIfRoom(BlockRange.whole(range.version(), range.blockIndex()), scope);
+            : startIfRoom(BlockRange.whole(range.version(), range.blockIndex()), false, scope);
     if (view == null) {
       return null;
     }
@@ -221,6 +228,10 @@ public final class Fills {
     }
     Permits.Permit turn = budget.tryHinted(scope.holder(), tiers.maxHints(wanted));
     if (turn == null) {
+      // The blocks of a slow reader must not keep another file's hints out.
+      awaitingReaders.stream()
+          .filter(fill -> !fill.block().version().equals(wanted.version()))
+          .forEach(fill -> fill.joined.complete(false));
       return Hint.REFUSED;
     }
     if (!store.expect(wanted.key(), wanted.version().name().volume())) {
@@ -235,7 +246,7 @@ public final class Fills {
   private void fillHinted(BlockRange block, Permits.Permit turn, ReadScope scope) {
     try (turn) {
       unread.put(block.key(), TierName.ORIGIN); // Whoever joins the fill removes this.
-      Fill.View view = startIfRoom(block, scope);
+      Fill.View view = startIfRoom(block, true, scope);
       if (view != null) {
         view.close();
       }
@@ -264,7 +275,7 @@ public final class Fills {
   }
 
   /** Starts a fill that nobody needs: only with a spare buffer, and only if the store takes it. */
-  private Fill.@Nullable View startIfRoom(BlockRange block, ReadScope scope) {
+  private Fill.@Nullable View startIfRoom(BlockRange block, boolean isHinted, ReadScope scope) {
     List<Tier> fillers = tiers.fillers(block);
     // Replicas and handoffs need spare buffers too, and cannot do without.
     boolean mayStart =
@@ -275,6 +286,7 @@ public final class Fills {
     }
     Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag(), budget);
     BlockStore.Reservation room = reserve(fill);
+    fill.isHinted = isHinted;
     fill.begin(loan, room);
     if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
       try (room) {
@@ -419,6 +431,7 @@ public final class Fills {
     if (unread.remove(key) == null) {
       joined.countAsHitIfArrived();
     }
+    known.joined.complete(true);
     counters.followed.increment();
     return joined;
   }
@@ -442,7 +455,7 @@ public final class Fills {
   }
 
   private void run(Fill fill, @Nullable BlockSource first, ReadScope scope) {
-    Answer answer = new Answer.Failed("the filler of " + fill.block() + " broke");
+    Answer answer = new Answer.Failed("the thread that filled the block broke");
     try {
       // A local copy and a prefetch come with their buffer and their room.
       if (fill.reservation() == null && !begin(fill, scope)) {
@@ -458,10 +471,19 @@ public final class Fills {
       fill.arriving().finish(answer);
       try {
         notifyListeners(fill, answer);
+        if (fill.isHinted && answer instanceof Answer.Complete && budget.isQuiet()) {
+          awaitReader(fill);
+        }
       } finally {
         keep(fill, answer);
       }
     }
+  }
+
+  private void awaitReader(Fill fill) {
+    awaitingReaders.add(fill);
+    fill.joined.completeOnTimeout(false, limits.lag().toMillis() / 2, TimeUnit.MILLISECONDS).join();
+    awaitingReaders.remove(fill);
   }
 
   /** Returns false when no buffer came free. */
@@ -509,27 +531,36 @@ public final class Fills {
   private Answer bring(Fill fill, @Nullable BlockSource open, ReadScope scope) {
     BlockRange block = fill.block();
     int first = fill.arriving().first();
+    if (open != null) {
+      Answer answer = read(List.of(new Tier("open body", open)), block, fill, scope);
+      return answer instanceof Answer.Failed
+          ? look(block.after(fill.arriving().arrived()), fill, scope)
+          : answer;
+    }
     if (first == 0) {
-      return look(block, fill, open, scope);
+      return look(block, fill, scope);
     }
     counters.midBlock.increment();
-    Answer answer = look(block.after(first), fill, open, scope);
+    Answer answer = look(block.after(first), fill, scope);
     return answer instanceof Answer.Complete
-        ? look(new BlockRange(block.version(), block.blockIndex(), 0, first), fill, open, scope)
+        ? look(new BlockRange(block.version(), block.blockIndex(), 0, first), fill, scope)
         : answer;
   }
 
-  private Answer look(BlockRange part, Fill fill, @Nullable BlockSource open, ReadScope scope) {
-    List<Tier> path = new ArrayList<>();
-    if (open != null) {
-      path.add(new Tier("open body", open));
-    }
-    if (fill.fillers().isEmpty()) {
-      path.addAll(tiers.own(part));
-    } else {
-      path.addAll(fill.fillers());
-      path.add(new Tier("own fill", this::copyFromRunning));
-    }
+  private Answer look(BlockRange part, Fill fill, ReadScope scope) {
+    return read(
+        fill.fillers().isEmpty()
+            ? tiers.own(part)
+            : Stream.concat(
+                    fill.fillers().stream(), Stream.of(new Tier("own fill", this::copyFromRunning)))
+                .toList(),
+        part,
+        fill,
+        scope);
+  }
+
+  private static Answer read(List<Tier> tiers, BlockRange part, Fill fill, ReadScope scope) {
+    List<Tier> path = new ArrayList<>(tiers);
     path.replaceAll(tier -> noting(tier, fill));
     try {
       return ReadPath.read(path, part, fill.arriving(), scope);

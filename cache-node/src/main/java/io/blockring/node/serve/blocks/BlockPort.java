@@ -19,6 +19,7 @@ import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
@@ -120,13 +121,17 @@ public final class BlockPort implements AutoCloseable {
   }
 
   /**
-   * Also listens on the local socket, if the port has TLS, the folder is safe and writable, and no
-   * other node has it. Otherwise the readers of this host use the port like all others.
+   * Also listens on the local socket, if the port wants credentials, the folder is safe and
+   * writable, and no other node has it. Otherwise the readers of this host use the port like all
+   * others.
    *
    * @param published the address under which readers know the port
    */
   public void bindLocal(LocalSocket local, PeerAddress published) {
-    if (engines == null || !isEpoll || !local.isSafe() || !Files.isWritable(local.folder())) {
+    if (context.admission() instanceof PeerAdmission.Everyone
+        || !isEpoll
+        || !local.isSafe()
+        || !Files.isWritable(local.folder())) {
       return;
     }
     try {
@@ -137,7 +142,9 @@ public final class BlockPort implements AutoCloseable {
               Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
               PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       if (localLock.tryLock() != null) {
-        http.bindLocal(local.socket(), InetAddress.getByName(published.host()));
+        http.bindLocal(
+            local.socket(),
+            new InetSocketAddress(InetAddress.getByName(published.host()), published.port()));
         Files.setPosixFilePermissions(local.socket(), PosixFilePermissions.fromString("rw-rw-rw-"));
         Files.setPosixFilePermissions(
             Files.writeString(local.addressFile(), published.toString()),
@@ -145,7 +152,8 @@ public final class BlockPort implements AutoCloseable {
         LOG.info("readers on this host get blocks without encryption from {}", local.socket());
       }
     } catch (IOException | OverlappingFileLockException e) {
-      LOG.warn("readers on this host use TLS, because {} failed: {}", local.socket(), e.toString());
+      LOG.warn(
+          "readers on this host use the port, because {} failed: {}", local.socket(), e.toString());
     }
   }
 

@@ -14,12 +14,14 @@ import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.node.serve.http.HttpConnection;
+import io.blockring.node.serve.http.HttpPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -50,11 +52,9 @@ final class Connection extends HttpConnection {
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
-    if (!(channel() instanceof SocketChannel tcp)) {
-      SslHandler tls = context.pipeline().get(SslHandler.class);
-      tls.handshakeFuture().addListener(done -> onLoop(() -> endTls(tls, done.isSuccess())));
-    } else if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)) {
-      TokenHandshake handshake = gate.accept(tcp.localAddress(), tcp.remoteAddress());
+    boolean isLocal = !(channel() instanceof SocketChannel);
+    if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)) {
+      TokenHandshake handshake = handshake(gate);
       context
           .pipeline()
           .addBefore(
@@ -63,10 +63,22 @@ final class Connection extends HttpConnection {
               new TokenHandshakeHandler(
                   handshake,
                   shown -> {
-                    role = shown;
+                    role = isLocal && shown != null ? Role.READER : shown;
                     credential = handshake.name();
                   }));
+    } else if (isLocal) {
+      SslHandler tls = context.pipeline().get(SslHandler.class);
+      tls.handshakeFuture().addListener(done -> onLoop(() -> endTls(tls, done.isSuccess())));
     }
+  }
+
+  /** On the {@link LocalSocket}, a caller must name the port's published address. */
+  private TokenHandshake handshake(TokenGate gate) {
+    if (channel() instanceof SocketChannel tcp) {
+      return gate.accept(tcp.localAddress(), tcp.remoteAddress());
+    }
+    InetSocketAddress own = channel().parent().attr(HttpPort.OWN_ADDRESS).get();
+    return gate.accept(own, own);
   }
 
   /** Goes on in plain text on the {@link LocalSocket}, where every certificate is a reader's. */

@@ -38,10 +38,12 @@ import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.RoomRequest;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -50,6 +52,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
@@ -270,20 +273,29 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
       Version version = version(request.getVersion());
       ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
       request.getBlocksList().forEach(block -> checkBlock(version, block));
+      boolean isWarmUp = scope.trafficClass() == TrafficClass.WARM_UP;
+      // A warm-up looks at its results when the call ends, so they share one packet.
+      // They must leave before the caller gives up, also beside a block that hangs.
+      ReadScope early =
+          scope.until(
+              scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 10));
+      List<FillResult> gathered = new ArrayList<>();
+      Consumer<FillResult> results = isWarmUp ? gathered::add : reply::onNext;
       forEachConcurrently(
           request.getBlocksCount(),
-          scope.trafficClass() == TrafficClass.WARM_UP ? warmUps : new Semaphore(CONCURRENT_FILLS),
+          isWarmUp ? warmUps : new Semaphore(CONCURRENT_FILLS),
           index -> {
             int block = request.getBlocks(index);
-            FillResult filled = bringIn(version, block, scope);
+            FillResult filled = bringIn(version, block, early);
             if (request.getRenew()) {
               store.renew(version.block(block));
             }
             // The stream takes one call at a time.
             synchronized (reply) {
-              reply.onNext(filled);
+              results.accept(filled);
             }
           });
+      gathered.forEach(reply::onNext);
       reply.onCompleted();
     } catch (RuntimeException e) {
       reply.onError(ControlService.status(e));
@@ -310,18 +322,24 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
   /** Runs the work for each index on a background thread that holds a permit, and waits for all. */
   private void forEachConcurrently(int count, Semaphore permits, IntConsumer work) {
     try (ExecutorService threads = Executors.newThreadPerTaskExecutor(background)) {
-      for (int i = 0; i < count; i++) {
-        int index = i;
-        permits.acquireUninterruptibly();
-        threads.execute(
-            () -> {
-              try {
-                work.accept(index);
-              } finally {
-                permits.release();
-              }
-            });
-      }
+      // On the same carriers, this loop needs no wake-up by the kernel for each free permit.
+      CompletableFuture.runAsync(
+              () -> {
+                for (int i = 0; i < count; i++) {
+                  int index = i;
+                  permits.acquireUninterruptibly();
+                  threads.execute(
+                      () -> {
+                        try {
+                          work.accept(index);
+                        } finally {
+                          permits.release();
+                        }
+                      });
+                }
+              },
+              threads)
+          .join();
     }
   }
 

@@ -85,7 +85,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     InetAddress client =
         channel instanceof SocketChannel tcp
             ? tcp.remoteAddress().getAddress()
-            : channel.parent().attr(HttpPort.OWN_ADDRESS).get();
+            : channel.parent().attr(HttpPort.OWN_ADDRESS).get().getAddress();
     this.address = client.getHostAddress();
     this.limits = limits;
     this.connections = connections;

@@ -14,7 +14,6 @@ import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.AttributeKey;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,8 +40,9 @@ public final class HttpPort<C extends HttpConnection> {
 
   private static final int MAX_CLOSED_TRACES = 1024;
 
-  /** The listener of a Unix socket has the address that stands for its clients. */
-  static final AttributeKey<InetAddress> OWN_ADDRESS = AttributeKey.valueOf("ownAddress");
+  /** The listener of a Unix socket has the address that stands for both ends. */
+  public static final AttributeKey<InetSocketAddress> OWN_ADDRESS =
+      AttributeKey.valueOf("ownAddress");
 
   private final Set<C> connections = ConcurrentHashMap.newKeySet();
   private final BlockingQueue<ReadTrace> closedTraces = new ArrayBlockingQueue<>(MAX_CLOSED_TRACES);
@@ -131,9 +131,9 @@ public final class HttpPort<C extends HttpConnection> {
   /**
    * Also listens on a Unix socket, in place of any file there. The loops must use epoll.
    *
-   * @param own counts as the address of the socket's clients
+   * @param own counts as the address of both ends of the socket's connections
    */
-  public void bindLocal(Path socket, InetAddress own) throws IOException {
+  public void bindLocal(Path socket, InetSocketAddress own) throws IOException {
     ChannelFuture bound =
         bootstrap
             .clone()

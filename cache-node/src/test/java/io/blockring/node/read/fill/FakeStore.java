@@ -27,6 +27,7 @@ public final class FakeStore implements BlockStore {
   public final Set<BlockKey> copies = ConcurrentHashMap.newKeySet();
   public final AtomicInteger openReservations = new AtomicInteger();
   public final AtomicInteger commits = new AtomicInteger();
+  final AtomicInteger directCommits = new AtomicInteger();
   public final Set<BlockKey> expected = ConcurrentHashMap.newKeySet();
   public volatile int maxExpected = Integer.MAX_VALUE;
   public volatile boolean isRefusing;
@@ -98,6 +99,7 @@ public final class FakeStore implements BlockStore {
       @Override
       public CompletableFuture<Boolean> commit(
           ByteBuffer block, CellChecksums cells, boolean isDirect) {
+        directCommits.addAndGet(isDirect ? 1 : 0);
         commits.incrementAndGet();
         return disk.thenApply(
             isKept -> {

@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -309,6 +310,49 @@ class FollowersTest {
 
     FillsTest.await(() -> fills.inFlight() == 0 && store.expected.size() < 2);
     assertThat(store.expected).containsExactly(large.block(2));
+  }
+
+  @Test
+  void a_hinted_block_waits_in_its_buffer_and_then_needs_no_page_cache() throws Exception {
+
+    CompletableFuture<Thread> filler = new CompletableFuture<>();
+    Fills patient = patientFills(_ -> filler.complete(Thread.currentThread()));
+    BlockRange block = BlockRange.whole(version, 0);
+
+    patient.hint(block, scope.ahead());
+    FillsTest.await(() -> filler.join().getState() != Thread.State.RUNNABLE);
+    assertThat(store.commits).hasValue(0);
+
+    try (Filling reader = patient.fill(block, scope, Kind.READ)) {
+      assertThat(reader.availableFrom(0)).isEqualTo(BLOCK);
+      FillsTest.await(() -> store.contains(block.key()));
+    }
+    assertThat(store.directCommits).hasValue(1);
+  }
+
+  @Test
+  void hinted_blocks_without_a_reader_give_way_to_the_hints_of_another_file() throws Exception {
+    Fills patient = patientFills(_ -> {});
+    origin.put("other", "\"1\"", content);
+    Version other = origin.version(new ObjectName(name.volume(), "other"), BLOCK);
+    assertThat(patient.hint(BlockRange.whole(version, 0), scope.ahead())).isEqualTo(Hint.TAKEN);
+    assertThat(patient.hint(BlockRange.whole(version, 1), scope.ahead())).isEqualTo(Hint.TAKEN);
+
+    FillsTest.await(() -> patient.hint(BlockRange.whole(other, 0), scope.ahead()) == Hint.TAKEN);
+
+    assertThat(store.commits).hasPositiveValue();
+  }
+
+  private Fills patientFills(Consumer<BlockRange> arrived) {
+    Tier bucket = new Tier("bucket", new OriginSource(origin, TierName.ORIGIN));
+    Duration time = Duration.ofHours(1);
+    return new Fills(
+        budget,
+        store,
+        new FixedTiers(List.of(), List.of(bucket)),
+        new Fills.Limits(time, time, time),
+        counters,
+        List.of(arrived));
   }
 
   private Prefetch prefetch() {

@@ -141,6 +141,35 @@ class LocalSocketTest {
     assertThat(wayOf(client(reader), node)).isEqualTo("plain socket");
   }
 
+  @Test
+  void only_a_token_of_the_cluster_opens_the_socket_and_only_for_reading() throws IOException {
+    node.close();
+    member = token("a");
+    node = node("with-tokens");
+    try (PeerClient stranger = client(token("b"));
+        SocketChannel plain = SocketChannel.open(UnixDomainSocketAddress.of(local.socket()))) {
+      assertThat(read(stranger, node, Kind.PEEK)).isInstanceOf(Answer.Failed.class);
+      plain.write(StandardCharsets.US_ASCII.encode(PortFixture.request(FILE, 0)));
+      assertThat(Channels.newInputStream(plain).readNBytes(12))
+          .asString()
+          .isEqualTo("HTTP/1.1 401");
+    }
+    assertThat(node.blocks.leases).isEmpty();
+    PortFixture.eventually("closed", () -> node.port.connections().isEmpty());
+
+    assertThat(wayOf(client(member), node)).isEqualTo("plain socket");
+    try (PeerClient client = client(member)) {
+      assertThat(read(client, node, Kind.FILL).toString()).contains("needs the role member");
+    }
+  }
+
+  private PeerCredentials token(String letter) throws IOException {
+    Path file =
+        Files.writeString(folder.resolve(letter), letter + "123456789-0123456789-0123456789");
+    chmod(file, "rw-------");
+    return PeerCredentials.ofToken(file);
+  }
+
   private void leaveDeadSocket() throws IOException {
     ServerSocketChannel.open(StandardProtocolFamily.UNIX)
         .bind(UnixDomainSocketAddress.of(local.socket()))
