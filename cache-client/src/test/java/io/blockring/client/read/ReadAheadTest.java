@@ -152,10 +152,12 @@ class ReadAheadTest {
   void the_rest_of_a_get_takes_its_window_over() {
     try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
       tick(5);
-      read.advance(63);
+      read.advance(31);
     }
-    waitingAt(version, 64L * BLOCK, version.size() - 64L * BLOCK).close();
-    assertThat(hintedOf(version)).isEqualTo(blocks(5, 64 + 128));
+
+    waitingAt(version, 32L * BLOCK, version.size() - 32L * BLOCK).close();
+
+    assertThat(hintedOf(version)).isEqualTo(blocks(5, 32 + 128));
   }
 
   @Test
