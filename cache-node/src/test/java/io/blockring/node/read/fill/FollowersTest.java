@@ -314,13 +314,14 @@ class FollowersTest {
 
   @Test
   void a_hinted_block_waits_in_its_buffer_and_then_needs_no_page_cache() throws Exception {
-
     CompletableFuture<Thread> filler = new CompletableFuture<>();
     Fills patient = patientFills(_ -> filler.complete(Thread.currentThread()));
     BlockRange block = BlockRange.whole(version, 0);
 
     patient.hint(block, scope.ahead());
     FillsTest.await(() -> filler.join().getState() != Thread.State.RUNNABLE);
+    // The hint's own thread counts as a follower until it waits for the fill's end.
+    FillsTest.await(() -> store.firstReserver.join().getState() == Thread.State.WAITING);
     assertThat(store.commits).hasValue(0);
 
     try (Filling reader = patient.fill(block, scope, Kind.READ)) {
