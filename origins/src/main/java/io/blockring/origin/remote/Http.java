@@ -279,7 +279,8 @@ public final class Http implements AutoCloseable {
                   channel.alloc(), uri.getHost().replaceAll("^\\[|[].]$", ""), Proxies.port(uri));
       tls.setHandshakeTimeoutMillis(0);
       channel.pipeline().addBefore(CODEC, null, tls);
-      if (!channel.isActive()) {
+      // A handshake that has failed has closed the connection too, and it knows why.
+      if (!channel.isActive() && !tls.handshakeFuture().isDone()) {
         throw new EOFException("the server has closed the connection");
       }
       await(tls.handshakeFuture());
