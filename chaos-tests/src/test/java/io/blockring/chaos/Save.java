@@ -1,5 +1,6 @@
 package io.blockring.chaos;
 
+import java.util.function.Predicate;
 import io.blockring.chaos.BucketHistory.Sight;
 import io.blockring.chaos.WriteHistory.Commit;
 import io.blockring.demo.SampleFile;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * it.
  */
 final class Save {
+  static final String IN_PARTS = "files in parts";
+
   private static final String MARKER = "done";
   private static final Duration MAX_OPEN = Duration.ofMillis(800);
   private static final int STEPS = 5;
@@ -55,6 +58,7 @@ final class Save {
       MountedDirectory mount,
       LoggedBucket bucket,
       Consumer<String> count,
+      Predicate<String> wasCounted,
       Consumer<String> problems) {}
 
   /** A file's bytes; those of a smaller size with the same seed are its beginning. */
@@ -157,7 +161,9 @@ final class Save {
 
   private Content anyContent() {
     int size = choices.nextInt(100, choices.nextInt(4) == 0 ? 300_000 : 5_000);
-    return new Content(choices.nextLong(), size + (choices.nextInt(40) == 0 ? PART_BYTES : 0));
+    // Large files are slow, but each run must save one.
+    boolean isLarge = choices.nextInt(scene.wasCounted().test(IN_PARTS) ? 40 : 4) == 0;
+    return new Content(choices.nextLong(), size + (isLarge ? PART_BYTES : 0));
   }
 
   /**
@@ -267,7 +273,7 @@ final class Save {
       closed.add(name);
     }
     if (content.size > PART_BYTES) {
-      scene.count().accept("files in parts");
+      scene.count().accept(IN_PARTS);
     }
     if (!has(name, content)) {
       report(name + " was acknowledged as " + content + ", but the bucket has " + object(name));

@@ -188,7 +188,7 @@ class SaveFaultsIT {
         () ->
             assertThat(counts)
                 .as("what the run has met")
-                .containsKeys("failed close", "files in parts"));
+                .containsKeys("failed close", Save.IN_PARTS));
   }
 
   private void checkSaves() throws IOException {
@@ -223,7 +223,7 @@ class SaveFaultsIT {
 
   private @Nullable Void saveAgainAndAgain(int writer) throws InterruptedException {
     RandomGenerator choices = seed.choices(writer);
-    Save.Scene scene = new Save.Scene(mount, bucket, this::count, this::note);
+    Save.Scene scene = new Save.Scene(mount, bucket, this::count, counts::containsKey, this::note);
     // The kernel locks a folder during a mkdir, so each writer has its own.
     String own = "writer-" + writer + "/";
     for (int i = 0; !isOver; i++) {
