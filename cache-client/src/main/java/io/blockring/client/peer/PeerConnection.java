@@ -150,7 +150,10 @@ final class PeerConnection implements Watchdog.Watched {
   void begin(ReadScope newScope) {
     scope = newScope;
     hasReplyBegun = false;
-    beganOwnNanos = System.nanoTime() - socket.waitedNanos();
+    // With TLS 1.3, only the first request finds that the node has given up on a slow handshake.
+    if (isReused) {
+      beganOwnNanos = System.nanoTime() - socket.waitedNanos();
+    }
     expect(PeerLatencies.Usual.UNKNOWN);
     pool.watchdog.began();
   }
