@@ -1,5 +1,7 @@
 package io.blockring.node;
 
+import java.util.concurrent.ThreadLocalRandom;
+import java.net.BindException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -142,9 +144,14 @@ class OwnClusterTest {
     }
   }
 
+  /** The kernel gives these ports to nobody who does not ask for them. */
   private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
+    for (int port = ThreadLocalRandom.current().nextInt(10_000, 14_000); ; port++) {
+      try (ServerSocket _ = new ServerSocket(port)) {
+        return port;
+      } catch (BindException _) {
+        // The next one may be free.
+      }
     }
   }
 }

@@ -72,10 +72,18 @@ class OriginCallsTest {
     assertThat(requestNanos).filteredOn(at -> at < WINDOW_NANOS).hasSizeBetween(10, 12);
   }
 
+  /** A request notes its time on its own thread, so the clock waits for that. */
+  private void sleep(long nanos) throws InterruptedException {
+    while (counters.inFlight.sum() > 0) {
+      Thread.sleep(1);
+    }
+    now.addAndGet(nanos);
+  }
+
   private void keepAsking(Fault fault, boolean isPinned) {
     if (fault == Fault.SILENCE) {
       OriginLimits hedged = PATIENT.withHedgeAfter(Duration.ofMillis(1));
-      calls = calls(hedged.withTimeouts(LONG, Duration.ofMillis(20), LONG), now::addAndGet);
+      calls = calls(hedged.withTimeouts(LONG, Duration.ofMillis(20), LONG), this::sleep);
     }
     for (; now.get() < WINDOW_NANOS; now.addAndGet(50_000_000)) {
       assertThatThrownBy(() -> read(BLOCK, isPinned, range -> fail(fault, range)))

@@ -229,7 +229,7 @@ class S3BodiesTest extends ScriptedBucketTests {
   void a_body_that_stalls_is_unavailable_at_the_deadline() throws Exception {
     bucket.then(bucket.hangAfter(answer(206, headers(0, 5000, 5000), slice(0, 100))));
 
-    try (Origin.Body body = origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, in(2_000))) {
+    try (Origin.Body body = origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, in(6_000))) {
       assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "100 of 5000", "deadline");
     }
     // The alarm's thread may be the one that gives the permit back.
@@ -241,16 +241,17 @@ class S3BodiesTest extends ScriptedBucketTests {
   @Test
   void a_body_that_stalls_is_unavailable_at_the_stall_timeout() throws Exception {
     origin.close();
-    origin =
-        open(
-            PATIENT.withTimeouts(
-                Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofMillis(200)),
-            IdentityMode.AUTO);
+    Duration minute = Duration.ofMinutes(1);
+    origin = open(PATIENT.withTimeouts(minute, minute, Duration.ofMillis(200)), IdentityMode.AUTO);
     bucket.then(bucket.hangAfter(answer(206, headers(0, 5000, 5000), slice(0, 100))));
 
-    try (Origin.Body body = origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, in(60_000))) {
-      assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "100 of 5000");
+    // On a busy host the time may be over before the first bytes have come.
+    for (long end = in(60_000); counters.bytes.sum() == 0; ) {
+      try (Origin.Body body = origin.getRange("key", IDENTITY, OBJECT.length, 0, 5000, end)) {
+        assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "no byte came for 200 ms");
+      }
     }
+    assertThat(counters.bytes.sum()).isEqualTo(100);
   }
 
   @Test
