@@ -276,9 +276,9 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
       boolean isWarmUp = scope.trafficClass() == TrafficClass.WARM_UP;
       // A warm-up looks at its results when the call ends, so they share one packet.
       // They must leave before the caller gives up, also beside a block that hangs.
+      long spareMillis = isWarmUp ? scope.remainingMillis() / 10 : 0;
       ReadScope early =
-          scope.until(
-              scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 10));
+          scope.until(scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(spareMillis));
       List<FillResult> gathered = new ArrayList<>();
       Consumer<FillResult> results = isWarmUp ? gathered::add : reply::onNext;
       forEachConcurrently(
