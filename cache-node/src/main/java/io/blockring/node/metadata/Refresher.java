@@ -56,7 +56,10 @@ final class Refresher implements AutoCloseable {
   /** This many names in use are worth the listing of a page whose names are known. */
   private static final int NAMES_FOR_LISTING = 3;
 
-  /** A listing of 1,000 unknown names costs about as much as this many HEADs. */
+  /**
+   * A listing of 1,000 unknown names costs about as much as this many HEADs. The busy pages of
+   * neighbouring folders count together, because shuffled readers spread over them.
+   */
   private static final int NAMES_FOR_BLIND_LISTING = 12;
 
   /** When this many pages in or beside a folder are busy, a data set is being read there. */
@@ -241,7 +244,7 @@ final class Refresher implements AutoCloseable {
     use.expiresAt = used.left() > 0 ? Math.min(use.expiresAt, now + used.left()) : use.expiresAt;
     boolean wasWorthListing = use.isWorthListing();
     use.count(used);
-    if (use.listedAt == 0 && !wasWorthListing && use.isWorthListing() && count < FEW_PAGES) {
+    if (use.listedAt == 0 && !wasWorthListing && use.isBusy() && count < FEW_PAGES) {
       task.wake(); // Until the listing, each name costs a request of its own.
     }
     String name = used.name();
@@ -333,19 +336,21 @@ final class Refresher implements AutoCloseable {
 
   @GuardedBy("this")
   private void markDataSets() {
-    Map<Folder, Long> busyPages = new HashMap<>();
+    Map<Folder, List<Use>> neighbours = new HashMap<>();
     uses.forEach(
         (folder, ofFolder) ->
-            busyPages.merge(
-                above(folder), ofFolder.values().stream().filter(Use::isBusy).count(), Long::sum));
-    uses.forEach(
-        (folder, ofFolder) -> {
-          if (busyPages.getOrDefault(above(folder), 0L) >= BUSY_PAGES_OF_DATA_SET) {
-            for (Use use : ofFolder.values()) {
-              use.isInDataSet |= use.listedAt != 0 && !use.names.isEmpty();
-            }
-          }
-        });
+            neighbours
+                .computeIfAbsent(above(folder), _ -> new ArrayList<>())
+                .addAll(ofFolder.values()));
+    for (List<Use> near : neighbours.values()) {
+      List<Use> busy = near.stream().filter(Use::isBusy).toList();
+      if (busy.size() >= BUSY_PAGES_OF_DATA_SET) {
+        near.forEach(use -> use.isInDataSet |= use.listedAt != 0 && !use.names.isEmpty());
+      }
+      if (busy.stream().mapToInt(Use::namesUsed).sum() >= NAMES_FOR_BLIND_LISTING) {
+        busy.forEach(use -> use.isInDataSet |= use.listedAt == 0);
+      }
+    }
   }
 
   private static Folder above(Folder folder) {

@@ -155,6 +155,17 @@ class WarmNamesTest {
   }
 
   @Test
+  void shuffled_readers_of_unknown_folders_earn_their_listings_together() throws Exception {
+    start(1);
+    List<String> keys = put(60, 20);
+    for (int i = 0; i < keys.size(); i++) {
+      assertThat(exists(caches.client(0), keys.get(i % 3 * 20 + i / 3))).isTrue();
+      caches.refresh();
+    }
+    assertThat(bucket.requests()).containsExactly(0, 12, 3);
+  }
+
+  @Test
   void a_page_of_one_name_is_listed_with_its_neighbours() throws Exception {
     start(1);
     List<String> keys = put(2_001, 2_001);
