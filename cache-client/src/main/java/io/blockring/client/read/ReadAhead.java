@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *       fetches only the first few blocks, up to {@link Read#advance}. While the owners have all
  *       hinted blocks, only every eighth gets a hint.
  *   <li>Reads of one version that lie close together form a <em>run</em>, on any connection or
- *       handle. A run earns one byte ahead for each byte that it reads.
+ *       handle. A run earns one byte ahead for each byte that it reads, and a block and a half when
+ *       it has read on for more than one block.
  *   <li>All windows together have at most the budget. Each may have an equal share, and what the
  *       others leave.
  * </ul>
@@ -269,6 +270,11 @@ public final class ReadAhead {
         ticksAtBlock = reachedBlock == block ? ticksAtBlock : 0;
         block = reachedBlock;
         long reached = Math.max(countedEnd, Math.min(end, (block + 1L) * blockBytes));
+        boolean passesOneBlock =
+            run.bytes <= blockBytes && run.bytes + reached - countedEnd > blockBytes;
+        if (passesOneBlock && run.earnedEnd > reached + blockBytes / 2) {
+          run.earnedEnd += blockBytes * 3L / 2; // This head start saves one wait for the origin.
+        }
         run.bytes += reached - countedEnd;
         run.earnedEnd += 2 * (reached - countedEnd);
         countedEnd = reached;

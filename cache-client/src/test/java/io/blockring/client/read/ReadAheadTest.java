@@ -172,7 +172,7 @@ class ReadAheadTest {
 
       hinted.clear();
       readInPieces(2 * BLOCK, 3 * BLOCK);
-      assertThat(hintedOf(version)).contains(3, 4);
+      assertThat(hintedOf(version)).contains(5, 6);
     }
   }
 
@@ -180,9 +180,9 @@ class ReadAheadTest {
   void a_reader_of_pieces_earns_twice_its_bytes_and_after_a_gib_has_the_whole_budget() {
     for (long read = MIB; read <= 1 << 30; read += MIB) {
       readInPieces(read - MIB, read);
-      assertThat((lastHinted() + 1L) * BLOCK).isLessThanOrEqualTo(2 * read);
+      assertThat((lastHinted() + 1L) * BLOCK).isLessThanOrEqualTo(2 * read + 6 * MIB);
     }
-    assertThat(hintedOf(version)).isEqualTo(blocks(2, 510));
+    assertThat(hintedOf(version)).isEqualTo(blocks(2, 511));
   }
 
   @Test
