@@ -41,6 +41,12 @@ public interface Routes {
    */
   List<Member> candidates(long placementHash, int replicas);
 
+  /** Whether this process is the first of the {@link #candidates}. */
+  default boolean isFirst(long placementHash, int replicas) {
+    List<Member> all = candidates(placementHash, replicas);
+    return !all.isEmpty() && all.get(0).isSelf();
+  }
+
   /**
    * Members that may still hold the block although they do not own it (any more). Without this
    * process.

@@ -11,6 +11,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.volumes.Volume;
 import io.blockring.origin.Origin;
@@ -76,20 +77,23 @@ public final class FirstBlocks {
     CompletableFuture<Fact> own = new CompletableFuture<>();
     CompletableFuture<Fact> other = running.putIfAbsent(name, own);
     if (other == null) {
-      // The request has its own thread, so that a reader that leaves does not break it.
-      Thread.ofVirtual()
-          .name("first-" + scope.traceId())
-          .start(
-              () -> {
-                try {
-                  Fact fact = ask(volume, name, expected, scope);
-                  running.remove(name, own);
-                  own.complete(fact);
-                } catch (OriginException | RuntimeException e) {
-                  running.remove(name, own);
-                  own.completeExceptionally(e);
-                }
-              });
+      Runnable request =
+          () -> {
+            try {
+              Fact fact = ask(volume, name, expected, scope);
+              running.remove(name, own);
+              own.complete(fact);
+            } catch (OriginException | RuntimeException e) {
+              running.remove(name, own);
+              own.completeExceptionally(e);
+            }
+          };
+      // A reader that leaves must not break the request. A warm-up's thread always stays.
+      if (scope.trafficClass() == TrafficClass.WARM_UP) {
+        request.run();
+      } else {
+        Thread.ofVirtual().name("first-" + scope.traceId()).start(request);
+      }
     }
     try {
       return (other == null ? own : other).get();

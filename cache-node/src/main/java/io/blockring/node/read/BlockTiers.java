@@ -66,7 +66,7 @@ public final class BlockTiers implements FillTiers {
    */
   @Override
   public List<Tier> fillers(BlockRange block) {
-    if (volumes.isBypassed(block.version())) {
+    if (volumes.isBypassed(block.version()) || (isFirst(block) && store.isWritable())) {
       return List.of();
     }
     int replicas = replicas(block);
@@ -149,8 +149,7 @@ public final class BlockTiers implements FillTiers {
 
   @Override
   public boolean isFirst(BlockRange block) {
-    List<Routes.Member> owners = owners(block);
-    return !owners.isEmpty() && owners.getFirst().isSelf();
+    return routes.isFirst(block.placementHash(), replicas(block));
   }
 
   /** Passes a hint on to the block's first owner, which is another member. */
@@ -187,7 +186,7 @@ public final class BlockTiers implements FillTiers {
 
   @Override
   public boolean isOwner(BlockRange block) {
-    return owners(block).stream().anyMatch(Routes.Member::isSelf);
+    return isFirst(block) || owners(block).stream().anyMatch(Routes.Member::isSelf);
   }
 
   /** Returns as many owners as the volume has replicas. The first one fills. */

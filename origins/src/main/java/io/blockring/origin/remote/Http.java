@@ -80,9 +80,12 @@ public final class Http implements AutoCloseable {
           new DefaultThreadFactory("origin-loop", true),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
 
-  /** It lends the same memory again, which the processor still caches. Chunks have 4 MiB. */
+  /**
+   * It lends the same memory again, which the processor still caches. A chunk of 8 MiB holds a
+   * loop's waiting small files. Further chunks are freed and zeroed again and again.
+   */
   private static final ByteBufAllocator BUFFERS =
-      new PooledByteBufAllocator(true, 0, LOOP_COUNT, 8192, 9, 256, 64, false);
+      new PooledByteBufAllocator(true, 0, LOOP_COUNT, 8192, 10, 256, 64, false);
 
   /**
    * The body of a request.

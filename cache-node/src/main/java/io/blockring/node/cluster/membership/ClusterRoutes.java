@@ -45,6 +45,14 @@ public final class ClusterRoutes implements Routes {
         .toList();
   }
 
+  /** Each fill asks this several times, and one owner needs no walk of the ring. */
+  @Override
+  public boolean isFirst(long placementHash, int replicas) {
+    return replicas == 1
+        ? view.get().isOwner(placementHash)
+        : Routes.super.isFirst(placementHash, replicas);
+  }
+
   @Override
   public List<Routes.Member> previousOwners(long placementHash) {
     List<Routes.Member> previousOwners = new ArrayList<>();

@@ -128,11 +128,7 @@ final class FillingReply extends Reply {
    * frames only.
    */
   private int nextPiece(int available) {
-    int most =
-        connection.isEncrypted()
-            ? BlockTransfer.SMALL_CHUNK_BYTES
-            : BlockTransfer.LARGE_CHUNK_BYTES;
-    int there = Math.min(most, available - sent);
+    int there = Math.min(BlockTransfer.LARGE_CHUNK_BYTES, available - sent);
     boolean isFirst = sent == 0 && there < BlockWire.FRAME_BYTES;
     return isFirst || sent + there == range.length() || !request.isVerified()
         ? there

@@ -40,10 +40,10 @@ import io.blockring.wire.v1.RoomRequest;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -52,16 +52,20 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lets members, and this node itself, ask which blocks this node stores, have it fill, pin or drop
  * blocks, and offer it blocks. Block bytes never come this way.
  */
 public final class BlockService extends BlocksGrpc.BlocksImplBase {
+  private static final Logger LOG = LoggerFactory.getLogger(BlockService.class);
   private static final int CONCURRENT_FILLS = 8;
   private static final long BUSY_PAUSE_MILLIS = 100;
 
@@ -321,25 +325,23 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
 
   /** Runs the work for each index on a background thread that holds a permit, and waits for all. */
   private void forEachConcurrently(int count, Semaphore permits, IntConsumer work) {
+    AtomicInteger next = new AtomicInteger();
+    Runnable worker =
+        () -> {
+          for (int index = next.getAndIncrement(); index < count; index = next.getAndIncrement()) {
+            permits.acquireUninterruptibly();
+            try {
+              work.accept(index);
+            } catch (RuntimeException e) {
+              LOG.error("a fill has failed here", e);
+            } finally {
+              permits.release();
+            }
+          }
+        };
+    int workers = Math.min(count, Math.max(CONCURRENT_FILLS, fills.forOthersThanReaders()));
     try (ExecutorService threads = Executors.newThreadPerTaskExecutor(background)) {
-      // On the same carriers, this loop needs no wake-up by the kernel for each free permit.
-      CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; i < count; i++) {
-                  int index = i;
-                  permits.acquireUninterruptibly();
-                  threads.execute(
-                      () -> {
-                        try {
-                          work.accept(index);
-                        } finally {
-                          permits.release();
-                        }
-                      });
-                }
-              },
-              threads)
-          .join();
+      Collections.nCopies(workers, worker).forEach(threads::execute);
     }
   }
 
