@@ -1,6 +1,5 @@
 package io.blockring.chaos;
 
-import java.util.function.Predicate;
 import io.blockring.chaos.BucketHistory.Sight;
 import io.blockring.chaos.WriteHistory.Commit;
 import io.blockring.demo.SampleFile;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
