@@ -4,7 +4,7 @@
 #     flight   blocks in flight over a trickling bucket, for one GET, a mount's reader and a warm-up; the JVMs are told of 128 cores and 2 TB
 #     window   the same for a mount's reader after 1 GiB, with unchanged JVMs: three servers with TLS beside one machine
 #     stop     bytes fetched for a reader of a mount, or of the Java client, that stops early; the client is the source tree's
-#     cold     one cold stream through a mount on one machine, beside s3fs and, if it is installed, JuiceFS
+#     cold     one cold stream through a mount on one machine, beside s3fs, JuiceFS if it is installed, and the probe with a socket and FUSE
 #     fill     three servers with TLS: one cold stream through a mount, and a warm-up of 1 GiB a round, each in turns with the probe
 #     cold-small   cold files of 110 KB, 500 in a folder: 16 threads read 1,500 a round, shuffled and unlisted, through a mount on one machine,
 #              beside JuiceFS; then three servers with TLS warm 6,000 a round, beside the probe with 2,000 on 16 connections

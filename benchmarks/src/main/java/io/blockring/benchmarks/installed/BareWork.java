@@ -2,6 +2,7 @@ package io.blockring.benchmarks.installed;
 
 import static io.blockring.benchmarks.installed.Bench.GIB;
 
+import io.blockring.mount.kernel.FuseDevice;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.handler.ssl.SslContext;
@@ -10,25 +11,37 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.net.StandardProtocolFamily;
+import java.net.StandardSocketOptions;
 import java.net.URI;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
  * The probe: what any Java program must do to move bytes between a disk and a TLS connection. It
- * uses none of the product's code, so it stays the same from release to release.
+ * uses none of the product's code but the codec of FUSE, so it stays the same from release to
+ * release.
  */
 public final class BareWork {
   static final String READY = "ready";
+  static final String MOUNT_SUFFIX = "-mount";
   static final int SMALL_BYTES = 110_000;
 
   /** In one round of {@code small}. */
@@ -72,8 +85,8 @@ public final class BareWork {
 
   /**
    * Arguments: the bucket's authority, the URL of an object, the beginning of the parts' URLs, and
-   * a file. Each line of the input is {@code fill}, {@code save}, {@code small}, or {@code
-   * pass-small}, which lets the compilers work before the first {@code small}.
+   * a file. Each line of the input is {@code fill}, {@code save}, {@code mount}, {@code small}, or
+   * {@code pass-small}, which lets the compilers work before the first {@code small}.
    */
   public static void main(String[] arguments) throws Exception {
     URI object = URI.create(arguments[1]);
@@ -91,6 +104,7 @@ public final class BareWork {
           case "small" -> work.fill(object, SMALL_STREAMS, SMALL_FILES, SMALL_BYTES);
           case "pass-small" ->
               work.fill(object, FILL_STREAMS, PASSING_FILES - SMALL_FILES, SMALL_BYTES);
+          case "mount" -> work.mount(object, Path.of(arguments[3] + MOUNT_SUFFIX));
           case "save" -> work.save(arguments[2]);
           default -> throw new IllegalArgumentException("there is no work '" + line + "'");
         }
@@ -126,13 +140,80 @@ public final class BareWork {
         });
   }
 
+  /** Mounts a directory whose files come as {@link #stream} sends them. */
+  private void mount(URI object, Path directory) throws IOException {
+    try (var listener =
+        ServerSocketChannel.open(StandardProtocolFamily.UNIX)
+            .bind(UnixDomainSocketAddress.of(directory + ".sock"))) {
+      SocketChannel node = SocketChannel.open(listener.getLocalAddress());
+      node.setOption(StandardSocketOptions.SO_SNDBUF, BLOCK_BYTES / 4);
+      BareMount mount =
+          new BareMount(
+              FuseDevice.open(), listener.accept(), () -> start(_ -> stream(object, node)));
+      mount.mount(Files.createDirectory(directory));
+      start(_ -> mount.serve());
+    }
+  }
+
+  /** A failure ends the probe, so that its reader does not hang. */
+  private static void start(Together work) {
+    Thread.ofPlatform()
+        .daemon()
+        .start(
+            () -> {
+              try {
+                work.work(0);
+              } catch (Exception e) {
+                System.err.println("the probe has failed: " + e + ", caused by " + e.getCause());
+                Runtime.getRuntime().halt(1);
+              }
+            });
+  }
+
+  /**
+   * Begins to fill 1 GiB into new room, and to send each block through a socket too. It fetches at
+   * most twice the bytes that it has sent, and 16 MiB more, as the row {@code stop} demands.
+   */
+  private void stream(URI object, SocketChannel socket) throws IOException {
+    int blocks = (int) (GIB / BLOCK_BYTES);
+    long room = file.size();
+    file.write(buffers.getFirst().slice(0, CELL_BYTES), room + GIB); // Appends would take turns.
+    List<CountDownLatch> sent = Stream.generate(() -> new CountDownLatch(1)).limit(blocks).toList();
+    IntStream.range(0, FILL_STREAMS)
+        .forEach(
+            stream ->
+                start(
+                    _ -> {
+                      ByteBuffer block = buffers.get(stream);
+                      for (int i = stream; i < blocks; i += FILL_STREAMS) {
+                        long offset = (long) i * BLOCK_BYTES;
+                        if (i >= 4) {
+                          sent.get((i - 4) / 2).await();
+                        }
+                        connections
+                            .get(stream)
+                            .get(object, offset, block.clear().limit(BLOCK_BYTES));
+                        ByteBuffer bytes = block.flip().duplicate();
+                        Future<Integer> stored = disk.submit(() -> store(bytes, room + offset));
+                        if (i > 0) {
+                          sent.get(i - 1).await();
+                        }
+                        while (block.hasRemaining()) {
+                          socket.write(block);
+                        }
+                        sent.get(i).countDown();
+                        expect(BLOCK_BYTES, stored.get());
+                      }
+                    }));
+  }
+
   private int store(ByteBuffer block, long offset) throws IOException {
     CRC32C crc = new CRC32C();
     ByteBuffer cell = block.duplicate();
     for (int at = 0; at < block.limit(); at += CELL_BYTES) {
       crc.reset();
       crc.update(cell.limit(at + CELL_BYTES));
-      checksums[(int) ((offset + at) / CELL_BYTES)] = (int) crc.getValue();
+      checksums[(int) (((offset + at) % GIB) / CELL_BYTES)] = (int) crc.getValue();
     }
     return file.write(block, offset);
   }

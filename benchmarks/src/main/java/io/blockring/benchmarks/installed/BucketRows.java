@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
@@ -22,7 +23,8 @@ record BucketRows(Bench bench) {
 
   void coldStream() throws Exception {
     List<String> keys = bench.objects("cold-", Rounds.PASSING);
-    try (Installation lone = bench.lone(Installation.DISK)) {
+    try (Installation lone = bench.lone(Installation.DISK);
+        Probe probe = Probe.start(bench)) {
       List<Process> node = lone.restart("");
       Server.Mount ours = lone.first().mount("");
       OtherMounts others = new OtherMounts(bench.bucket(), lone);
@@ -51,7 +53,19 @@ record BucketRows(Bench bench) {
                 round ->
                     CheckedReader.checksum(juicefs.directory().resolve(keys.get(round)), GIB)));
       }
-      List<Rounds> all = bench.measure(Rounds.PASSING, sides);
+      Path bare = probe.mount();
+      sides.add(
+          new Side(
+              "probe, stream",
+              List.of(probe.process()),
+              GIB,
+              round -> bench.reader().read(bare.resolve(keys.get(round)), GIB)));
+      List<Rounds> all = new ArrayList<>(bench.measure(Rounds.PASSING, sides));
+      double bareSpeed = all.removeLast().speed();
+      System.out.printf(
+          Locale.ROOT,
+          "the probe's speed / the best other = %.2f%n",
+          bareSpeed / fastestOther(all));
       double cheapest = all.stream().skip(1).mapToDouble(Rounds::cpu).min().orElseThrow();
       Goal.atLeast(
           "cold stream, speed / the best other", all.getFirst().speed() / fastestOther(all), 1.2);

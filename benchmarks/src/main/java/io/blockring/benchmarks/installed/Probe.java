@@ -4,7 +4,6 @@ import static io.blockring.benchmarks.installed.Bench.GIB;
 
 import io.blockring.demo.Programs;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -33,6 +32,12 @@ record Probe(Process process, Path file) implements AutoCloseable {
     return new Side("probe, " + work, List.of(process), bytes, _ -> run(work));
   }
 
+  /** Returns the directory of the probe's {@link BareMount}. */
+  Path mount() throws IOException {
+    run("mount");
+    return Path.of(file + BareWork.MOUNT_SUFFIX);
+  }
+
   /** Returns when the work is done. */
   void run(String work) throws IOException {
     process.outputWriter().append(work).append('\n').flush();
@@ -50,6 +55,11 @@ record Probe(Process process, Path file) implements AutoCloseable {
   @Override
   public void close() throws IOException {
     process.destroyForcibly();
-    Files.deleteIfExists(file);
+    Programs.run(
+        "sh",
+        "-c",
+        "umount -l \"$1\"; rm -df \"$0\" \"$1\" \"$1.sock\"",
+        "" + file,
+        file + BareWork.MOUNT_SUFFIX);
   }
 }

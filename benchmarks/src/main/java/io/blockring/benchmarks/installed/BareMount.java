@@ -1,0 +1,71 @@
+package io.blockring.benchmarks.installed;
+
+import static io.blockring.benchmarks.installed.Bench.GIB;
+
+import io.blockring.mount.kernel.Attributes;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.FuseDevice;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.kernel.MountPoint;
+import io.blockring.mount.kernel.Ownership;
+import io.blockring.mount.kernel.Replies;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.zip.CRC32C;
+
+/**
+ * The probe's mount. Every name is a file of 1 GiB, which one program reads in order. One thread
+ * takes each read's bytes from a socket, computes their CRC, and gives them to the kernel.
+ *
+ * @param opened begins to send a file through the socket, and returns at once
+ */
+record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
+  private static final int READ_BYTES = 1 << 20;
+  private static final int READ_AHEAD_BYTES = 4 << 20;
+  private static final Duration VALID = Duration.ofHours(1);
+  private static final Replies REPLIES = new Replies(new Ownership(0, 0, 0b100_100_100));
+
+  void mount(Path directory) throws IOException {
+    device.mount("probe", "" + directory, REPLIES.owner(), false, false);
+    device.handshake(READ_BYTES, READ_AHEAD_BYTES, 64, false);
+    new MountPoint(directory).setReadAhead(READ_AHEAD_BYTES);
+  }
+
+  /** Returns when the directory is unmounted. */
+  void serve() throws IOException {
+    ByteBuffer bytes = FuseDevice.newAnswerBuffer(2 * READ_BYTES);
+    CRC32C crc = new CRC32C();
+    for (FuseRequest asked = device.receive(); asked != null; asked = device.receive()) {
+      long unique = asked.header().unique();
+      switch (asked) {
+        case FuseRequest.Lookup _ ->
+            device.answer(
+                unique,
+                REPLIES.entry(new Attributes.Entry(unique, attributes(unique), VALID, VALID)));
+        case FuseRequest.GetAttributes _ ->
+            device.answer(unique, REPLIES.attributes(attributes(asked.header().inode()), VALID));
+        case FuseRequest.Open _ -> {
+          opened.run();
+          device.answer(unique, Replies.opened(unique, 0));
+        }
+        case FuseRequest.Read read -> {
+          bytes.clear().limit(read.size());
+          while (bytes.hasRemaining()) {
+            socket.read(bytes);
+          }
+          crc.update(bytes.flip());
+          device.answer(unique, bytes.flip());
+        }
+        case FuseRequest.Forget _ -> {}
+        default -> device.refuse(unique, Errno.ENOSYS);
+      }
+    }
+  }
+
+  private static Attributes attributes(long inode) {
+    return new Attributes(inode, inode == 1, GIB, 0);
+  }
+}
