@@ -9,6 +9,7 @@ import random
 import subprocess
 import sys
 import tempfile
+import time
 
 MIB = 1 << 20
 here, there = sys.argv[2:4]
@@ -44,6 +45,9 @@ def a_closed_file_is_on_the_other_mount_at_once():
     for line in range(20):
         with open("log", "ab") as file:
             file.write(b"%d\n" % line)
+            if line == 19:  # The close of a busy log does not wait for the bucket.
+                file.flush()
+                os.fsync(file.fileno())
     assert seen("log").split() == [b"%d" % line for line in range(20)]
     os.truncate("file", 10)
     assert seen("file") == content(100, 4)[:10]
@@ -176,13 +180,50 @@ def tools_of_a_user_without_root_work():
     assert os.listdir(there) == []
 
 
-def of_two_writers_the_second_gets_an_error():
-    loser = os.open("file", os.O_WRONLY | os.O_CREAT)
+def the_last_of_two_writers_wins_and_all_appends_arrive():
+    for mode, expected in [("wb", b"last"), ("ab", b"lastfirstlast")]:
+        with open("file", mode, buffering=0) as last, open(f"{there}/file", mode) as first:
+            last.write(b"last")
+            first.write(b"first")
+        assert open("file", "rb").read().endswith(b"last")
+        until(lambda: seen("file") == expected)
+
+
+def until(condition):
+    """The kernel releases a handle some time after its close. The test has the deadline."""
+    while not condition():
+        time.sleep(0.05)
+
+
+def folders_sort_by_time_on_every_host():
+    names = ["step-9", "step-10", "best"]
+    for name in names:
+        os.mkdir(name)
+        save(f"{name}/model", b"x")
+        saved = time.time()
+        until(lambda: time.time() > saved + 1)
+    for host in [here, there]:
+        assert sorted(os.listdir(host), key=lambda name: os.path.getmtime(f"{host}/{name}")) == names
+
+
+def a_working_directory_follows_its_rename():
+    os.makedirs("out/deep")
+    save("out/deep/old", b"old")
+    script = "cd out/deep; mv ../../out ../../old; mkdir -p ../../out/deep; echo new > ../../out/deep/new; rm -r ./*; echo x > later"
+    subprocess.run(["sh", "-ec", script], check=True)
+    assert os.listdir(f"{there}/out/deep") == ["new"] and os.listdir(f"{there}/old/deep") == ["later"]
+
+
+def a_failed_save_protects_its_neighbours():
+    save("file", b"first")
+    save("good", b"good")
+    loser = os.open("file", os.O_WRONLY)
     os.write(loser, b"loser")
     save(f"{there}/file", b"winner")
     fails(errno.ESTALE, os.close, loser)
     fails(errno.EIO, save, "done", b"")
-    assert os.listdir(there) == ["file"] and seen("file") == b"winner"
+    fails(errno.EIO, os.unlink, "good")
+    assert sorted(os.listdir(there)) == ["file", "good"]
 
 
 os.chdir(here)

@@ -27,6 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,7 @@ final class Daemon {
   /** The largest read that the kernel sends: 256 pages. */
   private static final int MAX_READ_BYTES = 1 << 20;
 
+  private static final int LAST_LOGS_SECONDS = 5;
   private static final int PROCESSORS = HostShare.current().processors();
   private static final int BACKGROUND_READS = HostShare.scale(64, PROCESSORS);
   private static final int CHANNELS = Math.min(PROCESSORS, HostShare.scale(4, PROCESSORS));
@@ -286,6 +289,7 @@ final class Daemon {
     }
     if (writing != null) {
       writing.commits().awaitClosing("/");
+      writing.journal().publishLogs();
       writing.journal().abortUploads();
     }
     log.info("unmounted {}", mounted.target());
@@ -305,6 +309,16 @@ final class Daemon {
       log.info("stopped; files that are still open in {} get errors", mounted.target());
     } catch (IOException e) {
       log.error("{} could not be unmounted", mounted.target(), e);
+    }
+    if (writing != null) {
+      // The next mount publishes what takes longer.
+      CompletableFuture.delayedExecutor(LAST_LOGS_SECONDS, TimeUnit.SECONDS)
+          .execute(() -> Runtime.getRuntime().halt(0));
+      try {
+        writing.journal().publishLogs();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
     }
     Runtime.getRuntime().halt(0);
   }

@@ -45,10 +45,10 @@ final class JournalCommand implements Callable<Integer> {
 
   @Option(
       names = "--retry",
-      description = "Save the files now. A file that has lost a conflict replaces the winner.")
+      description = "Save the files now. None replaces a version that is newer than its failure.")
   private boolean isRetry;
 
-  @Option(names = "--discard", description = "Delete the unsaved bytes.")
+  @Option(names = "--discard", description = "Delete the unsaved bytes, and name their files.")
   private boolean isDiscard;
 
   @Option(names = "--id", paramLabel = "ID", description = "Retry or discard only this file.")
@@ -83,10 +83,36 @@ final class JournalCommand implements Callable<Integer> {
       } catch (IOException e) {
         throw new MountFailure(MountFailure.INTERNAL, e.toString(), e);
       }
+      List<Journal.Entry> before = entries;
       entries = entries(attributes);
+      if (isDiscard) {
+        printDiscarded(before, entries);
+      }
     }
     System.out.println(output == Output.json ? json(entries) : table(entries));
     return entries.isEmpty() ? 0 : NOT_EMPTY;
+  }
+
+  private void printDiscarded(List<Journal.Entry> before, List<Journal.Entry> left) {
+    for (Journal.Entry entry : before) {
+      if ((id.isEmpty() || id.equals(entry.id()))
+          && left.stream().noneMatch(one -> one.id().equals(entry.id()))) {
+        System.err.println(
+            "discarded %d bytes of %s".formatted(entry.size(), quoted(entry.path())));
+      }
+    }
+  }
+
+  /** Returns the table of a mount's unsaved files; empty if it has none, or is not writable. */
+  static String unsaved(Path mount) {
+    JournalCommand command = new JournalCommand();
+    try {
+      List<Journal.Entry> entries =
+          command.entries(Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class));
+      return entries.isEmpty() ? "" : command.table(entries);
+    } catch (MountFailure e) {
+      return "";
+    }
   }
 
   private List<Journal.Entry> entries(UserDefinedFileAttributeView attributes) throws MountFailure {

@@ -91,8 +91,7 @@ final class StagingOptions {
       StagedFiles files =
           new StagedFiles(new StagingDirectory(path), cluster, bucket, timeout, isTakeover);
       Commits commits = new Commits(files, bucket);
-      return new FileSystem.Writing(
-          bucket, files, commits, new Journal(files, commits, bucket, cluster));
+      return new FileSystem.Writing(bucket, files, commits, new Journal(files, commits, bucket));
     } catch (IOException e) {
       throw new MountFailure(
           MountFailure.CONFIG, "--staging-dir " + path + " cannot be used: " + e.getMessage(), e);

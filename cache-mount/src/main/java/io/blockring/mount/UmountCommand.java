@@ -5,6 +5,8 @@ import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -35,6 +37,11 @@ final class UmountCommand implements Callable<Integer> {
       throw new MountFailure(
           MountFailure.NOT_FOUND, "nothing of Blockring is mounted at " + target);
     }
+    // A daemon that hangs must not keep its mount from ending.
+    String unsaved =
+        CompletableFuture.supplyAsync(() -> JournalCommand.unsaved(target.point().target()))
+            .completeOnTimeout("", 5, TimeUnit.SECONDS)
+            .join();
     if (isLazy || state == MountPoint.State.STALE) {
       target.detach();
     } else {
@@ -46,6 +53,10 @@ final class UmountCommand implements Callable<Integer> {
                 source.substring(MountPoint.SOURCE_PREFIX.length()),
                 target,
                 state == MountPoint.State.STALE ? " (its process had died)" : ""));
+    if (!unsaved.isEmpty()) {
+      System.err.println(
+          "These files are not saved. They wait on this host for its next mount.\n" + unsaved);
+    }
     return 0;
   }
 

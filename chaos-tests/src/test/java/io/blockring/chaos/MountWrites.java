@@ -67,7 +67,7 @@ record MountWrites(String place, MountedDirectory mount, Round round) {
     return outcome == Outcome.ACKNOWLEDGED;
   }
 
-  /** A failed commit would stop its folder. */
+  /** A failed commit would hold the next changes back. */
   private void discardJournal() {
     try {
       mount.discardJournal();

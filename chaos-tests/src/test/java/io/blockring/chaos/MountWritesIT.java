@@ -129,6 +129,9 @@ class MountWritesIT {
         "a_rename_saves_an_open_file",
         "files_and_folders_are_renamed",
         "names_are_removed",
+        "the_last_of_two_writers_wins_and_all_appends_arrive",
+        "folders_sort_by_time_on_every_host",
+        "a_working_directory_follows_its_rename",
         "a_folder_without_a_marker_outlasts_its_last_file",
         "python_imports_a_module_that_it_has_just_written",
         "refusals_have_their_errors",
@@ -258,39 +261,34 @@ class MountWritesIT {
   @Test
   @Tag("long")
   void the_loser_of_a_conflict_keeps_its_bytes_until_a_command_retries_them() throws Exception {
-    check("of_two_writers_the_second_gets_an_error", "retried");
+    check("a_failed_save_protects_its_neighbours", "retried");
     Ended listed = journal(here.path("retried"));
     assertThat(listed.status()).isEqualTo(75);
-    assertThat(listed.output())
-        .containsPattern("(?s)conflict +5 +/models/team/retried/file.*set-aside +0 +\\S+/done");
-    await("a node knows", () -> failedCommits() == 2);
+    assertThat(listed.output()).containsPattern("(?s)conflict +5 +/models/team/retried/file");
+    await("a node knows", () -> failedCommits() == 1);
 
     assertThat(journal(here.path("retried"), "--retry").status()).isZero();
 
     assertThat(there.path("retried/file")).hasContent("loser");
-    assertThat(there.path("retried/done")).exists();
+
     await("the nodes know that it is over", () -> failedCommits() == 0);
   }
 
   @Test
   @Tag("long")
-  void a_marker_does_not_follow_a_discarded_file() throws Exception {
-    check("of_two_writers_the_second_gets_an_error", "discarded");
+  void a_discarded_file_is_named_and_holds_nothing_back() throws Exception {
+    check("a_failed_save_protects_its_neighbours", "discarded");
     Path folder = here.path("discarded");
     String id = journal(folder).output().lines().toList().get(1).split(" ")[0];
-
     assertThat(journal(folder, "--discard", "--id=" + id, "--output=json").output())
-        .contains("\"state\":\"set-aside\"", "discarded/done")
-        .doesNotContain("\"conflict\"");
-    assertThat(journal(folder, "--discard").status()).isZero();
-
-    Files.writeString(folder.resolve("next"), "next");
+        .contains("discarded 5 bytes of \"/models/team/discarded/file\"", "\"entries\":[]");
+    Files.move(folder.resolve("good"), folder.resolve("next"));
     assertThat(there.path("discarded").toFile().list()).containsExactlyInAnyOrder("file", "next");
   }
 
   @Test
   @Tag("long")
-  void commits_that_an_outage_stops_follow_in_order_also_after_a_new_mount() throws Exception {
+  void a_save_that_an_outage_stops_gets_no_marker_and_arrives_after_a_new_mount() throws Exception {
     Files.createDirectories(here.path("outage"));
     List<String> written = new CopyOnWriteArrayList<>();
     try (MountedDirectory first = mount("impatient", "--timeout=5s")) {
@@ -307,45 +305,19 @@ class MountWritesIT {
           .hasMessageContaining("Input/output error");
       assertThat(first.path("outage/shard")).hasContent("shard");
       assertThat(there.path("outage").toFile().list()).isEmpty();
+      assertThat(MountedDirectory.cachectl("umount", "" + first.path("")).output())
+          .contains("not saved", "outage/shard");
     } finally {
       stage.bucket().proxy().breakWith(request -> note(request, written));
     }
 
     try (MountedDirectory _ = mount("impatient")) {
-      await("the marker is there", () -> Files.exists(there.path("outage/done")));
+      await("the shard is there", () -> Files.exists(there.path("outage/shard")));
     } finally {
       stage.bucket().proxy().heal();
     }
     assertThat(there.path("outage/shard")).hasContent("shard");
-    assertThat(written).containsSubsequence("shard", "done").startsWith("shard");
-  }
-
-  @Test
-  @Tag("long")
-  void a_marker_neither_overtakes_a_later_shard_nor_follows_a_deleted_one() throws Exception {
-    try (MountedDirectory mount = mount("ordered", "--timeout=5s")) {
-      Path folder = mount.path("ordered");
-      await("the folder is made", () -> Files.exists(Files.createDirectories(folder)));
-      stage
-          .bucket()
-          .proxy()
-          .breakWith(
-              request ->
-                  request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
-      for (String name : List.of("latest", "shard", "latest")) {
-        assertThatThrownBy(() -> Files.writeString(folder.resolve(name), name))
-            .isInstanceOf(IOException.class);
-      }
-      assertThat(journal(folder).output())
-          .containsPattern("(?s)pending +5 +\\S+/shard.*pending +6 +\\S+/latest");
-
-      await("the shard is deleted", () -> Files.deleteIfExists(folder.resolve("shard")));
-
-      assertThat(journal(folder).output()).containsPattern("set-aside +6 +\\S+/latest");
-      assertThat(journal(folder, "--discard").status()).isZero();
-    } finally {
-      stage.bucket().proxy().heal();
-    }
+    assertThat(written).containsOnly("shard");
   }
 
   private static OriginFault note(OriginRequest request, List<String> written) {

@@ -182,9 +182,12 @@ final class Save {
       }
       copy(content, file);
       ask(name, content);
+      if (from > 0) {
+        file.force(true);
+      } // The close of a busy log does not wait for the bucket.
       isWritten = true;
     } catch (IOException e) {
-      if (isWritten && !name.equals(MARKER)) {
+      if (isWritten && !name.equals(MARKER) && from == 0) {
         failedClose = Map.entry(name, content);
       }
       throw e;

@@ -60,6 +60,10 @@ public sealed interface FuseRequest {
   record GetXattr(Header header, @Nullable String name, int size) implements FuseRequest {}
 
   record Open(Header header, int flags) implements FuseRequest {
+    public boolean isAppend() {
+      return (flags & Libc.O_APPEND) != 0;
+    }
+
     public boolean isForWriting() {
       return (flags & Libc.O_ACCMODE) != Libc.O_RDONLY;
     }
@@ -99,18 +103,27 @@ public sealed interface FuseRequest {
   sealed interface Change extends FuseRequest {}
 
   /** Creates a file and opens it. */
-  record Create(Header header, @Nullable String name, boolean isExclusive) implements Change {}
+  record Create(Header header, @Nullable String name, int flags) implements Change {
+    public boolean isExclusive() {
+      return (flags & Libc.O_EXCL) != 0;
+    }
+
+    public boolean isTruncating() {
+      return (flags & Libc.O_TRUNC) != 0;
+    }
+  }
 
   /**
    * Writes bytes.
    *
    * @param bytes lie in the channel's buffer, and last until the channel takes its next request
    */
-  record Write(Header header, long handle, long offset, ByteBuffer bytes) implements Change {
+  record Write(Header header, long handle, long offset, ByteBuffer bytes, boolean isAppend)
+      implements Change {
     /** Returns this request with bytes that outlast the channel's next request. */
     public Write copy() {
       ByteBuffer own = ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate());
-      return new Write(header, handle, offset, own.flip());
+      return new Write(header, handle, offset, own.flip(), isAppend);
     }
   }
 

@@ -22,6 +22,8 @@ final class Libc {
   static final int O_RDWR = 2;
   static final int O_ACCMODE = 3;
   static final int O_EXCL = 0x80;
+  static final int O_TRUNC = 0x200;
+  static final int O_APPEND = 0x400;
   static final int O_CLOEXEC = 0x80000;
   static final int MS_RDONLY = 1;
   static final int MS_NOSUID = 2;

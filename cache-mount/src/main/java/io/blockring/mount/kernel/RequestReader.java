@@ -115,11 +115,14 @@ final class RequestReader {
 
   private static FuseRequest change(FuseRequest.Header header, ByteBuffer body) {
     return switch (header.opcode()) {
-      case CREATE ->
-          new FuseRequest.Create(header, name(from(body, 16)), (body.getInt(0) & Libc.O_EXCL) != 0);
+      case CREATE -> new FuseRequest.Create(header, name(from(body, 16)), body.getInt(0));
       case WRITE ->
           new FuseRequest.Write(
-              header, body.getLong(0), body.getLong(8), body.slice(40, body.getInt(16)));
+              header,
+              body.getLong(0),
+              body.getLong(8),
+              body.slice(40, body.getInt(16)),
+              (body.getInt(32) & Libc.O_APPEND) != 0);
       case SETATTR ->
           new FuseRequest.SetAttributes(
               header, (body.getInt(0) & FATTR_SIZE) == 0 ? -1 : body.getLong(16));

@@ -47,6 +47,7 @@ final class Directories {
   private final Replies replies;
   private final LongSupplier nanoTime;
   private final FolderTimes times;
+  private final BucketTimes bucketTimes;
   private final Runs walks;
   private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
 
@@ -68,6 +69,7 @@ final class Directories {
     this.nanoTime = nanoTime;
     this.times =
         new FolderTimes(cluster, folders, lookups, nanoTime, settings.stateFile("mounted"));
+    this.bucketTimes = new BucketTimes(folders, lookups, nanoTime);
     this.walks = new Runs(folders, ahead, ListingsAhead.MAX_RUNNING);
   }
 
@@ -111,11 +113,17 @@ final class Directories {
    * @param scope null to leave the request unanswered rather than block
    */
   void answerAttributes(Inode inode, PendingRequest pending, @Nullable ReadScope scope)
-      throws IOException {
+      throws ErrnoException, IOException {
     FolderTimes.Shown shown =
         inode instanceof Inode.Directory directory
             ? attributes(directory, scope)
             : new FolderTimes.Shown(inode.attributes(), FILE_ATTRIBUTES_VALID);
+    if (shown != null
+        && shown.valid().isZero()
+        && inode instanceof Inode.Directory directory
+        && isWritten(directory)) {
+      shown = scope == null ? null : bucketTimes.current(directory, scope);
+    }
     if (shown != null) {
       pending.answer(replies.to(pending.request()).attributes(shown.attributes(), shown.valid()));
     }
@@ -249,17 +257,31 @@ final class Directories {
       FolderTimes.digest(digest, new Children("").of(volumes().page().entries()));
       times.read(directory, digest.getValue(), Duration.ZERO, true);
     }
+    if (isWritten(directory)) {
+      return bucketTimes.last(directory);
+    }
     return scope == null ? times.cached(directory) : times.current(directory, scope);
   }
 
   /** Moves the time of a folder whose names are about to change. */
   void moveTime(Inode.Directory directory) {
     times.change(directory);
+    bucketTimes.change();
   }
 
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {
     Inode inode = kept.present(parent, child, valid);
-    return entry(inode, inode instanceof Inode.Directory folder ? times.last(folder) : null, valid);
+    return entry(inode, inode instanceof Inode.Directory folder ? last(folder) : null, valid);
+  }
+
+  private FolderTimes.Shown last(Inode.Directory directory) {
+    return isWritten(directory) ? bucketTimes.last(directory) : times.last(directory);
+  }
+
+  /** The mount's root must answer in every outage, and has no siblings to be sorted among. */
+  private boolean isWritten(Inode.Directory directory) {
+    VolumeInfo volume = cluster.volume(directory.volume());
+    return volume != null && directory.id() != InodeTable.ROOT && folders.showsWrites(volume);
   }
 
   private static Attributes.Entry entry(

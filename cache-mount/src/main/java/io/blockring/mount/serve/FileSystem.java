@@ -77,7 +77,8 @@ public final class FileSystem {
     StagedFiles staged = writing == null ? null : writing.files();
     this.lookups = new Lookups(cluster, folders, inodes, staged, settings.freshness());
     this.writes = writing == null ? null : new FileWrites(writing, settings.owner());
-    this.names = writing == null ? null : new NameChanges(cluster, folders, lookups, writing);
+    this.names =
+        writing == null ? null : new NameChanges(cluster, folders, lookups, inodes, writing);
     this.directories =
         new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
     long largestSmall = backing == null ? SmallFiles.LARGEST_BYTES : FileCache.MIN_FILE_BYTES - 1;
@@ -179,7 +180,7 @@ public final class FileSystem {
       }
       case FuseRequest.SetAttributes asked -> {
         if (asked.size() >= 0 && inode(asked) instanceof Inode.File file) {
-          throw writes.stage(lookups.volume(file.volume()), file.key());
+          throw writes.stage(lookups.volume(file.volume()), file.key(), asked);
         }
         directories.answerAttributes(inode(asked), pending, scope());
       }
@@ -194,7 +195,7 @@ public final class FileSystem {
             scope());
       }
       case FuseRequest.Unlink asked ->
-          names.unlink(changing(asked.header().inode()), asked, scope());
+          names.unlink(changing(asked.header().inode()), asked, this::scope);
       case FuseRequest.RemoveDirectory asked ->
           names.removeDirectory(changing(asked.header().inode()), asked, scope());
       case FuseRequest.Rename asked ->
@@ -260,7 +261,7 @@ public final class FileSystem {
     if (asked.isForWriting()) {
       throw writes == null
           ? new ErrnoException(Errno.EROFS, "the mount is read-only")
-          : writes.stage(lookups.volume(file.volume()), file.key());
+          : writes.stage(lookups.volume(file.volume()), file.key(), asked);
     }
     try {
       open(file, current(lookups.volume(file.volume()), file, scope()), pending);

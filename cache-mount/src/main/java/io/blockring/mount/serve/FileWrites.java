@@ -79,7 +79,8 @@ final class FileWrites {
     }
     if (file == null) {
       writing.bucket().check(volume, key);
-      file = files.stage(volume, key, null);
+      commits.admit(asked.header().userId(), volume.name(), key, false, null);
+      file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
     try {
       open(file, true, pending, entry(file, pending), Replies.openedStaged(asked.header().id()));
@@ -92,7 +93,10 @@ final class FileWrites {
   /**
    * Stages the object of a key, and returns the error that makes the kernel find the staged file.
    */
-  ErrnoException stage(VolumeInfo volume, String key) throws ErrnoException {
+  ErrnoException stage(VolumeInfo volume, String key, FuseRequest asked) throws ErrnoException {
+    if (!(asked instanceof FuseRequest.Open open && open.isAppend())) {
+      commits.admit(asked.header().userId(), volume.name(), key, false, null);
+    }
     writing.bucket().check(volume, key);
     OpenObject current = files.current(volume, key);
     if (current != null) {
@@ -104,7 +108,7 @@ final class FileWrites {
   private void open(StagedFile file, boolean mayWrite, PendingRequest pending, ByteBuffer... reply)
       throws ErrnoException, IOException {
     FuseRequest.Header header = pending.request().header();
-    files.open(file, header.id(), mayWrite);
+    files.open(file, header.id(), mayWrite, header.userId());
     if (mayWrite) {
       noteWriter(file, header.id(), header.processId());
     }
@@ -139,7 +143,7 @@ final class FileWrites {
         }
       }
       case FuseRequest.Write asked -> {
-        if (files.write(file, asked.offset(), asked.bytes(), mayBlock)) {
+        if (files.write(file, asked.offset(), asked.bytes(), asked.isAppend(), mayBlock)) {
           // The kernel itself writes the pages of a memory map.
           if (asked.header().processId() != 0) {
             noteWriter(file, asked.handle(), asked.header().processId());
@@ -178,7 +182,7 @@ final class FileWrites {
         if (file.isWritableBy(asked.handle())
             && file.isWrittenBy(process(thread))
             && !isRedirection(file, thread)) {
-          commits.commit(file);
+          commits.close(file);
         }
       }
       case FuseRequest.Sync _ -> commits.commit(file);

@@ -15,12 +15,13 @@ import io.blockring.mount.staging.Commits.Move;
 import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Inode;
+import io.blockring.mount.tree.InodeTable;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,14 +40,21 @@ final class NameChanges {
   private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
+  private final InodeTable inodes;
   private final StagedFiles files;
   private final Commits commits;
   private final Bucket bucket;
 
-  NameChanges(Namespace cluster, Folders folders, Lookups lookups, FileSystem.Writing writing) {
+  NameChanges(
+      Namespace cluster,
+      Folders folders,
+      Lookups lookups,
+      InodeTable inodes,
+      FileSystem.Writing writing) {
     this.cluster = cluster;
     this.folders = folders;
     this.lookups = lookups;
+    this.inodes = inodes;
     this.files = writing.files();
     this.commits = writing.commits();
     this.bucket = writing.bucket();
@@ -81,23 +89,25 @@ final class NameChanges {
     }
   }
 
-  void unlink(Inode.Directory parent, FuseRequest.Unlink asked, ReadScope scope)
+  void unlink(Inode.Directory parent, FuseRequest.Unlink asked, Supplier<ReadScope> scope)
       throws ErrnoException {
     String key = key(parent, asked.name());
     VolumeInfo volume = lookups.volume(parent.volume());
+    commits.admit(asked.header().userId(), volume.name(), key, true, null);
     StagedFile staged = files.named(volume.name(), key);
     OpenObject object = staged == null ? files.current(volume, key) : null;
     if (staged == null && object == null) {
       requireResent(asked, key);
       return;
     }
-    keepFolder(volume, parent.prefix(), key, scope);
+    keepFolder(volume, parent.prefix(), key, scope.get());
     if (staged != null) {
       commits.delete(staged);
     } else if (object != null && !bucket.delete(volume, key, object.etag())) {
       // The kernel tries once more, and then this mount knows the new object.
       throw new ErrnoException(Errno.ESTALE, key + " was replaced");
     }
+    commits.endFailures(asked.header().userId(), volume.name(), key);
   }
 
   void removeDirectory(Inode.Directory parent, FuseRequest.RemoveDirectory asked, ReadScope scope)
@@ -167,6 +177,10 @@ final class NameChanges {
     VolumeInfo volume = lookups.volume(parent.volume());
     bucket.check(volume, to);
     bucket.check(volume, from);
+    boolean isReplacing =
+        files.named(volume.name(), to) != null || files.current(volume, to) != null;
+    commits.admit(
+        asked.header().userId(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
     OpenObject object = file == null ? files.current(volume, from) : null;
     if (!parent.prefix().equals(newParent.prefix())) {
@@ -176,12 +190,13 @@ final class NameChanges {
     if (object != null) {
       file = files.unnamed(volume, from, object.etag(), object.size());
     }
-    String newFolder = "/" + volume.name() + "/" + newParent.prefix();
+
     try {
       if (file != null) {
-        renameFile(volume, file, to, newFolder, asked);
+        renameFile(volume, file, to, asked);
       } else {
-        renameFolder(volume, from + "/", to + "/", newFolder, asked, scope);
+        renameFolder(volume, from + "/", to + "/", asked, scope);
+        inodes.rename(volume.name(), from + "/", to + "/");
       }
     } finally {
       files.endRename(asked.header().id());
@@ -193,8 +208,7 @@ final class NameChanges {
     return asked.header().isResent() && files.hasBegunRename(asked.header().id());
   }
 
-  private void renameFile(
-      VolumeInfo volume, StagedFile file, String to, String newFolder, FuseRequest.Rename asked)
+  private void renameFile(VolumeInfo volume, StagedFile file, String to, FuseRequest.Rename asked)
       throws ErrnoException {
     StagedFile replaced = files.named(volume.name(), to);
     OpenObject object = replaced == null ? files.current(volume, to) : null;
@@ -203,21 +217,17 @@ final class NameChanges {
     }
     files.beginRename(asked.header().id());
     commits.move(
-        List.of(new Move(file, to, object == null ? "" : object.etag())),
-        newFolder::equals,
+        List.of(new Move(file, to, object == null ? "" : object.etag(), asked.mayReplace())),
         replaced);
+    commits.endFailures(asked.header().userId(), volume.name(), to);
   }
 
   private void renameFolder(
-      VolumeInfo volume,
-      String from,
-      String to,
-      String newFolder,
-      FuseRequest.Rename asked,
-      ReadScope scope)
+      VolumeInfo volume, String from, String to, FuseRequest.Rename asked, ReadScope scope)
       throws ErrnoException {
     String oldFolder = "/" + volume.name() + "/" + from;
     commits.awaitClosing(oldFolder);
+    commits.failed().checkBelow(oldFolder);
     // A file that is saved during the listing must be in one of the two.
     Map<String, StagedFile> moved = new HashMap<>(files.below(volume.name(), from));
     List<ListPage.Entry> objects = allObjects(volume, from, scope);
@@ -234,8 +244,7 @@ final class NameChanges {
       throw new ErrnoException(
           Errno.EXDEV, from + " has more than " + MAX_MOVED_OBJECTS + " objects");
     }
-    Predicate<String> gate = folder -> folder.equals(newFolder) || folder.startsWith(oldFolder);
-    commits.requireNoFailure(gate, _ -> false);
+
     for (ListPage.Entry object : objects) {
       if (!moved.containsKey(object.name())) {
         moved.put(
@@ -247,10 +256,10 @@ final class NameChanges {
     List<Move> moves = new ArrayList<>();
     for (Map.Entry<String, StagedFile> one : moved.entrySet()) {
       String key = requireLength(to + one.getKey().substring(from.length()));
-      moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, "")));
+      moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, ""), false));
     }
     files.beginRename(asked.header().id());
-    commits.move(moves, gate, null);
+    commits.move(moves, null);
   }
 
   /** Returns the objects at any depth below a prefix, or more than a rename moves. */

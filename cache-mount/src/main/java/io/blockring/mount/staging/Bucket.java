@@ -69,6 +69,11 @@ public final class Bucket {
         send(change(Change.Kind.DELETE, volume.id().toString(), key).setExpectedEtag(etag)));
   }
 
+  /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */
+  WriteReply lookUp(String volumeId, String key) throws ErrnoException {
+    return send(change(Change.Kind.DELETE, volumeId, key));
+  }
+
   static Change.Builder change(Change.Kind kind, String volumeId, String key) {
     return Change.newBuilder().setKind(kind).setVolumeId(volumeId).setKey(key);
   }
@@ -84,16 +89,16 @@ public final class Bucket {
   /**
    * Returns a reply with the status DONE, CONFLICT or UPLOAD_LOST.
    *
-   * @param file has the change's bytes from this offset on; null for a change without bytes
+   * @param bytes has the change's bytes from this offset on; null for a change without bytes
    * @param mayRepeat is asked after each attempt that may or may not have happened
    * @throws ErrnoException EIO if a later attempt may succeed
    */
   WriteReply send(
-      Change.Builder change, @Nullable StagedFile file, long offset, BooleanSupplier mayRepeat)
+      Change.Builder change, @Nullable Source bytes, long offset, BooleanSupplier mayRepeat)
       throws ErrnoException {
     Retry retry = null;
     while (true) {
-      WriteReply reply = attempt(change.build(), (at, target) -> read(file, offset + at, target));
+      WriteReply reply = attempt(change.build(), (at, target) -> read(bytes, offset + at, target));
       int errno =
           switch (reply.getStatus()) {
             case DONE, CONFLICT, UPLOAD_LOST -> 0;
@@ -119,22 +124,24 @@ public final class Bucket {
       return nodes.send(
           change, bytes, deadline.compareTo(LONGEST_CALL) < 0 ? deadline : LONGEST_CALL);
     } catch (IOException e) {
-      throw new ErrnoException(Errno.EIO, String.valueOf(e.getMessage()));
+      throw e.getCause() instanceof ErrnoException ofBytes
+          ? ofBytes
+          : new ErrnoException(Errno.EIO, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ErrnoException(Errno.EIO, change.getKey() + ": interrupted");
     }
   }
 
-  private static void read(@Nullable StagedFile file, long offset, ByteBuffer target)
+  private static void read(@Nullable Source bytes, long offset, ByteBuffer target)
       throws IOException {
     try {
-      Objects.requireNonNull(file).read(offset, target);
+      Objects.requireNonNull(bytes).read(offset, target);
     } catch (ErrnoException e) {
       throw new IOException(e.getMessage(), e);
     }
     if (target.hasRemaining()) {
-      throw new IOException("the staged bytes of " + file + " end too early");
+      throw new IOException("the staged bytes end too early");
     }
   }
 }

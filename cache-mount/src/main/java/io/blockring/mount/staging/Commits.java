@@ -1,23 +1,24 @@
 package io.blockring.mount.staging;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,15 +27,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Makes the bucket agree with staged files: commits, deletions and renames. Each returns only after
- * the bucket's answer. A commit that fails leaves its file in a state of the {@link Journal}, and
- * the later commits of that folder fail behind it. Safe for many threads.
+ * the bucket's answer. A commit that fails leaves its file in a state of the {@link Journal}. Safe
+ * for many threads.
  */
 public final class Commits {
   private static final Logger log = LoggerFactory.getLogger(Commits.class);
   private static final int CONCURRENT_MOVES = 16;
 
-  /** A lost upload and a lost answer each cost one more round. */
-  private static final int MAX_ROUNDS = 4;
+  /** A log is busy after so many appends of this mount in a row, with short times between them. */
+  private static final int BUSY_APPENDS = 3;
+
+  private static final Duration BUSY_WITHIN = Duration.ofSeconds(10);
+  private static final int MAX_BUSY_LOGS = 10_000;
 
   /** A folder's rename moves larger files first, because a "done" marker is small. */
   private static final long SMALL_BYTES = 64 << 10;
@@ -43,12 +47,22 @@ public final class Commits {
    * One file of a rename.
    *
    * @param expectedEtag what the new key has now; empty when it has no object
+   * @param mayReplace whether an object that comes meanwhile gives way too
    */
-  public record Move(StagedFile file, String key, String expectedEtag) {}
+  public record Move(StagedFile file, String key, String expectedEtag, boolean mayReplace) {}
 
   private final StagedFiles files;
   private final Bucket bucket;
-  private final Set<StagedFile> failed = ConcurrentHashMap.newKeySet();
+  private final ObjectWrites objects;
+  private final FailedSaves failed;
+
+  /** How many appends in a row have led to each object, by its path and ETag. */
+  private final Cache<String, Integer> appends =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_BUSY_LOGS)
+          .expireAfterWrite(BUSY_WITHIN)
+          .executor(Runnable::run)
+          .build();
 
   /** The commits that no program waits for, because a memory map has outlived its descriptor. */
   private final Map<Closing, CompletableFuture<Boolean>> closing = new ConcurrentHashMap<>();
@@ -58,12 +72,78 @@ public final class Commits {
   public Commits(StagedFiles files, Bucket bucket) {
     this.files = files;
     this.bucket = bucket;
+    this.objects = new ObjectWrites(files, bucket);
+    this.failed = new FailedSaves(files::scope);
     files.all().stream().filter(file -> file.state.isFailed()).forEach(failed::add);
   }
 
-  /** Returns the files whose commits have failed, the oldest failure first. */
-  List<StagedFile> failed() {
-    return failed.stream().sorted(Comparator.comparingLong(file -> file.failedAt)).toList();
+  public FailedSaves failed() {
+    return failed;
+  }
+
+  /** Does what {@link FailedSaves#check} does, when the commits that may still fail have ended. */
+  public void admit(
+      int user, String volume, String key, boolean isRemoval, @Nullable StagedFile renamed)
+      throws ErrnoException {
+    awaitClosing(FailedSaves.near(volume, key, isRemoval));
+    failed.check(user, volume, key, isRemoval, renamed);
+  }
+
+  /** Like {@link #commit}, but the bytes of a busy log only have to reach the staging disk. */
+  public void close(StagedFile file) throws ErrnoException {
+    file.lock.acquireUninterruptibly();
+    try {
+      if (file.isUnsavedLog() && file.changes.isAppend() && appendsBefore(file) >= BUSY_APPENDS) {
+        file.sync();
+        if (file.journaledSize < 0) {
+          file.moveToEndOfJournal();
+          file.save();
+        }
+        file.journaledSize = file.size;
+        return;
+      }
+    } finally {
+      file.lock.release();
+    }
+    commit(file);
+  }
+
+  private int appendsBefore(StagedFile file) {
+    return Objects.requireNonNullElse(appends.getIfPresent(file + file.baseEtag), 0);
+  }
+
+  /** Commits what a log has now, unless its lock is taken. Its writers go on meanwhile. */
+  void publish(StagedFile file) {
+    long end;
+    synchronized (file.growth) {
+      if (!file.lock.tryAcquire()) {
+        return;
+      }
+      file.isPublishing = file.isUnsavedLog();
+      end = file.size;
+    }
+    try {
+      if (file.isPublishing) {
+        file.changedNanos = System.nanoTime();
+        String etag = store(file, end, false);
+        synchronized (file.growth) {
+          file.isPublishing = false;
+          file.committed(etag, end);
+        }
+      }
+    } catch (ErrnoException e) {
+      synchronized (file.growth) {
+        file.isPublishing = false;
+      }
+      log.warn("the log {} is not published: {}", file, e.getMessage());
+      if (file.journaledSize >= 0) {
+        enterJournal(file, stateAfter(e), e);
+      }
+    } finally {
+      file.isPublishing = false;
+      files.settle(file);
+      file.lock.release();
+    }
   }
 
   /**
@@ -85,7 +165,7 @@ public final class Commits {
   }
 
   /**
-   * @param isRetry whether nobody has asked for this commit, so that only a pending file gets it
+   * @param isRetry whether the journal asks. It replaces no object that it does not know
    */
   void commitLocked(StagedFile file, boolean isRetry) throws ErrnoException {
     if (file.isDeleted && file.writeErrno == Errno.ESTALE) {
@@ -94,63 +174,38 @@ public final class Commits {
     if (file.isDeleted || (file.state == State.SAVED && file.writeErrno == 0)) {
       return;
     }
-    if (file.writeErrno != 0) {
-      throw fail(file, State.LOST, new ErrnoException(file.writeErrno, "a write to it has failed"));
-    }
-    synchronized (failed) {
-      if (isRetry && file.state != State.PENDING) {
-        return;
-      }
-      StagedFile earlier = earlierFailure(file);
-      if (earlier != null) {
-        State state = earlier.state == State.PENDING ? State.PENDING : State.SET_ASIDE;
-        throw fail(file, file.state == State.CONFLICT ? State.CONFLICT : state, behind(earlier));
-      }
-    }
+    boolean isAppend = file.changes.isAppend() && file.writeErrno == 0;
     try {
-      saved(file, file.key, store(file, file.key, file.baseEtag));
+      if (file.writeErrno != 0) {
+        throw new ErrnoException(file.writeErrno, "a write to it has failed");
+      }
+      saved(file, store(file, file.size, isRetry));
       file.saveIfPossible();
     } catch (ErrnoException e) {
-      State state =
-          switch (e.errno()) {
-            case Errno.EIO, Errno.ENOSPC -> State.PENDING;
-            case Errno.ESTALE -> State.CONFLICT;
-            default -> State.SET_ASIDE;
-          };
-      throw fail(file, state, e);
+      State state = file.writeErrno != 0 ? State.LOST : stateAfter(e);
+      // The name has been saved, though by somebody else.
+      boolean isOutdone =
+          state == State.CONFLICT
+              && (file.changes.isExclusive() || file.changes.mayReplace(file.size));
+      file.holdsBack = !isOutdone && (file.holdsBack || !(isRetry || isAppend));
+      enterJournal(file, state, e);
+      throw new ErrnoException(e.errno(), file + " is not saved: " + e.getMessage());
+    }
+    if (!isAppend) {
+      endFailures(file.user, file.volume, file.key);
     }
   }
 
-  private @Nullable StagedFile earlierFailure(StagedFile file) {
-    return failed.stream()
-        .filter(
-            other ->
-                !other.equals(file)
-                    && other.folder().equals(file.folder())
-                    && !isLost(other, file.volume, file.key))
-        .filter(other -> !file.state.isFailed() || other.failedAt < file.failedAt)
-        // One that is set aside decides, because it does not go away by itself.
-        .min(
-            Comparator.comparing((StagedFile other) -> other.state == State.PENDING)
-                .thenComparingLong(other -> other.failedAt))
-        .orElse(null);
+  private static State stateAfter(ErrnoException failure) {
+    return switch (failure.errno()) {
+      case Errno.EIO, Errno.ENOSPC -> State.PENDING;
+      case Errno.ESTALE -> State.CONFLICT;
+      default -> State.SET_ASIDE;
+    };
   }
 
-  /** Whether an entry is that of a lost file of this key. A new file of the key ends the entry. */
-  private static boolean isLost(StagedFile entry, String volume, String key) {
-    return entry.state == State.LOST
-        && entry.handles.isEmpty()
-        && entry.volume.equals(volume)
-        && entry.key.equals(key);
-  }
-
-  private static ErrnoException behind(StagedFile earlier) {
-    return new ErrnoException(Errno.EIO, "it follows " + earlier + ", which is not saved");
-  }
-
-  /** Puts a file into the journal, and returns the error for its writer. */
-  private ErrnoException fail(StagedFile file, State state, ErrnoException cause) {
-    abandonUpload(file);
+  private void enterJournal(StagedFile file, State state, ErrnoException cause) {
+    file.abandonUpload();
     if (!file.state.isFailed()) {
       file.moveToEndOfJournal();
     }
@@ -169,82 +224,55 @@ public final class Commits {
       log.warn("{} may not survive a power loss: {}", file, e.getMessage());
     }
     file.saveIfPossible();
-    return new ErrnoException(cause.errno(), file + " is not saved: " + cause.getMessage());
   }
 
-  private void saved(StagedFile file, String key, String etag) {
-    for (StagedFile lost : failed) {
-      if (isLost(lost, file.volume, key) && lost.lock.tryAcquire()) {
-        discard(lost);
-        lost.lock.release();
-      }
-    }
-    file.baseEtag = etag;
-    file.base = null;
-    file.state = State.SAVED;
-    file.isSynced = false;
+  private void saved(StagedFile file, String etag) {
+    file.committed(etag, file.size);
     failed.remove(file);
   }
 
   /**
-   * Stores a file's content under a key, and returns the object's ETag.
-   *
-   * @throws ErrnoException ESTALE when the key does not have the expected object
+   * Ends the failed saves of a key that a user has saved or removed. Other users keep their bytes.
    */
-  private String store(StagedFile file, String key, String expectedEtag) throws ErrnoException {
-    String expected = expectedEtag;
-    for (int round = 1; ; round++) {
-      WriteReply reply = send(file, key, expected);
-      if (Bucket.isDone(reply)) {
-        return reply.getEtag();
+  public void endFailures(int user, String volume, String key) {
+    for (StagedFile old : failed.of(volume, key)) {
+      old.holdsBack = false;
+      old.saveIfPossible();
+      if (old.user == user && old.handles.isEmpty() && old.lock.tryAcquire()) {
+        discard(old);
+        old.lock.release();
       }
-      // An earlier commit of this file has succeeded, and its answer was lost.
-      boolean isOwn = file.hasWritten(reply.getWriteId());
-      if (reply.getStatus() == WriteReply.Status.CONFLICT && !isOwn) {
-        throw new ErrnoException(Errno.ESTALE, reply.getMessage());
-      }
-      if (round == MAX_ROUNDS) {
-        throw new ErrnoException(
-            Errno.EIO, "the bucket has lost " + round + " uploads: " + reply.getMessage());
-      }
-      expected = isOwn ? reply.getEtag() : expected;
     }
   }
 
-  private WriteReply send(StagedFile file, String key, String expected) throws ErrnoException {
-    // An earlier daemon may have deleted the base, in the rename that is resent now.
-    boolean isCopy =
-        file.state == State.SAVED && file.size > 0 && !(file.isInherited && file.hasBytes);
-    try {
-      if (!isCopy && file.size <= Upload.PART_BYTES) {
-        abandonUpload(file);
-        Change.Builder put = Bucket.change(Change.Kind.PUT, file.volumeId, key);
-        put.setWriteId(file.newWriteId()).setExpectedEtag(expected).setLength(file.size);
-        return bucket.send(put, file, 0, () -> true);
-      }
-      Upload upload = file.upload;
-      if (upload == null || !upload.canComplete(key)) {
-        abandonUpload(file);
-        upload = new Upload(bucket, file, key, isCopy);
-        file.upload = upload;
-      }
-      return upload.complete(expected);
-    } finally {
-      abandonUpload(file);
+  /** Stores a file's bytes up to an offset under its key, and returns the object's ETag. */
+  private String store(StagedFile file, long end, boolean isRetry) throws ErrnoException {
+    if (file.changes.isAppend()) {
+      int before = appendsBefore(file);
+      String etag = objects.append(file, end).getEtag();
+      appends.put(file + etag, Math.min(BUSY_APPENDS, before + 1));
+      return etag;
     }
+    if (isRetry) {
+      return etagOf(objects.store(file, end, file.key, file.etagAtFailure, false));
+    }
+    file.etagAtFailure = file.baseEtag;
+    WriteReply reply =
+        objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end));
+    file.etagAtFailure = reply.getEtag();
+    return etagOf(reply);
   }
 
-  private static void abandonUpload(StagedFile file) {
-    Upload upload = file.upload;
-    file.upload = null;
-    if (upload != null) {
-      upload.abandon();
+  private static String etagOf(WriteReply reply) throws ErrnoException {
+    if (!Bucket.isDone(reply)) {
+      throw new ErrnoException(Errno.ESTALE, reply.getMessage());
     }
+    return reply.getEtag();
   }
 
   /** Notes that a handle is about to be released. Does not block. */
   public void announceRelease(StagedFile file, long handle) {
-    if (file.state == State.CHANGED) {
+    if (file.state == State.CHANGED && !file.changes.isLog()) {
       closing.putIfAbsent(new Closing(file, handle), new CompletableFuture<>());
     }
   }
@@ -267,7 +295,8 @@ public final class Commits {
     try {
       file.handles.remove(handle);
       boolean hasNewGap = file.writeErrno != 0 && file.state != State.LOST && !file.isDeleted;
-      if (!file.hasWriters() && (file.state == State.CHANGED || hasNewGap)) {
+      boolean isJournaled = file.changes.isAppend() && file.journaledSize == file.size;
+      if (!file.hasWriters() && ((file.state == State.CHANGED && !isJournaled) || hasNewGap)) {
         file.saveIfPossible();
         commitLocked(file, false);
       }
@@ -279,24 +308,10 @@ public final class Commits {
     }
   }
 
-  /**
-   * Gives a file's unsaved bytes up. Its open handles go on without a name. The pending files
-   * behind it are set aside, because one of them may say that it was saved.
-   */
+  /** Gives a file's unsaved bytes up. Its open handles go on without a name. */
   void discard(StagedFile file) {
-    abandonUpload(file);
-    synchronized (failed) {
-      for (StagedFile later : file.state.isFailed() ? failed() : List.<StagedFile>of()) {
-        if (later.state == State.PENDING
-            && later.failedAt > file.failedAt
-            && later.folder().equals(file.folder())) {
-          later.failure = "it follows " + file + ", which was discarded";
-          later.state = State.SET_ASIDE;
-          later.saveIfPossible();
-        }
-      }
-      failed.remove(file);
-    }
+    file.abandonUpload();
+    failed.remove(file);
     file.isDeleted = true;
     file.state = State.SAVED;
     files.settle(file);
@@ -348,12 +363,10 @@ public final class Commits {
    * Renames files: stores all of them under their new keys, and then deletes the old ones. After a
    * failure every file still has its old key, its new one, or both.
    *
-   * @param gate the rename fails while a folder that this accepts has a failed commit
    * @param replaced the staged file that has the new key now, if any
    */
-  public void move(List<Move> moves, Predicate<String> gate, @Nullable StagedFile replaced)
-      throws ErrnoException {
-    moves.forEach(move -> awaitClosing(StagedFile.folder(move.file.volume, move.key)));
+  public void move(List<Move> moves, @Nullable StagedFile replaced) throws ErrnoException {
+
     List<StagedFile> locked =
         Stream.concat(moves.stream().map(Move::file), Stream.ofNullable(replaced))
             .sorted(Comparator.comparingLong(StagedFile::id))
@@ -363,28 +376,13 @@ public final class Commits {
       for (StagedFile file : locked) {
         requireCurrent(file);
       }
-      Move first = moves.getFirst();
-      requireNoFailure(
-          gate,
-          entry ->
-              moves.size() == 1
-                  && (locked.contains(entry) || isLost(entry, first.file.volume, first.key)));
+
       moveLocked(moves, replaced);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ErrnoException(Errno.EIO, "the rename was interrupted");
     } finally {
       locked.forEach(file -> file.lock.release());
-    }
-  }
-
-  /** Refuses a change of names while one of the gate's folders has a failed commit. */
-  public void requireNoFailure(Predicate<String> gate, Predicate<StagedFile> isExempt)
-      throws ErrnoException {
-    for (StagedFile file : failed()) {
-      if (!isExempt.test(file) && gate.test(file.folder())) {
-        throw behind(file);
-      }
     }
   }
 
@@ -407,7 +405,7 @@ public final class Commits {
           CONCURRENT_MOVES, wave, move -> unlessFailed(hasFailed, () -> deleteObject(move.file)));
     }
     for (Move move : moves) {
-      saved(move.file, move.key, Objects.requireNonNull(etags.get(move)));
+      saved(move.file, Objects.requireNonNull(etags.get(move)));
       files.rekey(move.file, move.key);
       files.settle(move.file);
     }
@@ -428,7 +426,11 @@ public final class Commits {
       throw new ErrnoException(
           move.file.writeErrno, move.file + " is not saved, because a write to it has failed");
     }
-    return store(move.file, move.key, replaced == null ? move.expectedEtag : replaced.baseEtag);
+    if (move.file.changes.isAppend() && !move.file.baseEtag.isEmpty()) {
+      commitLocked(move.file, false); // The appends of other hosts move too.
+    }
+    String expected = replaced == null ? move.expectedEtag : replaced.baseEtag;
+    return etagOf(objects.store(move.file, move.file.size, move.key, expected, move.mayReplace));
   }
 
   private interface Step {

@@ -2,9 +2,6 @@ package io.blockring.mount.staging;
 
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.Namespace;
-import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
@@ -16,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after what commits leave behind. It tries pending commits again, in the order of each
- * folder. It carries out the commands for those that are set aside. It aborts the uploads that were
- * given up, and drops the files that nobody needs. Safe for many threads.
+ * Looks after what commits leave behind. It tries pending commits again, and publishes logs. It
+ * carries out the commands for those that are set aside. It aborts the uploads that were given up,
+ * and drops the files that nobody needs. Safe for many threads.
  */
 public final class Journal {
   private static final Logger log = LoggerFactory.getLogger(Journal.class);
@@ -36,6 +32,8 @@ public final class Journal {
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final int CONCURRENT = 8;
+  private static final Duration BUSY_LOG_DELAY = Duration.ofSeconds(5);
+  private static final Duration OPEN_LOG_DELAY = Duration.ofSeconds(30);
 
   /** The bucket may still begin an upload this long after the request has failed. */
   private static final Duration LATE_BEGIN = Duration.ofSeconds(10);
@@ -68,13 +66,11 @@ public final class Journal {
   private final StagedFiles files;
   private final Commits commits;
   private final Bucket bucket;
-  private final Namespace cluster;
 
-  public Journal(StagedFiles files, Commits commits, Bucket bucket, Namespace cluster) {
+  public Journal(StagedFiles files, Commits commits, Bucket bucket) {
     this.files = files;
     this.commits = commits;
     this.bucket = bucket;
-    this.cluster = cluster;
   }
 
   /** Starts the work in the background. It ends with the process. */
@@ -82,6 +78,7 @@ public final class Journal {
     PeriodicTask.onVirtualThread("journal", PAUSE, this::retryPending).start();
     PeriodicTask.onVirtualThread("open-uploads", PAUSE, () -> abortUploads(Journal::isSettled))
         .start();
+    PeriodicTask.onVirtualThread("logs", PAUSE, () -> publishLogs(Journal::isDue)).start();
     PeriodicTask.onVirtualThread("unused-files", PAUSE, this::dropUnused).start();
   }
 
@@ -101,14 +98,14 @@ public final class Journal {
   }
 
   private List<StagedFile> below(String folder, String id) {
-    return commits.failed().stream()
+    return commits.failed().all().stream()
         .filter(file -> file.folder().startsWith(folder) && (id.isEmpty() || file.name.equals(id)))
         .toList();
   }
 
   /** Adds the present entries to a report. */
   public void describe(MountReport.Builder report) {
-    List<StagedFile> failed = commits.failed();
+    List<StagedFile> failed = commits.failed().all();
     long pending = failed.stream().filter(file -> file.state == State.PENDING).count();
     report.setPendingCommits(pending).setSetAsideCommits(failed.size() - pending);
     if (!failed.isEmpty()) {
@@ -118,10 +115,23 @@ public final class Journal {
   }
 
   void retryPending() throws InterruptedException {
-    Map<String, List<StagedFile>> byFolder =
-        commits.failed().stream().collect(Collectors.groupingBy(StagedFile::folder));
-    BoundedThreads.forEach(
-        CONCURRENT, byFolder.values(), folder -> folder.forEach(this::retryIfPending));
+    BoundedThreads.forEach(CONCURRENT, commits.failed().all(), this::retryIfPending);
+  }
+
+  /** Commits all logs now, because the mount ends. */
+  public void publishLogs() throws InterruptedException {
+    publishLogs(_ -> true);
+  }
+
+  private void publishLogs(Predicate<StagedFile> isDue) throws InterruptedException {
+    List<StagedFile> due =
+        files.all().stream().filter(isDue.and(StagedFile::isUnsavedLog)).toList();
+    BoundedThreads.forEach(CONCURRENT, due, commits::publish);
+  }
+
+  private static boolean isDue(StagedFile log) {
+    Duration delay = log.journaledSize >= 0 || !log.hasWriters() ? BUSY_LOG_DELAY : OPEN_LOG_DELAY;
+    return System.nanoTime() - log.changedNanos >= delay.toNanos();
   }
 
   private void retryIfPending(StagedFile file) {
@@ -130,8 +140,9 @@ public final class Journal {
     }
     try {
       // A file that a program is writing anew waits for that program's next commit.
-      if (file.state == State.PENDING && (file.isSynced || !file.hasWriters())) {
-        commitAndSettle(file, true);
+      if (file.state == State.PENDING
+          && (file.isSynced || !file.hasWriters() || file.changes.isAppend())) {
+        commitAndSettle(file);
         log.info("{} is {} now", file, file.state);
       }
     } catch (ErrnoException e) {
@@ -141,9 +152,9 @@ public final class Journal {
     }
   }
 
-  private void commitAndSettle(StagedFile file, boolean isRetry) throws ErrnoException {
+  private void commitAndSettle(StagedFile file) throws ErrnoException {
     try {
-      commits.commitLocked(file, isRetry);
+      commits.commitLocked(file, true);
     } finally {
       if (file.state != State.PENDING) {
         files.settle(file);
@@ -152,7 +163,7 @@ public final class Journal {
   }
 
   /**
-   * Commits the entries below a folder now. One that has lost a conflict replaces the winner.
+   * Commits the entries below a folder now. None replaces an object that is newer than its failure.
    *
    * @param id names one entry; empty for all
    * @throws ErrnoException the first failure; ENOENT when no entry has the id
@@ -161,21 +172,19 @@ public final class Journal {
     for (StagedFile file : chosen(folder, id)) {
       file.lock.acquireUninterruptibly();
       try {
-        VolumeInfo volume = cluster.volume(file.volume);
-        if (file.state == State.CONFLICT && volume != null) {
-          OpenObject winner = files.current(volume, file.key);
-          file.baseEtag = winner == null ? "" : winner.etag();
+
+        if (file.state.isFailed()) {
+          commitAndSettle(file);
         }
-        commitAndSettle(file, false);
       } finally {
         file.lock.release();
       }
     }
   }
 
-  /** Like {@link #retry}, but gives the bytes up. Entries that waited behind them are set aside. */
+  /** Like {@link #retry}, but gives the bytes up. */
   public void discard(String folder, String id) throws ErrnoException {
-    for (StagedFile file : chosen(folder, id).reversed()) {
+    for (StagedFile file : chosen(folder, id)) {
       file.lock.acquireUninterruptibly();
       try {
         if (file.state.isFailed()) {

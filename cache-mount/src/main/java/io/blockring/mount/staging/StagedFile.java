@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A file that programs may change. It began as its <i>base</i>, which is the key's object or its
- * absence, and that is the condition of its commit. It gets bytes on the local disk at its first
- * change.
+ * absence. Its {@link Changes} say what its commit does if the key has another object by then. It
+ * gets bytes on the local disk at its first change.
  *
  * <p>Whoever changes or commits the file holds its {@link #lock}, so a commit sees bytes that stand
  * still. Readers and uploads of early parts do without. The monitor guards only the saved state.
@@ -54,7 +54,7 @@ public final class StagedFile {
     SET_ASIDE,
     /** Like SET_ASIDE, because another writer has won. */
     CONFLICT,
-    /** A write has failed, so the file cannot be saved. The entry only stops its folder. */
+    /** A write has failed, so the file cannot be saved. */
     LOST;
 
     boolean isFailed() {
@@ -70,7 +70,11 @@ public final class StagedFile {
   final String name;
   final String volume;
   final String volumeId;
+  final Changes changes;
   final Semaphore lock = new Semaphore(1, true);
+
+  /** A log may grow under this monitor, without the lock, while it {@link #isPublishing}. */
+  final Object growth = new Object();
 
   /** Each open handle, and whether it may write. */
   final Map<Long, Boolean> handles = new ConcurrentHashMap<>();
@@ -109,7 +113,24 @@ public final class StagedFile {
   /** Whether the bytes of a failed commit are on the disk, and unchanged since. */
   volatile boolean isSynced;
 
+  /** The uid that has opened this file for writing last. */
+  volatile int user;
+
+  /** Whether this is a failed save that protects its neighbours: see {@link FailedSaves}. */
+  volatile boolean holdsBack;
+
+  /** The ETag that the key had when a program's commit failed, as far as this mount knows. */
+  volatile String etagAtFailure = "";
+
   // The other fields end with this daemon.
+  volatile boolean isPublishing;
+
+  /** The size at the last close of a busy log that has not waited for the bucket; else -1. */
+  volatile long journaledSize = -1;
+
+  /** When the oldest unsaved bytes were written, or last failed to be published. */
+  volatile long changedNanos = System.nanoTime();
+
   volatile long usedNanos = System.nanoTime();
 
   /** When a request that begins an upload last ended, or else when this daemon met the file. */
@@ -137,6 +158,7 @@ public final class StagedFile {
     this.key = key;
     this.baseEtag = etag;
     this.size = size;
+    this.changes = new Changes(size);
     this.isInherited = false;
   }
 
@@ -157,6 +179,11 @@ public final class StagedFile {
     this.writeErrno = Integer.parseInt(saved.getProperty("writeErrno"));
     this.failedAt = Long.parseLong(saved.getProperty("failedAt"));
     this.failure = saved.getProperty("failure");
+    // Version 0.3 has not saved the next four.
+    this.changes = new Changes(saved.getProperty("changes", size + " " + size));
+    this.user = Integer.parseInt(saved.getProperty("user", "0"));
+    this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
+    this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
     if (hasBytes && state != State.SAVED && !Files.exists(path())) {
@@ -194,7 +221,11 @@ public final class StagedFile {
             Map.entry("isSynced", isSynced),
             Map.entry("writeErrno", writeErrno),
             Map.entry("failedAt", failedAt),
-            Map.entry("failure", failure))
+            Map.entry("failure", failure),
+            Map.entry("changes", changes),
+            Map.entry("user", user),
+            Map.entry("holdsBack", holdsBack),
+            Map.entry("etagAtFailure", etagAtFailure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
     handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
     writers.forEach(process -> saved.setProperty("writer " + process, ""));
@@ -217,6 +248,67 @@ public final class StagedFile {
   void moveToEndOfJournal() {
     long now = System.currentTimeMillis() * 1_000_000;
     failedAt = LAST_FAILED_AT.updateAndGet(last -> Math.max(now, last + 1));
+  }
+
+  /**
+   * Lets the unsaved bytes of an append follow another object.
+   *
+   * @param isOwn whether that is a commit of this file whose answer was lost
+   */
+  synchronized void rebase(@Nullable OpenObject object, boolean isOwn) throws ErrnoException {
+    long objectSize = object == null ? 0 : object.size();
+    if (isOwn) {
+      changes.savedUpTo(objectSize - changes.objectSize(0));
+    } else {
+      changes.mergeWith(objectSize);
+    }
+    base = object;
+    baseEtag = object == null ? "" : object.etag();
+    save();
+  }
+
+  /** Notes the object that has the staged bytes up to an offset. */
+  synchronized void committed(String etag, long end) {
+    baseEtag = etag;
+    base = null;
+    if (end < size) {
+      changes.savedUpTo(end);
+    } else {
+      changes.saved(end);
+      state = State.SAVED;
+    }
+    isSynced = false;
+    holdsBack = false;
+    journaledSize = -1;
+  }
+
+  /**
+   * Whether look-ups must find this file although nobody writes it. A failed save hides no good
+   * object for long, but a new name stays, so that its user can remove it.
+   */
+  boolean needsName() {
+    return switch (state) {
+      case CHANGED, PENDING -> true;
+      case SET_ASIDE -> changes.isAppend() || (holdsBack && baseEtag.isEmpty());
+      case LOST -> holdsBack && baseEtag.isEmpty();
+      case SAVED, CONFLICT -> false;
+    };
+  }
+
+  /** Whether this file may reach the bucket while it is open. */
+  boolean isUnsavedLog() {
+    return state == State.CHANGED
+        && writeErrno == 0
+        && changes.isLog()
+        && size < Changes.MAX_LOG_BYTES;
+  }
+
+  void abandonUpload() {
+    Upload running = upload;
+    upload = null;
+    if (running != null) {
+      running.abandon();
+    }
   }
 
   /** Deletes all that the disk has of this file. */
@@ -359,6 +451,7 @@ public final class StagedFile {
   /** Gives the staged bytes up. The file is then equal to its base. */
   void releaseBytes() {
     hasBytes = false;
+    size = state == State.LOST ? 0 : size;
     closeData();
     // The next daemon must not find a state whose bytes are gone. A lost file's bytes fill the
     // disk.

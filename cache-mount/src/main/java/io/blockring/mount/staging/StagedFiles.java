@@ -1,5 +1,7 @@
 package io.blockring.mount.staging;
 
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
@@ -91,23 +93,23 @@ public final class StagedFiles {
     }
   }
 
-  /** The mount has ended under these handles, so nobody was told that their bytes are saved. */
+  /** The mount has ended under these handles. Only a log is saved without its writer's decision. */
   private static void endHandles(StagedFile file) {
     boolean wasOpen = file.hasWriters();
     file.handles.clear();
-    if (file.state == State.CHANGED && !wasOpen) {
-      file.state = State.SET_ASIDE;
-      file.failure = "its mount ended during its commit";
+    if (file.state == State.CHANGED || (file.state == State.PENDING && !file.isSynced)) {
+      boolean isLog = file.changes.isLog();
+      file.state = isLog ? State.PENDING : State.SET_ASIDE;
+      file.failure =
+          wasOpen
+              ? "its mount ended before its close returned, so it may be incomplete"
+              : "its mount ended before its commit";
+      file.holdsBack |= !wasOpen && !isLog;
+      file.etagAtFailure = file.baseEtag;
       file.moveToEndOfJournal();
-    } else if (file.state == State.CHANGED) {
-      log.warn("{} was still open when the last mount ended; its unsaved bytes are dropped", file);
-      file.state = State.SAVED;
-      file.isDeleted = true;
-    } else if (file.state == State.PENDING && !file.isSynced) {
-      file.state = State.SET_ASIDE;
-      file.failure = "it was written on after a failed commit, and then its mount ended";
+      log.warn("{} is in the journal, because {}", file, file.failure);
     }
-    file.isNamed = file.state == State.PENDING;
+    file.isNamed &= file.needsName();
     file.saveIfPossible();
   }
 
@@ -181,6 +183,16 @@ public final class StagedFiles {
     }
   }
 
+  /** Like {@link #stage} for a key without an object, with the flags of its open. */
+  public StagedFile create(VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating)
+      throws ErrnoException {
+    StagedFile file = stage(volume, key, null);
+    if (file.baseEtag.isEmpty()) {
+      file.changes.created(isExclusive, isTruncating);
+    }
+    return file;
+  }
+
   /** Returns a file that stands for an object, and that no look-up finds. */
   public StagedFile unnamed(VolumeInfo volume, String key, String etag, long size)
       throws ErrnoException {
@@ -198,7 +210,7 @@ public final class StagedFiles {
    *
    * @throws ErrnoException ESTALE when the file no longer stands for its key
    */
-  public void open(StagedFile file, long handle, boolean mayWrite) throws ErrnoException {
+  public void open(StagedFile file, long handle, boolean mayWrite, int user) throws ErrnoException {
     file.lock.acquireUninterruptibly();
     try {
       // A program can still reach a deleted file through /proc/self/fd.
@@ -207,6 +219,12 @@ public final class StagedFiles {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
       file.handles.put(handle, mayWrite);
+      if (mayWrite && file.state == State.SAVED) {
+        file.changes.reopened();
+      }
+      if (mayWrite && !file.holdsBack) {
+        file.user = user;
+      }
       try {
         file.save();
       } catch (ErrnoException e) {
@@ -219,12 +237,11 @@ public final class StagedFiles {
   }
 
   /** The kernel releases a handle some time after its close, so a look-up may have come between. */
-  private boolean regainsName(StagedFile file, boolean mayWrite) throws ErrnoException {
+  private boolean regainsName(StagedFile file, boolean mayWrite) {
     if (!mayWrite || file.state != State.SAVED || file.isDeleted) {
       return false;
     }
-    file.base = null;
-    base(file);
+
     file.isNamed = byPath.putIfAbsent(file.toString(), file) == null;
     return file.isNamed;
   }
@@ -234,8 +251,8 @@ public final class StagedFiles {
    */
   void settle(StagedFile file) {
     file.usedNanos = System.nanoTime();
-    boolean isUnsaved = file.state == State.CHANGED || file.state == State.PENDING;
-    if (file.isDeleted || (!file.hasWriters() && !isUnsaved)) {
+
+    if (file.isDeleted || (!file.hasWriters() && !file.needsName())) {
       unname(file);
     }
     boolean needsBytes = file.state != State.SAVED && file.state != State.LOST;
@@ -287,31 +304,82 @@ public final class StagedFiles {
     return bytes.flip();
   }
 
-  /** Writes bytes. Returns false if that would have to wait and the caller cannot. */
-  public boolean write(StagedFile file, long offset, ByteBuffer bytes, boolean mayBlock)
+  /**
+   * Writes bytes. Returns false if that would have to wait and the caller cannot.
+   *
+   * @param isAppend whether the handle has {@code O_APPEND}
+   */
+  public boolean write(
+      StagedFile file, long offset, ByteBuffer bytes, boolean isAppend, boolean mayBlock)
       throws ErrnoException {
     long end = requireSize(offset + bytes.remaining());
-    if (mayBlock) {
-      file.lock.acquireUninterruptibly();
-    } else if (!file.hasBytes || !file.lock.tryAcquire()) {
-      return false;
-    }
+    boolean isLocked = false;
     try {
-      beginChange(file, file.size, offset, end);
-      file.write(offset, bytes);
-      file.size = Math.max(file.size, end);
-      if (offset <= file.writtenEnd) {
-        file.writtenEnd = Math.max(file.writtenEnd, end);
-        sendEarlyParts(file);
+      synchronized (file.growth) {
+        if (file.isPublishing
+            && offset == file.size) { // A job's output never waits for the bucket.
+          put(file, offset, bytes, isAppend);
+          return true;
+        }
+        isLocked = (mayBlock || file.hasBytes) && file.lock.tryAcquire();
       }
+      if (!isLocked && !mayBlock) {
+        return false;
+      }
+      if (!isLocked) {
+        file.lock.acquireUninterruptibly();
+        isLocked = true;
+      }
+      if (isAppend && !file.hasBytes) {
+        beginAppend(file);
+      }
+      beginChange(file, file.size, offset, end);
+      put(file, offset, bytes, isAppend);
+      sendEarlyParts(file);
       return true;
     } catch (ErrnoException e) {
       // The writer of a memory map never hears of this error, so the file must not be saved.
-      file.writeErrno = e.errno();
-      file.saveIfPossible();
+      // An append leaves no gap, and the bytes before it may have been acknowledged.
+      if (!isAppend || !file.changes.isAppend()) {
+        file.writeErrno = e.errno();
+        file.saveIfPossible();
+      }
       throw e;
     } finally {
-      file.lock.release();
+      if (isLocked) {
+        file.lock.release();
+      }
+    }
+  }
+
+  private static void put(StagedFile file, long offset, ByteBuffer bytes, boolean isAppend)
+      throws ErrnoException {
+    if (file.changes.write(offset, bytes, isAppend, file.size)) {
+      file.save();
+    }
+    file.write(offset, bytes);
+    long end = offset + bytes.remaining();
+    file.size = Math.max(file.size, end);
+    file.writtenEnd = offset <= file.writtenEnd ? Math.max(file.writtenEnd, end) : file.writtenEnd;
+    file.modifiedMillis = System.currentTimeMillis();
+  }
+
+  /**
+   * Another host may have appended since the open. Its object then begins with the base's bytes.
+   */
+  private void beginAppend(StagedFile file) throws ErrnoException {
+    Retry retry = new Retry(Backoff.DEFAULT).until(scope().deadlineNanos());
+    for (boolean isFirst = true; !file.hasBytes; isFirst = false) {
+      try {
+        beginChange(file, file.size, file.size, file.size);
+      } catch (ErrnoException e) {
+        boolean mayGoOn = e.errno() == Errno.ESTALE && (isFirst || retry.pause(Duration.ZERO));
+        OpenObject current = mayGoOn ? current(file) : null;
+        if (current == null || current.size() < file.size) {
+          throw e;
+        }
+        file.rebase(current, false);
+      }
     }
   }
 
@@ -333,11 +401,12 @@ public final class StagedFiles {
         file.setLength(0);
         file.writeErrno = 0;
         file.state = file.state == State.LOST ? State.PENDING : file.state;
-        file.save();
       }
-      if (size > file.size || (size < file.size && mayShrink)) {
+      if (size > file.size || ((size < file.size || size == 0) && mayShrink)) {
         long kept = Math.min(size, file.size);
         beginChange(file, kept, kept, Long.MAX_VALUE);
+        file.changes.resized(size);
+        file.save();
         file.setLength(size);
         file.size = size;
         file.writtenEnd = Math.min(file.writtenEnd, size);
@@ -368,10 +437,7 @@ public final class StagedFiles {
     if (isFirst) {
       State before = file.state;
       file.state = before == State.SAVED && !file.isDeleted ? State.CHANGED : before;
-      if (before.isFailed()) {
-        // A marker that is written again must not overtake the files that have failed meanwhile.
-        file.moveToEndOfJournal();
-      }
+      file.changedNanos = System.nanoTime();
       file.isSynced = false;
       file.hasBytes = true;
       file.save();
@@ -399,17 +465,21 @@ public final class StagedFiles {
     if (upload == null) {
       if (file.writtenEnd <= Upload.PART_BYTES
           || file.isDeleted
+          || file.changes.isMerged()
           || TEMPORARY.matcher(file.key).matches()) {
         return;
       }
-      upload = new Upload(bucket, file, file.key, false);
+      upload = new Upload(bucket, file, file.key, file::read, file.size);
       file.upload = upload;
     }
     upload.sendUpTo(file.writtenEnd);
   }
 
-  private void readBase(StagedFile file, long offset, ByteBuffer target) throws ErrnoException {
+  void readBase(StagedFile file, long offset, ByteBuffer target) throws ErrnoException {
     OpenObject base = base(file);
+    if (offset + target.remaining() > base.size()) {
+      throw new ErrnoException(Errno.ESTALE, file + " was replaced by a shorter file");
+    }
     ReadScope scope = scope();
     int start = target.position();
     ErrnoException.retrying(
@@ -427,14 +497,18 @@ public final class StagedFiles {
   private OpenObject base(StagedFile file) throws ErrnoException {
     OpenObject base = file.base;
     if (base == null) {
-      VolumeInfo volume = cluster.volume(file.volume);
-      base = volume == null ? null : current(volume, file.key);
+      base = current(file);
       if (base == null || !base.etag().equals(file.baseEtag)) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
       file.base = base;
     }
     return base;
+  }
+
+  @Nullable OpenObject current(StagedFile file) throws ErrnoException {
+    VolumeInfo volume = cluster.volume(file.volume);
+    return volume == null ? null : current(volume, file.key);
   }
 
   /** Returns the object that a key has now; null when it has none. */
@@ -451,7 +525,7 @@ public final class StagedFiles {
     }
   }
 
-  private ReadScope scope() {
+  ReadScope scope() {
     return ReadScope.forReader(timeout.toMillis());
   }
 }

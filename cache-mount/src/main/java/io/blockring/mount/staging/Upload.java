@@ -48,6 +48,7 @@ final class Upload {
   private final String key;
   private final String writeId;
   private final @Nullable CopySource source;
+  private final @Nullable Source bytes;
   private final long partBytes;
   private final List<Part> parts = new ArrayList<>();
   private final Semaphore places = new Semaphore(PARTS_PER_UPLOAD, true);
@@ -60,9 +61,12 @@ final class Upload {
   private volatile boolean isAbandoned;
 
   /**
-   * @param isCopy whether the parts come from the file's base
+   * @param bytes null if the bucket copies the parts from the file's base
+   * @param size of the object, as far as it is known
    */
-  Upload(Bucket bucket, StagedFile file, String key, boolean isCopy) {
+  Upload(Bucket bucket, StagedFile file, String key, @Nullable Source bytes, long size) {
+    boolean isCopy = bytes == null;
+    this.bytes = bytes;
     this.bucket = bucket;
     this.file = file;
     this.key = key;
@@ -70,7 +74,7 @@ final class Upload {
     this.source =
         isCopy ? CopySource.newBuilder().setKey(file.key).setEtag(file.baseEtag).build() : null;
     this.partBytes =
-        Math.max(isCopy ? COPIED_PART_BYTES : PART_BYTES, Math.ceilDiv(file.size, MAX_PARTS));
+        Math.max(isCopy ? COPIED_PART_BYTES : PART_BYTES, Math.ceilDiv(size, MAX_PARTS));
   }
 
   /** Starts the parts that end at this offset or before it. */
@@ -97,11 +101,11 @@ final class Upload {
   }
 
   /** Sends what is missing, and completes the upload. */
-  WriteReply complete(String expectedEtag) throws ErrnoException {
+  WriteReply complete(String expectedEtag, long size) throws ErrnoException {
     failure = null;
-    int count = (int) Math.ceilDiv(file.size, partBytes);
+    int count = (int) Math.ceilDiv(size, partBytes);
     for (int index = 0; index < count; index++) {
-      long length = Math.min(partBytes, file.size - index * partBytes);
+      long length = Math.min(partBytes, size - index * partBytes);
       if (index == parts.size()) {
         parts.add(start(index, length));
       } else if (!isReady(parts.get(index), length)) {
@@ -121,8 +125,7 @@ final class Upload {
     }
     Change.Builder change = change(Change.Kind.COMPLETE_UPLOAD).setUploadId(id());
     WriteReply reply =
-        bucket.send(
-            change.addAllPartEtags(etags).setExpectedEtag(expectedEtag).setLength(file.size));
+        bucket.send(change.addAllPartEtags(etags).setExpectedEtag(expectedEtag).setLength(size));
     if (Bucket.isDone(reply)) {
       file.openUploads.remove(new StagedFile.OpenUpload(key, id()));
     }
@@ -181,7 +184,7 @@ final class Upload {
     WriteReply reply =
         bucket.send(
             change,
-            file,
+            bytes,
             offset,
             () -> {
               part.hasLostAnswer = true;

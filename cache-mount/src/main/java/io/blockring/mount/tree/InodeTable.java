@@ -9,7 +9,9 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,7 @@ public final class InodeTable {
   private static final int TEXT = 70;
 
   // Values at IDENTITY. Any other value is the address of a record with the identity's text.
+  // A directory has no identity. After a rename, that record has its new text.
   private static final int UNBOUND = 0;
   private static final int BOUND_TO_ETAG = -1;
 
@@ -89,8 +92,9 @@ public final class InodeTable {
     return inode(id, record);
   }
 
-  private static Inode inode(long id, ByteBuffer record) {
-    String text = text(record, TEXT);
+  @GuardedBy("this")
+  private Inode inode(long id, ByteBuffer record) {
+    String text = name(record);
     int slash = text.indexOf('/');
     int end = text.indexOf('\0');
     Stamp stamp =
@@ -216,7 +220,7 @@ public final class InodeTable {
           IDENTITY,
           identity.equals(Identity.ofEtag(file.stamp().etag()))
               ? BOUND_TO_ETAG
-              : records.add(("\0".repeat(Integer.BYTES) + identity).getBytes(UTF_8)));
+              : addText(identity.toString()));
     }
     return identity.equals(identity(file, object.volume()));
   }
@@ -225,6 +229,55 @@ public final class InodeTable {
   public @Nullable OpenObject bound(Inode.File file, VolumeInfo volume) {
     Identity identity = identity(file, volume);
     return identity == null ? null : file.stamp().object(volume, file.key(), identity);
+  }
+
+  /** Lets a directory and those below it keep their ids under another prefix. */
+  @SuppressWarnings("GuardedBy") // The lambda runs within this call.
+  public synchronized void rename(String volume, String from, String to) {
+    List<Integer> directories = new ArrayList<>();
+    records.forEachSlot(
+        address -> {
+          if (isInode(address) && records.get(address).getLong(SIZE) == OF_DIRECTORY.size()) {
+            directories.add(address);
+          }
+        });
+    if (!hasDirectory(volume, from)) {
+      return; // An earlier daemon has done it.
+    }
+    for (int address : directories) {
+      ByteBuffer record = records.get(address);
+      String name = name(record);
+      if (name.startsWith(volume + "/" + to)) {
+        record.put(IS_RETIRED, (byte) 1);
+      } else if (name.startsWith(volume + "/" + from)) {
+        unlink(address);
+        unlinkFromFolder(record);
+        int before = record.getInt(IDENTITY);
+        record.putInt(
+            IDENTITY,
+            addText(volume + "/" + to + name.substring(volume.length() + 1 + from.length())));
+        if (before > 0) {
+          records.remove(before);
+        }
+        link(address);
+      }
+    }
+  }
+
+  @GuardedBy("this")
+  private int addText(String text) {
+    return records.add(("\0".repeat(Integer.BYTES) + text).getBytes(UTF_8));
+  }
+
+  private static boolean isRenamed(ByteBuffer record) {
+    return record.getLong(SIZE) == OF_DIRECTORY.size() && record.getInt(IDENTITY) > 0;
+  }
+
+  @GuardedBy("this")
+  private String name(ByteBuffer record) {
+    return isRenamed(record)
+        ? text(records.get(record.getInt(IDENTITY)), Integer.BYTES)
+        : text(record, TEXT);
   }
 
   /** Whether the kernel knows a directory with this prefix. */
@@ -265,7 +318,10 @@ public final class InodeTable {
   private int find(ByteBuffer wanted) {
     for (int address = chainsByName[chain(path(wanted))]; address != 0; ) {
       ByteBuffer record = records.get(address);
-      if (record.get(IS_RETIRED) == 0 && record.position(SIZE).equals(wanted.position(SIZE))) {
+      if (record.get(IS_RETIRED) == 0
+          && (isRenamed(record)
+              ? name(record).equals(name(wanted))
+              : record.position(SIZE).equals(wanted.position(SIZE)))) {
         return address;
       }
       address = record.getInt(NEXT_IN_CHAIN);
@@ -356,8 +412,9 @@ public final class InodeTable {
   }
 
   /** Returns "volume/key". A directory's path has no slash at its end. */
-  private static String path(ByteBuffer record) {
-    String text = text(record, TEXT);
+  @GuardedBy("this")
+  private String path(ByteBuffer record) {
+    String text = name(record);
     int end = text.indexOf('\0');
     return text.substring(0, text.charAt(end - 1) == '/' ? end - 1 : end);
   }

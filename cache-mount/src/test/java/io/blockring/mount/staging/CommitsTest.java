@@ -1,0 +1,121 @@
+package io.blockring.mount.staging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.staging.FakeBucket.Fault;
+import io.blockring.mount.staging.Host.Mode;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The rules of saves that {@link SavesModelTest} does not play. */
+@Timeout(300)
+class CommitsTest {
+  private final FakeBucket bucket = new FakeBucket();
+  private Host here;
+  private Host there;
+
+  @BeforeEach
+  void mount(@TempDir Path folder) throws IOException {
+    here = new Host(folder.resolve("here"), bucket);
+    there = new Host(folder.resolve("there"), bucket);
+  }
+
+  @AfterEach
+  void unmount() throws IOException {
+    here.close();
+    there.close();
+  }
+
+  private static int save(Host host, Mode mode, String text) throws ErrnoException {
+    return host.open(1, "run/file", mode).write(text).close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EXCLUSIVE, 0", "IN_PLACE, 0", "TRUNCATE, 9"})
+  void a_condition_remains_for_o_excl_old_bytes_and_holes(Mode mode, int offset) throws Exception {
+    if (mode == Mode.IN_PLACE) {
+      save(there, Mode.TRUNCATE, "the old bytes");
+    }
+    Host.Handle loser = here.open(1, "run/file", mode).write(offset, "loser");
+    save(there, Mode.TRUNCATE, "winner");
+    assertThat(loser.close()).isEqualTo(Errno.ESTALE);
+    save(there, Mode.TRUNCATE, "newer");
+    assertThatThrownBy(() -> here.journal.retry("/", "")).isInstanceOf(ErrnoException.class);
+    assertThat(bucket.text("run/file")).isEqualTo("newer");
+    assertThat(here.states()).containsExactly("conflict");
+  }
+
+  @Test
+  void a_file_that_is_written_in_any_order_wins() throws Exception {
+    Host.Handle last =
+        here.open(1, "run/file", Mode.TRUNCATE).write(2, "c").write(0, "a").write(1, "b");
+    save(there, Mode.TRUNCATE, "first");
+    assertThat(last.close()).isZero();
+    assertThat(bucket.text("run/file")).isEqualTo("abc");
+  }
+
+  @Test
+  void an_append_whose_answer_is_lost_arrives_once() throws Exception {
+    Host.Handle log = here.open(1, "run/file", Mode.APPEND).write("b");
+    save(there, Mode.APPEND, "a");
+    bucket.fault = Fault.ANSWER_LOST;
+    assertThat(log.close()).isEqualTo(Errno.EIO);
+    bucket.fault = Fault.NONE;
+    assertThat(save(here, Mode.APPEND, "c")).isZero();
+    assertThat(bucket.text("run/file")).isEqualTo("abc");
+  }
+
+  @Test
+  void a_busy_log_costs_few_commits_and_outlives_its_mount() throws Exception {
+    for (int i = 0; i < 100; i++) {
+      assertThat(save(here, Mode.APPEND, "x")).isZero();
+    }
+    assertThat(bucket.puts).hasValueLessThan(50);
+    here.restart(false);
+    here.journal.retryPending();
+    assertThat(bucket.text("run/file")).hasSize(100);
+  }
+
+  @Test
+  void a_log_grows_while_it_is_published() throws Exception {
+    Host.Handle log = here.open(1, "run/file", Mode.TRUNCATE).write("one\n");
+    bucket.duringPut = () -> assertThatCode(() -> log.write("two\n")).doesNotThrowAnyException();
+    here.journal.publishLogs();
+    bucket.duringPut = () -> {};
+    assertThat(bucket.text("run/file")).isEqualTo("one\n");
+    assertThat(log.close()).isZero();
+    assertThat(bucket.text("run/file")).isEqualTo("one\ntwo\n");
+  }
+
+  @Test
+  void a_checkpoint_that_is_open_when_its_mount_ends_waits_for_a_decision() throws Exception {
+    here.open(1, "run/file", Mode.TRUNCATE).write("PK\3\4\n");
+    here.restart(false);
+    here.journal.retryPending();
+    assertThat(bucket.objects).isEmpty();
+    here.journal.retry("/", "");
+    assertThat(bucket.text("run/file")).isEqualTo("PK\3\4\n");
+  }
+
+  @Test
+  void removing_the_failed_name_lets_deletions_pass_again() throws Exception {
+    bucket.fault = Fault.DENIED;
+    assertThat(save(here, Mode.TRUNCATE, "x")).isEqualTo(Errno.EACCES);
+    assertThatThrownBy(() -> here.unlink(1, "run/old/file"))
+        .hasMessageContaining("run/file is not saved");
+    here.unlink(1, "run/file");
+    here.unlink(1, "run/old/file");
+    assertThat(here.states()).isEmpty();
+  }
+}

@@ -1,0 +1,139 @@
+package io.blockring.mount.staging;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.blockring.client.cluster.WriteClient;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.Namespace.Intent;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
+import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteReply.Status;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Nodes without a cache, before a bucket of small objects. */
+final class FakeBucket implements Namespace, Bucket.Nodes {
+  static final VolumeInfo VOLUME =
+      new VolumeInfo(
+          "runs", VolumeId.parse("00112233445566778899aabbccddeeff"), 1 << 20, 1, Duration.ZERO);
+
+  /** What happens to puts. Deletions always pass. */
+  enum Fault {
+    NONE,
+    AWAY,
+    DENIED,
+    ANSWER_LOST
+  }
+
+  record Stored(String text, String etag, String writeId) {}
+
+  private static final Stored ABSENT = new Stored("", "", "");
+
+  final Map<String, Stored> objects = new ConcurrentHashMap<>();
+  final AtomicInteger puts = new AtomicInteger();
+  volatile Fault fault = Fault.NONE;
+  volatile Runnable duringPut = () -> {};
+
+  /** Returns an empty text for a key without an object. */
+  String text(String key) {
+    return objects.getOrDefault(key, ABSENT).text;
+  }
+
+  @Override
+  public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, Duration deadline)
+      throws IOException {
+    ByteBuffer body = ByteBuffer.allocate((int) change.getLength());
+    boolean isPut = change.getKind() == Change.Kind.PUT;
+    if (isPut) {
+      duringPut.run();
+      bytes.read(0, body);
+      if (fault == Fault.AWAY || fault == Fault.DENIED) {
+        return reply(fault == Fault.AWAY ? Status.TRY_AGAIN : Status.DENIED, ABSENT);
+      }
+    }
+    Stored current = objects.getOrDefault(change.getKey(), ABSENT);
+    if (!current.etag.equals(change.getExpectedEtag())) {
+      return reply(Status.CONFLICT, current);
+    }
+    if (!isPut) {
+      objects.remove(change.getKey());
+      return reply(Status.DONE, ABSENT);
+    }
+    var stored =
+        new Stored(
+            ISO_8859_1.decode(body.flip()).toString(),
+            "\"" + puts.incrementAndGet() + "\"",
+            change.getWriteId());
+    objects.put(change.getKey(), stored);
+    return fault == Fault.NONE ? reply(Status.DONE, stored) : reply(Status.TRY_AGAIN, ABSENT);
+  }
+
+  private static WriteReply reply(Status status, Stored object) {
+    return WriteReply.newBuilder()
+        .setStatus(status)
+        .setEtag(object.etag)
+        .setWriteId(object.writeId)
+        .build();
+  }
+
+  @Override
+  public List<VolumeInfo> volumes() {
+    return List.of(VOLUME);
+  }
+
+  @Override
+  public VolumeInfo volume(String name) {
+    return VOLUME;
+  }
+
+  @Override
+  public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
+      throws ReadException {
+    Stored object = objects.get(key);
+    if (object == null) {
+      throw new ReadException(ReadException.Kind.NOT_FOUND, key);
+    }
+    return OpenObject.of(
+        volume,
+        new ObjectName(volume.id(), key),
+        new ObjectMetadata(Identity.ofEtag(object.etag), object.text.length(), 1, object.etag, ""));
+  }
+
+  @Override
+  public TierName read(OpenObject object, long offset, long length, ByteSink sink, ReadScope scope)
+      throws ReadException, IOException {
+    Stored now = objects.getOrDefault(object.name().key(), ABSENT);
+    if (!now.etag.equals(object.etag())) {
+      throw new ReadException(ReadException.Kind.CHANGED, object.name().key());
+    }
+    sink.write(ISO_8859_1.encode(now.text).slice((int) offset, (int) length), TierName.ORIGIN);
+    return TierName.ORIGIN;
+  }
+
+  @Override
+  public ListPage list(
+      VolumeInfo volume,
+      String prefix,
+      String delimiter,
+      String startAfter,
+      int maxKeys,
+      ReadScope scope) {
+    throw new UnsupportedOperationException("staging lists nothing");
+  }
+}

@@ -1,0 +1,131 @@
+package io.blockring.mount.staging;
+
+import static io.blockring.mount.staging.FakeBucket.VOLUME;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.blockring.client.read.OpenObject;
+import io.blockring.mount.kernel.ErrnoException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * One mount's staging, called as the kernel's requests call it. Nothing waits or runs by itself.
+ */
+@SuppressWarnings("NullAway.Init") // The constructor starts a daemon.
+final class Host implements AutoCloseable {
+  enum Mode {
+    TRUNCATE,
+    APPEND,
+    IN_PLACE,
+    EXCLUSIVE
+  }
+
+  private final Path folder;
+  private final FakeBucket nodes;
+  private StagingDirectory directory;
+  private StagedFiles files;
+  private Commits commits;
+  private long handles;
+  Journal journal;
+
+  Host(Path folder, FakeBucket nodes) throws IOException {
+    this.folder = folder;
+    this.nodes = nodes;
+    start(false);
+  }
+
+  private void start(boolean isTakeover) throws IOException {
+    Bucket bucket = new Bucket(nodes, Duration.ofMillis(1));
+    directory = new StagingDirectory(folder);
+    files = new StagedFiles(directory, nodes, bucket, Duration.ofMillis(1), isTakeover);
+    commits = new Commits(files, bucket);
+    journal = new Journal(files, commits, bucket);
+  }
+
+  /** Kills the daemon, or the whole mount with its handles. */
+  void restart(boolean isTakeover) throws IOException {
+    close();
+    start(isTakeover);
+  }
+
+  Handle open(int user, String key, Mode mode) throws ErrnoException {
+    StagedFile file = files.named(VOLUME.name(), key);
+    if (file == null) {
+      OpenObject object = files.current(VOLUME, key);
+      if (object == null || mode != Mode.APPEND) {
+        commits.admit(user, VOLUME.name(), key, false, null);
+      }
+      file =
+          object == null
+              ? files.create(VOLUME, key, mode == Mode.EXCLUSIVE, mode == Mode.TRUNCATE)
+              : files.stage(VOLUME, key, object);
+    }
+    files.open(file, ++handles, true, user);
+    if (mode == Mode.TRUNCATE) {
+      files.resize(file, 0, true);
+    }
+    return new Handle(file.id(), handles, mode);
+  }
+
+  void unlink(int user, String key) throws ErrnoException {
+    commits.admit(user, VOLUME.name(), key, true, null);
+    StagedFile file = files.named(VOLUME.name(), key);
+    if (file == null) {
+      nodes.objects.remove(key);
+    } else {
+      commits.delete(file);
+    }
+    commits.endFailures(user, VOLUME.name(), key);
+  }
+
+  List<String> states() {
+    return journal.entries("/").stream().map(Journal.Entry::state).toList();
+  }
+
+  @Override
+  public void close() throws IOException {
+    files.all().forEach(StagedFile::closeData);
+    directory.close();
+  }
+
+  /** A descriptor, which outlives a daemon. */
+  final class Handle {
+    private final long id;
+    private final long number;
+    private final Mode mode;
+
+    private Handle(long id, long number, Mode mode) {
+      this.id = id;
+      this.number = number;
+      this.mode = mode;
+    }
+
+    private StagedFile file() {
+      return Objects.requireNonNull(files.get(id));
+    }
+
+    Handle write(String text) throws ErrnoException {
+      return write(file().size, text);
+    }
+
+    Handle write(long offset, String text) throws ErrnoException {
+      files.write(file(), offset, ISO_8859_1.encode(text), mode == Mode.APPEND, true);
+      return this;
+    }
+
+    /** Returns the error number, or 0. */
+    int close() throws ErrnoException {
+      try {
+        commits.close(file());
+        return 0;
+      } catch (ErrnoException e) {
+        return e.errno();
+      } finally {
+        commits.release(file(), number);
+      }
+    }
+  }
+}
