@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * have happened, unless the cause is a {@link java.net.ConnectException}.
  */
 public interface OriginWriter {
+  /** The user metadata in which an object names the appends that it contains. */
+  String RECEIPTS = "x-amz-meta-blockring-appends";
+
   /** The requests that can have a condition. */
   enum Operation {
     PUT,
@@ -40,8 +43,17 @@ public interface OriginWriter {
    *
    * @param versionId empty when the origin keeps no versions
    * @param writeId the id that its writer gave to the object; empty when it has none
+   * @param receipts the value of {@link #RECEIPTS}, if the answer has one
    */
-  record Stored(String etag, String versionId, String writeId) {}
+  record Stored(String etag, String versionId, String writeId, String receipts) {}
+
+  /** Returns whether {@link #complete} takes an upload's headers, and not {@link #begin}. */
+  default boolean takesHeadersLast() {
+    return false;
+  }
+
+  /** Returns the headers that give another object this one's properties; none for a missing key. */
+  Map<String, String> properties(String key) throws OriginException;
 
   /** Returns whether each write gets an ETag of its own, so that no identity needs a write id. */
   default boolean hasUniqueEtags() {
@@ -49,13 +61,13 @@ public interface OriginWriter {
   }
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
-  Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
+  Stored put(String key, String writeId, Map<String, String> headers, String expectedEtag, InputStream bytes, long length)
       throws OriginException;
 
   /**
    * Begins an upload.
    *
-   * @param headers those of a copied object, as {@link ObjectMetadata#headers} has them
+   * @param headers by the names of {@link #properties}
    */
   Upload begin(String key, String writeId, Map<String, String> headers) throws OriginException;
 

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  * version, and whether the file is a log. Safe for many threads. See ADR 0070.
  */
 final class Changes {
-  /** A larger file of text is no log, and no larger log is published while it is open. */
-  static final long MAX_LOG_BYTES = 64L << 20;
+  /** A larger file of text is no log. */
+  private static final long MAX_LOG_BYTES = 64L << 20;
 
   /** A file with more gaps at one time counts as one with holes. */
   private static final int MAX_RANGES = 4096;
@@ -30,7 +30,9 @@ final class Changes {
     EXCLUSIVE,
     /** All changes since the last commit were writes with {@code O_APPEND}. */
     APPENDED,
-    /** Since it was empty, it has only grown by text. */
+    /** The last change was a write with {@code O_APPEND}. */
+APPENDING,
+/** Since it was empty, it has only grown by text. */
     TEXT,
     HAS_LINE,
     /** A write or a new size has skipped bytes. Only this daemon knows whether they came later. */
@@ -76,7 +78,7 @@ final class Changes {
   }
 
   synchronized void resized(long size) {
-    traits.removeAll(List.of(Trait.APPENDED, Trait.TEXT, Trait.HAS_LINE));
+    traits.removeAll(List.of(Trait.APPENDED, Trait.APPENDING, Trait.TEXT, Trait.HAS_LINE));
     traits.add(Trait.SKIPPED);
     written.tailMap(size, true).clear();
     written.replaceAll((_, end) -> Math.min(end, size));
@@ -98,6 +100,8 @@ final class Changes {
     // A write that the kernel sends to the next daemon again ends at the file's end.
     boolean isGrowth = offset <= size && end >= size;
     keepIf(Trait.APPENDED, isAppend && isGrowth);
+traits.add(Trait.APPENDING);
+keepIf(Trait.APPENDING, isAppend && isGrowth);
     keepIf(Trait.TEXT, isGrowth && end < MAX_LOG_BYTES);
     for (int at = bytes.position(); at < bytes.limit() && traits.contains(Trait.TEXT); at++) {
       int one = Byte.toUnsignedInt(bytes.get(at));
@@ -135,6 +139,7 @@ final class Changes {
     baseSize = objectSize(end);
     savedEnd = end;
     traits.remove(Trait.EXCLUSIVE);
+if (traits.contains(Trait.APPENDING)) { traits.add(Trait.APPENDED); }
   }
 
   /** Notes that the base has all staged bytes now. */
@@ -164,7 +169,10 @@ final class Changes {
     return traits.contains(Trait.APPENDED);
   }
 
-  synchronized boolean isMerged() {
+  /** Whether the next object continues the base, and is no new file under its name. */
+synchronized boolean continuesBase() { return isAppend() || !traits.contains(Trait.WHOLE); }
+
+synchronized boolean isMerged() {
     return traits.contains(Trait.MERGED);
   }
 
@@ -173,7 +181,7 @@ final class Changes {
   }
 
   synchronized boolean isLog() {
-    return isAppend() || traits.containsAll(List.of(Trait.TEXT, Trait.HAS_LINE));
+    return isAppend() || traits.contains(Trait.APPENDING) || traits.containsAll(List.of(Trait.TEXT, Trait.HAS_LINE));
   }
 
   /** Whether programs have written all of a file of this size, and have asked for no condition. */

@@ -1,5 +1,8 @@
 package io.blockring.mount.staging;
 
+import java.util.regex.Pattern;
+import java.security.SecureRandom;
+import java.util.HexFormat;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.OpenObject;
@@ -13,10 +16,16 @@ import java.time.Duration;
 /**
  * Writes the objects of staged files, and settles their races with other writers. Every request has
  * a condition, so one that arrives late changes nothing. The caller holds the file's lock.
+ *
+ * @param mountId tells the receipts of this daemon from those of others
  */
-record ObjectWrites(StagedFiles files, Bucket bucket) {
+record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
   /** So many rounds follow each other at once. Later ones pause, and end at the mount's timeout. */
   private static final int QUICK_ROUNDS = 4;
+
+ObjectWrites(StagedFiles files, Bucket bucket) {
+this(files, bucket, HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
+}
 
   /**
    * Stores a file's bytes up to an offset under a key.
@@ -32,7 +41,7 @@ record ObjectWrites(StagedFiles files, Bucket bucket) {
     Retry retry = retry();
     String expected = expectedEtag;
     for (int round = 1; ; round++) {
-      WriteReply reply = send(file, end, key, expected);
+      WriteReply reply = send(file, end, file.newWrite(key), expected);
       if (reply.getStatus() != WriteReply.Status.UPLOAD_LOST) {
         // An earlier commit of this file may have succeeded, although its answer was lost.
         if (Bucket.isDone(reply) || !(mayReplace || file.hasWritten(reply.getWriteId()))) {
@@ -50,7 +59,8 @@ record ObjectWrites(StagedFiles files, Bucket bucket) {
     for (int round = 1; ; round++) {
       WriteReply reply;
       try {
-        reply = send(file, end, file.key, file.baseEtag);
+        String receipt = mountId + ":" + file.name + ":" + end;
+reply = send(file, end, file.newWrite(file.key).setReceipt(receipt), file.baseEtag);
         if (Bucket.isDone(reply)) {
           return reply;
         }
@@ -63,14 +73,26 @@ record ObjectWrites(StagedFiles files, Bucket bucket) {
       if (reply.getStatus() != WriteReply.Status.UPLOAD_LOST) {
         OpenObject current = files.current(file);
         if (reply.getEtag().equals(current == null ? "" : current.etag())) {
-          file.rebase(current, file.hasWritten(reply.getWriteId()));
+          skipReceived(file, end, reply.getReceipts());
+file.rebase(current, file.hasWritten(reply.getWriteId()));
+if (current != null && file.changes.savedEnd() == end) {
+return reply.toBuilder().setStatus(WriteReply.Status.DONE).build();
+}
         }
       }
       pause(retry, round, reply);
     }
   }
 
-  private Retry retry() {
+  /** An append whose answer was lost may lie below those of other hosts by now. */
+private static void skipReceived(StagedFile file, long end, String receipts) {
+Pattern.compile(":" + file.name + ":(\\d{1,18})").matcher(receipts).results()
+.mapToLong(receipt -> Long.parseLong(receipt.group(1)))
+.filter(received -> received > file.changes.savedEnd() && received <= end)
+.max().ifPresent(file.changes::savedUpTo);
+}
+
+private Retry retry() {
     return new Retry(Backoff.DEFAULT).until(files.scope().deadlineNanos());
   }
 
@@ -82,25 +104,26 @@ record ObjectWrites(StagedFiles files, Bucket bucket) {
     }
   }
 
-  private WriteReply send(StagedFile file, long end, String key, String expected)
-      throws ErrnoException {
+  private WriteReply send(StagedFile file, long end, Change.Builder write, String expected) throws ErrnoException {
     boolean isMerged = file.changes.isMerged();
     long size = file.changes.objectSize(end);
     // An earlier daemon may have deleted the base, in the rename that is resent now.
     boolean isCopy =
         file.state == State.SAVED && size > 0 && (isMerged || !(file.isInherited && file.hasBytes));
-    Source bytes = isMerged ? merged(file) : file::read;
+    long old = write.getReceipt().isEmpty() ? 0 : file.changes.objectSize(file.changes.savedEnd());
+long copiedEnd = isCopy ? size : old >= Upload.MIN_PART_BYTES ? old : 0;
+Source staged = isMerged ? merged(file) : file::read;
+Source bytes = isCopy ? (offset, target) -> files.readBase(file, offset, target) : staged;
     try {
-      if (!isCopy && size <= Upload.PART_BYTES) {
+      if (copiedEnd == 0 && size <= Upload.PART_BYTES) {
         file.abandonUpload();
-        Change.Builder put = Bucket.change(Change.Kind.PUT, file.volumeId, key);
-        put.setWriteId(file.newWriteId()).setExpectedEtag(expected).setLength(size);
+        Change.Builder put = write.setExpectedEtag(expected).setLength(size);
         return bucket.send(put, bytes, 0, () -> true);
       }
       Upload upload = file.upload;
-      if (upload == null || isMerged || !upload.canComplete(key)) {
+      if (upload == null || isMerged || !upload.canComplete(write.getKey())) {
         file.abandonUpload();
-        upload = new Upload(bucket, file, key, isCopy ? null : bytes, size);
+        upload = new Upload(bucket, file, write.build(), bytes, size, copiedEnd);
         file.upload = upload;
       }
       return upload.complete(expected, size);

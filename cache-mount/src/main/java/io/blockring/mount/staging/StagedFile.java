@@ -1,5 +1,6 @@
 package io.blockring.mount.staging;
 
+import io.blockring.wire.v1.Change;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -300,7 +301,7 @@ public final class StagedFile {
     return state == State.CHANGED
         && writeErrno == 0
         && changes.isLog()
-        && size < Changes.MAX_LOG_BYTES;
+        ;
   }
 
   void abandonUpload() {
@@ -333,10 +334,12 @@ public final class StagedFile {
     return new Attributes(id() & ~ID_BIT, false, size, modifiedMillis);
   }
 
-  /** Returns a new id for a write. Its first digits name this file. */
-  String newWriteId() {
-    return name + HexFormat.of().toHexDigits((short) RANDOM.nextInt());
-  }
+/** Describes a new write of this file under a key. The first digits of its id name this file. */
+Change.Builder newWrite(String target) {
+return Bucket.change(Change.Kind.PUT, volumeId, target)
+.setWriteId(name + HexFormat.of().toHexDigits((short) RANDOM.nextInt()))
+.setPropertiesOf(!baseEtag.isEmpty() && changes.continuesBase() ? key : "");
+}
 
   boolean hasWritten(String writeId) {
     return writeId.startsWith(name);

@@ -465,11 +465,11 @@ public final class StagedFiles {
     if (upload == null) {
       if (file.writtenEnd <= Upload.PART_BYTES
           || file.isDeleted
-          || file.changes.isMerged()
+          || file.changes.isAppend() || file.changes.isMerged()
           || TEMPORARY.matcher(file.key).matches()) {
         return;
       }
-      upload = new Upload(bucket, file, file.key, file::read, file.size);
+      upload = new Upload(bucket, file, file.newWrite(file.key).build(), file::read, file.size, 0);
       file.upload = upload;
     }
     upload.sendUpTo(file.writtenEnd);

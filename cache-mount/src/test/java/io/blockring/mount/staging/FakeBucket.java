@@ -1,5 +1,8 @@
 package io.blockring.mount.staging;
 
+import java.util.HashMap;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.blockring.client.cluster.WriteClient;
@@ -27,7 +30,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Nodes without a cache, before a bucket of small objects. */
+/** Nodes without a cache, before a bucket in memory. */
 final class FakeBucket implements Namespace, Bucket.Nodes {
   static final VolumeInfo VOLUME =
       new VolumeInfo(
@@ -41,13 +44,17 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
     ANSWER_LOST
   }
 
-  record Stored(String text, String etag, String writeId) {}
+  record Stored(String text, String etag, String writeId, String receipts) {}
 
-  private static final Stored ABSENT = new Stored("", "", "");
+  private static final Stored ABSENT = new Stored("", "", "", "");
 
   final Map<String, Stored> objects = new ConcurrentHashMap<>();
   final AtomicInteger puts = new AtomicInteger();
-  volatile Fault fault = Fault.NONE;
+  final AtomicLong sentBytes = new AtomicLong();
+private final Map<String, String> parts = new HashMap<>();
+volatile Change lastCommit = Change.getDefaultInstance();
+volatile boolean copiesParts = true;
+volatile Fault fault = Fault.NONE;
   volatile Runnable duringPut = () -> {};
 
   /** Returns an empty text for a key without an object. */
@@ -58,8 +65,45 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
   @Override
   public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, Duration deadline)
       throws IOException {
-    ByteBuffer body = ByteBuffer.allocate((int) change.getLength());
-    boolean isPut = change.getKind() == Change.Kind.PUT;
+    sentBytes.addAndGet(WriteClient.bodyLength(change));
+return switch (change.getKind()) {
+case BEGIN_UPLOAD, ABORT_UPLOAD -> reply(Status.DONE, ABSENT).toBuilder().setUploadId(change.getWriteId()).build();
+case PUT_PART -> putPart(change, bytes);
+case COMPLETE_UPLOAD -> commit(change, (_, body) -> join(change.getPartEtagsList(), body));
+default -> commit(change, bytes);
+};
+}
+
+private WriteReply putPart(Change change, WriteClient.Bytes bytes) throws IOException {
+String etag = change.getUploadId() + change.getPartNumber();
+Stored source = objects.getOrDefault(change.getSource().getKey(), ABSENT);
+if (!change.hasSource()) {
+byte[] body = new byte[(int) change.getLength()];
+bytes.read(0, ByteBuffer.wrap(body));
+parts.put(etag, new String(body, ISO_8859_1));
+} else if (copiesParts && source.etag.equals(change.getSource().getEtag())) {
+int from = (int) change.getSource().getOffset();
+parts.put(etag, source.text.substring(from, from + (int) change.getLength()));
+} else {
+return reply(copiesParts ? Status.CONFLICT : Status.REFUSED, ABSENT);
+}
+return reply(Status.DONE, ABSENT).toBuilder().setEtag(etag).build();
+}
+
+private void join(List<String> etags, ByteBuffer body) {
+for (String etag : etags) {
+String part = Objects.requireNonNull(parts.get(etag));
+if (part.length() < 5 << 20 && !etag.equals(etags.getLast())) {
+throw new AssertionError("a part has only " + part.length() + " bytes");
+}
+body.put(part.getBytes(ISO_8859_1));
+}}
+
+private WriteReply commit(Change change, WriteClient.Bytes bytes) throws IOException {
+lastCommit = change;
+byte[] all = new byte[(int) change.getLength()];
+ByteBuffer body = ByteBuffer.wrap(all);
+    boolean isPut = change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
     if (isPut) {
       duringPut.run();
       bytes.read(0, body);
@@ -77,10 +121,10 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
     }
     var stored =
         new Stored(
-            ISO_8859_1.decode(body.flip()).toString(),
+            new String(all, ISO_8859_1),
             "\"" + puts.incrementAndGet() + "\"",
-            change.getWriteId());
-    objects.put(change.getKey(), stored);
+            change.getWriteId(), change.getReceipt().isEmpty() ? "" : change.getReceipt() + "," + current.receipts);
+objects.put(change.getKey(), stored);
     return fault == Fault.NONE ? reply(Status.DONE, stored) : reply(Status.TRY_AGAIN, ABSENT);
   }
 
@@ -88,7 +132,7 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
     return WriteReply.newBuilder()
         .setStatus(status)
         .setEtag(object.etag)
-        .setWriteId(object.writeId)
+        .setWriteId(object.writeId).setReceipts(object.receipts)
         .build();
   }
 
@@ -122,7 +166,7 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
     if (!now.etag.equals(object.etag())) {
       throw new ReadException(ReadException.Kind.CHANGED, object.name().key());
     }
-    sink.write(ISO_8859_1.encode(now.text).slice((int) offset, (int) length), TierName.ORIGIN);
+    sink.write(ISO_8859_1.encode(now.text.substring((int) offset, (int) (offset + length))), TierName.ORIGIN);
     return TierName.ORIGIN;
   }
 

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One change that a mount has asked for. It works with any {@link OriginWriter}, always has a
- * condition, and always caches what it has written.
+ * condition, and caches what it has written, except after an append to a large object.
  */
 public final class ConditionalWrite {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
@@ -127,7 +127,8 @@ public final class ConditionalWrite {
       case DELETE -> delete();
       case BEGIN_UPLOAD -> {
         writes.requireOrigin(volume);
-        yield done().setUploadId(origin.begin(key, change.getWriteId(), headers(source())).id());
+        Map<String, String> headers = origin.takesHeadersLast() ? Map.of() : headers();
+yield done().setUploadId(origin.begin(key, change.getWriteId(), headers).id());
       }
       case PUT_PART -> done().setEtag(change.hasSource() ? copyPart() : putPart(pieces));
       case COMPLETE_UPLOAD -> complete();
@@ -157,7 +158,7 @@ public final class ConditionalWrite {
             .formatted(
                 volume.name(),
                 ignored.namesEtag() ? "If-Match" : "If-None-Match",
-                ignored.operation() == Operation.PUT ? "a put" : "the completion of an upload"));
+                ignored.operation() == Operation.PUT ? "a put" : "the completion of an upload (or has no uploads in parts)"));
   }
 
   private List<Conditional> neededConditions() {
@@ -171,7 +172,9 @@ public final class ConditionalWrite {
   }
 
   private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
-    WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
+    writes.requireOrigin(volume);
+Map<String, String> headers = headers();
+WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
     Body body = new Body(pieces, mark);
     try {
       return commit(
@@ -179,7 +182,7 @@ public final class ConditionalWrite {
           () -> body.left == 0,
           () ->
               origin.put(
-                  key, change.getWriteId(), change.getExpectedEtag(), body, change.getLength()),
+                  key, change.getWriteId(), headers, change.getExpectedEtag(), body, change.getLength()),
           stored -> cache(stored, List.of(body.take()), null));
     } finally {
       body.discard();
@@ -254,9 +257,10 @@ public final class ConditionalWrite {
   }
 
   private WriteReply.Builder complete() throws IOException, OriginException {
-    // A store that ignores the condition of a part's copy may have mixed two versions.
-    if (change.hasSource()
-        && !change
+    // An append copies from its own key, so its own condition covers the source.
+boolean isAppend = change.getSource().getKey().equals(key) && change.getSource().getEtag().equals(change.getExpectedEtag());
+// A store that ignores the condition of a part's copy may have mixed two versions.
+    if (change.hasSource() && !isAppend && !change
             .getSource()
             .getEtag()
             .equals(etag(origin.current(change.getSource().getKey())))) {
@@ -265,13 +269,14 @@ public final class ConditionalWrite {
     List<String> etags = change.getPartEtagsList();
     List<UploadSpool.Part> parts =
         IntStream.range(0, etags.size()).mapToObj(i -> spooledPart(i + 1, etags.get(i))).toList();
-    OpenObject source = source();
+    OpenObject source = isAppend ? null : source();
+Map<String, String> headers = origin.takesHeadersLast() ? headers() : Map.of();
     return commit(
         writes.begin(volume, List.of(key), false),
         () -> true,
         () ->
             origin.complete(
-                upload, etags, change.getExpectedEtag(), change.getWriteId(), headers(source)),
+                upload, etags, change.getExpectedEtag(), change.getWriteId(), headers),
         stored ->
             cache(
                 stored, writes.spool().end(spooled(upload), parts), isCopy(parts) ? source : null));
@@ -367,7 +372,7 @@ public final class ConditionalWrite {
     String what = current == null ? "deleted" : "written";
     return reply(Status.CONFLICT, "somebody else has " + what + " the file meanwhile")
         .setEtag(etag(current))
-        .setWriteId(current == null ? "" : current.writeId());
+        .setReceipts(current == null ? "" : current.receipts()).setWriteId(current == null ? "" : current.writeId());
   }
 
   private static String etag(@Nullable Stored object) {
@@ -383,8 +388,8 @@ public final class ConditionalWrite {
 
   private void cache(Stored stored, List<UploadSpool.Body> bodies, @Nullable OpenObject source) {
     // An empty file has no blocks, but its reader would ask the bucket for its version.
-    if (key.endsWith("/")) {
-      bodies.forEach(UploadSpool.Body::discard);
+    // The owners of a large log would fetch all of it after each append.
+if (key.endsWith("/") || change.getSource().getKey().equals(key)) { bodies.forEach(UploadSpool.Body::discard);
       return;
     }
     String etag = stored.etag().replace("\"", "");
@@ -399,9 +404,10 @@ public final class ConditionalWrite {
                 Math.clamp(cachedByNanos - System.nanoTime(), 0, CACHE_WAIT.toNanos())));
   }
 
-  private static Map<String, String> headers(@Nullable OpenObject source) {
-    return source == null ? Map.of() : source.headers();
-  }
+private Map<String, String> headers() throws OriginException {
+String old = change.hasSource() ? change.getSource().getKey() : change.getPropertiesOf();
+return ObjectProperties.of(change, old.isEmpty() ? Map.of() : origin.properties(old));
+}
 
   /** Returns the version that an upload copies; null when the cluster does not know it. */
   private @Nullable OpenObject source() {

@@ -1,5 +1,6 @@
 package io.blockring.origin.cloud;
 
+import java.util.List;
 import io.blockring.origin.Copies;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
@@ -35,6 +36,9 @@ public abstract class CloudProvider implements OriginProvider {
               + ", where each write has an ETag of its own");
     }
     settings.requireUnset("credentials.roleArn", settings.credentials().text("roleArn").isEmpty());
+for (String key : List.of("encryption", "kmsKey", "storageClass")) {
+settings.requireUnset(key, settings.options().text(key).isEmpty());
+}
   }
 
   @Override

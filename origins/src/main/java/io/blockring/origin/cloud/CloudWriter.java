@@ -32,12 +32,23 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
   }
 
   @Override
-  public Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
+  public boolean takesHeadersLast() {
+    return true;
+  }
+
+  @Override
+  public Map<String, String> properties(String key) throws OriginException {
+    CloudStore.Description object = describe(key);
+    return object == null ? Map.of() : object.headers();
+  }
+
+  @Override
+  public Stored put(String key, String writeId, Map<String, String> headers, String expectedEtag, InputStream bytes, long length)
       throws OriginException {
     String expected = condition(expectedEtag);
     Callable<String> put =
-        () -> store.put(key, Map.of(WRITE_ID, writeId), expected, payload(bytes, length));
-    return new Stored(CloudStore.etag(send("PUT", key, true, put)), "", writeId);
+        () -> store.put(key, withId(headers, writeId), expected, payload(bytes, length));
+    return new Stored(CloudStore.etag(send("PUT", key, true, put)), "", writeId, "");
   }
 
   @Override
@@ -91,12 +102,11 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
     List<String> parts = partEtags.stream().map(etag -> etag.replace("\"", "")).toList();
     requireIds(parts);
     requireIds(List.of(upload.id()));
-    Map<String, String> all = new HashMap<>(headers);
-    all.put(WRITE_ID, writeId);
+    Map<String, String> all = withId(headers, writeId);
     String expected = condition(expectedEtag);
     String tag =
         send("COMPLETE", upload.key(), false, () -> store.complete(upload, parts, all, expected));
-    return new Stored(CloudStore.etag(tag), "", writeId);
+    return new Stored(CloudStore.etag(tag), "", writeId, "");
   }
 
   @Override
@@ -132,11 +142,21 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
   @Override
   public @Nullable Stored current(String key) throws OriginException {
     CloudStore.Description object =
-        ifExists("HEAD", key, () -> store.describe(CloudOrigin.head(store, key)));
+        describe(key);
     return object == null
         ? null
         : new Stored(
-            CloudStore.etag(object.tag()), "", object.headers().getOrDefault(WRITE_ID, ""));
+            CloudStore.etag(object.tag()), "", object.headers().getOrDefault(WRITE_ID, ""), object.headers().getOrDefault(RECEIPTS, ""));
+  }
+
+  private CloudStore.@Nullable Description describe(String key) throws OriginException {
+    return ifExists("HEAD", key, () -> store.describe(CloudOrigin.head(store, key)));
+  }
+
+  private static Map<String, String> withId(Map<String, String> headers, String writeId) {
+    Map<String, String> all = new HashMap<>(headers);
+    all.put(WRITE_ID, writeId);
+    return all;
   }
 
   /** Unlike S3, these protocols have one store each, which documents its conditions. */

@@ -61,6 +61,7 @@ final class S3Connection implements AutoCloseable {
   }
 
   final S3Client sdk;
+final Storage storage;
 
   /** See {@link io.blockring.origin.remote.OriginCalls.Errors#route}. */
   final String route;
@@ -76,7 +77,8 @@ final class S3Connection implements AutoCloseable {
   private volatile Clock clock = Clock.systemUTC();
 
   S3Connection(OriginSettings settings) {
-    Region region = region(settings);
+    this.storage = Storage.of(settings.options());
+Region region = region(settings);
     String profile = settings.credentials().text("profile");
     HostNetwork network = HostNetwork.of(settings, caBundle(profile));
     this.http = new Http(network, settings.limits());

@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import io.blockring.origin.OriginWriter;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.origin.IdentityMode;
@@ -68,7 +69,7 @@ record S3Identities(IdentityMode mode) {
 
   private static boolean isObjectHeader(String name) {
     return OBJECT_HEADERS.contains(name)
-        || (name.startsWith("x-amz-meta-") && !name.equals(S3Relay.WRITE_ID));
+        || (name.startsWith("x-amz-meta-") && !name.equals(S3Relay.WRITE_ID) && !name.equals(OriginWriter.RECEIPTS));
   }
 
   /** The weak identity in these headers, whatever the object's age. */

@@ -37,7 +37,8 @@ public final class S3Provider implements OriginProvider {
 
   @Override
   public void check(OriginSettings settings) {
-    String region = settings.options().text("region");
+    Storage.of(settings.options());
+String region = settings.options().text("region");
     if (!region.matches("[A-Za-z0-9-]{0,64}")) {
       throw new IllegalArgumentException(
           "region: '" + region + "' is not a region (at most 64 letters, digits, dashes)");

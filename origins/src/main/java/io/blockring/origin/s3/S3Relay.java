@@ -57,7 +57,10 @@ public final class S3Relay {
       Map<String, String> query,
       Map<String, String> headers,
       InputStream body,
-      long length) {}
+      long length) {
+boolean beginsObject() {
+return method.equals("PUT") ? query.isEmpty() : method.equals("POST") && query.containsKey("uploads");
+}}
 
   /**
    * The bucket's answer, whatever its status.
@@ -70,8 +73,9 @@ public final class S3Relay {
   private final S3Connection connection;
 
   S3Relay(S3Connection connection) {
-    this.connection = connection;
-  }
+    this.connection = connection; }
+
+Storage storage() { return connection.storage; }
 
   /** Returns an id that tells a write from every other write of its key: 16 hex digits. */
   public static String newWriteId() {
@@ -87,7 +91,7 @@ public final class S3Relay {
    */
   public Response send(Request request, Consumer<Response> onKeepAlive) throws IOException {
     Clock signedBy = connection.clock();
-    Map<String, String> headers = new HashMap<>(request.headers());
+    Map<String, String> headers = request.beginsObject() ? storage().addedTo(request.headers()) : new HashMap<>(request.headers());
     if (request.length() >= EXPECT_BYTES) {
       headers.put("expect", "100-continue");
     }

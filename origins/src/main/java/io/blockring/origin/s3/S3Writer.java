@@ -1,5 +1,7 @@
 package io.blockring.origin.s3;
 
+import io.blockring.client.names.Digest;
+import java.util.Base64;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
@@ -25,6 +27,7 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  */
 record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWriter {
   private static final int NOT_FOUND = 404;
+private static final int NOT_ALLOWED = 405;
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int NOT_IMPLEMENTED = 501;
@@ -33,33 +36,23 @@ record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWr
   private static final String NO_OBJECTS_ETAG = "\"" + "0".repeat(32) + "\"";
   private static final Set<String> UPLOAD_LOST = Set.of("NoSuchUpload", "InvalidPart");
 
-  /** These headers of an object are set by its writer, and so belong to a copy too. */
-  private static final Pattern COPIED =
-      Pattern.compile(
-          "cache-control|content-(disposition|encoding|language|type)|x-amz-meta-.*"
-              + "|x-amz-server-side-encryption(-aws-kms-key-id)?");
+
 
   /** The probes whose keys differ only in their last word run one after the other. */
   private static final Pattern PROBE_SERIES =
       Pattern.compile("(.*" + Pattern.quote(Origin.PROBE_KEY) + "-\\w+-)\\w+");
 
   @Override
-  public Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
+  public Stored put(String key, String writeId, Map<String, String> headers, String expectedEtag, InputStream bytes, long length)
       throws OriginException {
-    Call call = new Call("PUT", key).header(S3Relay.WRITE_ID, writeId).expect(expectedEtag);
+    Call call = new Call("PUT", key).headers(headers).header(S3Relay.WRITE_ID, writeId).expect(expectedEtag);
     return call.send(bytes, length).stored();
   }
 
   @Override
   public Upload begin(String key, String writeId, Map<String, String> headers)
       throws OriginException {
-    Call call = new Call("POST", key).query("uploads", "");
-    headers.forEach(
-        (name, value) -> {
-          if (COPIED.matcher(name).matches()) {
-            call.header(name, value);
-          }
-        });
+    Call call = new Call("POST", key).query("uploads", "").headers(headers);
     return new Upload(key, call.header(S3Relay.WRITE_ID, writeId).send().required("UploadId"));
   }
 
@@ -76,8 +69,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWr
     return part(upload, number)
         .header(COPY_SOURCE, source(sourceKey))
         .header(COPY_SOURCE + "-if-match", sourceEtag)
-        .header(COPY_SOURCE + "-range", "bytes=" + offset + "-" + (offset + length - 1))
-        .send()
+        .header(COPY_SOURCE + "-range", "bytes=" + offset + "-" + (offset + length - 1)).sendCopy()
         .stored()
         .etag();
   }
@@ -147,13 +139,27 @@ record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWr
   }
 
   @Override
-  public boolean honours(Conditional conditional, String probeKey) throws OriginException {
+  public Map<String, String> properties(String key) throws OriginException {
+Call head = new Call("HEAD", key).mayMiss().send();
+if (head.status == NOT_FOUND) { return Map.of(); }
+Map<String, String> kept = relay.storage().keptOf(head.answered);
+if (!head.answered.getOrDefault("x-amz-tagging-count", "0").equals("0")) {
+Element tags = new Call("GET", key).query("tagging", "").mayMiss().send().document;
+for (Element tag : tags.first("TagSet").all("Tag")) {
+String pair = SdkHttpUtils.urlEncode(tag.text("Key")) + "=" + SdkHttpUtils.urlEncode(tag.text("Value"));
+kept.merge("x-amz-tagging", pair, (earlier, next) -> earlier + "&" + next);
+}}
+return kept;
+}
+
+@Override
+public boolean honours(Conditional conditional, String probeKey) throws OriginException {
     String failing = conditional.namesEtag() ? NO_OBJECTS_ETAG : "";
-    new Call("PUT", probeKey).send("probe");
+    new Call("PUT", probeKey).sendProbe();
     try {
       switch (conditional.operation()) {
         case PUT ->
-            new Call("PUT", probeKey).expect(failing).header("connection", "close").send("probe");
+            new Call("PUT", probeKey).expect(failing).header("connection", "close").sendProbe();
         case DELETE -> delete(probeKey, failing);
         case COMPLETE -> completeProbe(probeKey, failing);
         case COPY ->
@@ -178,7 +184,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWr
     Upload upload =
         new Upload(key, new Call("POST", key).query("uploads", "").send().required("UploadId"));
     try {
-      String etag = part(upload, 1).send("probe").stored().etag();
+      String etag = part(upload, 1).sendProbe().stored().etag();
       complete(upload, List.of(etag), failing, "", Map.of());
     } finally {
       abort(upload);
@@ -239,7 +245,23 @@ record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWr
       return this;
     }
 
-    Call expect(String etag) {
+    Call headers(Map<String, String> more) { headers.putAll(more); return this; }
+
+/** Sends a probe's bytes. A bucket with Object Lock takes none without a checksum. */
+Call sendProbe() throws OriginException {
+byte[] md5 = Digest.algorithm("MD5").digest("probe".getBytes(StandardCharsets.UTF_8));
+return header("content-md5", Base64.getEncoder().encodeToString(md5)).send( "probe");
+}
+
+/** A store that ignores the source of a copy stores an empty part, and sends no document. */
+Call sendCopy() throws OriginException {
+if (send().document.name().isEmpty()) {
+throw new OriginException(Kind.BROKEN, this + ": the answer is not that of a copy");
+}
+return this;
+}
+
+Call expect(String etag) {
       return etag.isEmpty() ? header("if-none-match", "*") : header("if-match", etag);
     }
 
@@ -291,7 +313,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWr
       if (UPLOAD_LOST.contains(code)) {
         return new OriginException(Kind.NOT_FOUND, text);
       }
-      if (status == NOT_IMPLEMENTED) {
+      if (status == NOT_IMPLEMENTED || status == NOT_ALLOWED) {
         return new OriginException(Kind.BROKEN, text);
       }
       if (status == CONFLICT || status < 300) {
@@ -316,7 +338,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWr
       return new Stored(
           S3Identities.quoted(etag),
           answered.getOrDefault("x-amz-version-id", ""),
-          answered.getOrDefault(S3Relay.WRITE_ID, ""));
+          answered.getOrDefault(S3Relay.WRITE_ID, ""), answered.getOrDefault(RECEIPTS, ""));
     }
 
     @Override

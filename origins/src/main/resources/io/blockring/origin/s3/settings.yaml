@@ -10,3 +10,13 @@ requesterPays: false
 # The store does not list in the order of UTF-8 bytes, so nodes sort its listings. Without this key a node starts
 # to sort when it sees names out of order. Directory buckets of S3 Express need no key.
 unorderedListing: false
+
+# For s3://: the encryption of new objects whose writer names none: AES256, aws:kms or aws:kms:dsse.
+# Empty: aws:kms if there is a kmsKey, else the bucket's default.
+encryption: ""
+
+# For s3://: the id, alias or ARN of the KMS key for new objects. Empty: the store's default.
+kmsKey: ""
+
+# For s3://: the storage class of new objects, such as INTELLIGENT_TIERING. Empty: the store's default.
+storageClass: ""

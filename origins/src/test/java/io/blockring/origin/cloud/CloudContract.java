@@ -228,7 +228,7 @@ public abstract class CloudContract extends OriginContract {
 
     assertFails(
         Kind.UNAVAILABLE,
-        () -> writer().put("a", WRITE, "", failing, moreThanAnArrayHolds),
+        () -> writer().put("a", WRITE, Map.of(), "", failing, moreThanAnArrayHolds),
         "end here");
     assertFails(
         Kind.UNAVAILABLE,
@@ -243,7 +243,7 @@ public abstract class CloudContract extends OriginContract {
   void a_body_that_ends_early_stores_nothing() throws Exception {
     InputStream bytes = new ByteArrayInputStream(CONTENT);
 
-    assertFails(Kind.UNAVAILABLE, () -> writer().put("short", WRITE, "", bytes, SIZE + 1));
+    assertFails(Kind.UNAVAILABLE, () -> writer().put("short", WRITE, Map.of(), "", bytes, SIZE + 1));
     assertThat(writer().current("short")).isNull();
   }
 
@@ -283,7 +283,15 @@ public abstract class CloudContract extends OriginContract {
   }
 
   @Test
-  void a_part_is_copied_from_one_version() throws Exception {
+  void a_put_has_the_properties_that_it_was_given() throws Exception {
+var given = Map.of("content-type", "text/csv", OriginWriter.RECEIPTS, "a:b:1,c:d:2");
+writer().put("typed", WRITE, given, "", new ByteArrayInputStream(new byte[1]), 1);
+
+assertThat(writer().properties("typed")).containsAllEntriesOf(given);
+}
+
+@Test
+void a_part_is_copied_from_one_version() throws Exception {
     String etag = origin.head("model.safetensors", in(60_000)).etag();
     Upload upload = writer().begin("copy", WRITE, Map.of());
 
@@ -331,6 +339,6 @@ public abstract class CloudContract extends OriginContract {
   }
 
   private Stored put(String key, String expectedEtag, byte[] bytes) throws OriginException {
-    return writer().put(key, WRITE, expectedEtag, new ByteArrayInputStream(bytes), bytes.length);
+    return writer().put(key, WRITE, Map.of(), expectedEtag, new ByteArrayInputStream(bytes), bytes.length);
   }
 }

@@ -108,9 +108,8 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
 
   private @Nullable WriteReply refusal(Change change, Volume volume, ApiKey writer) {
     List<String> named =
-        change.hasSource()
-            ? List.of(change.getKey(), change.getSource().getKey())
-            : List.of(change.getKey());
+        List.of(change.getKey(), change.hasSource() ? change.getSource().getKey() : change.getKey(),
+change.getPropertiesOf().isEmpty() ? change.getKey() : change.getPropertiesOf());
     for (String key : named) {
       String path = "/" + volume.name() + "/" + key;
       if (!writer.mayRead(path)) {
@@ -141,7 +140,7 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
     return WRITE_ID.matcher(change.getWriteId()).matches()
         && !(needsId && change.getWriteId().isEmpty())
         && (upload.isEmpty() ? !needsUpload : !upload.isBlank() && !Writes.hasDotSegment(upload))
-        && Stream.of(upload, change.getExpectedEtag(), change.getSource().getEtag())
+        && Stream.of(upload, change.getExpectedEtag(), change.getSource().getEtag(), change.getReceipt())
             .allMatch(text -> HEADER.matcher(text).matches())
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
