@@ -61,7 +61,13 @@ public interface OriginWriter {
   }
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
-  Stored put(String key, String writeId, Map<String, String> headers, String expectedEtag, InputStream bytes, long length)
+  Stored put(
+      String key,
+      String writeId,
+      Map<String, String> headers,
+      String expectedEtag,
+      InputStream bytes,
+      long length)
       throws OriginException;
 
   /**

@@ -31,8 +31,8 @@ final class Changes {
     /** All changes since the last commit were writes with {@code O_APPEND}. */
     APPENDED,
     /** The last change was a write with {@code O_APPEND}. */
-APPENDING,
-/** Since it was empty, it has only grown by text. */
+    APPENDING,
+    /** Since it was empty, it has only grown by text. */
     TEXT,
     HAS_LINE,
     /** A write or a new size has skipped bytes. Only this daemon knows whether they came later. */
@@ -100,8 +100,8 @@ APPENDING,
     // A write that the kernel sends to the next daemon again ends at the file's end.
     boolean isGrowth = offset <= size && end >= size;
     keepIf(Trait.APPENDED, isAppend && isGrowth);
-traits.add(Trait.APPENDING);
-keepIf(Trait.APPENDING, isAppend && isGrowth);
+    traits.add(Trait.APPENDING);
+    keepIf(Trait.APPENDING, isAppend && isGrowth);
     keepIf(Trait.TEXT, isGrowth && end < MAX_LOG_BYTES);
     for (int at = bytes.position(); at < bytes.limit() && traits.contains(Trait.TEXT); at++) {
       int one = Byte.toUnsignedInt(bytes.get(at));
@@ -139,7 +139,9 @@ keepIf(Trait.APPENDING, isAppend && isGrowth);
     baseSize = objectSize(end);
     savedEnd = end;
     traits.remove(Trait.EXCLUSIVE);
-if (traits.contains(Trait.APPENDING)) { traits.add(Trait.APPENDED); }
+    if (traits.contains(Trait.APPENDING)) {
+      traits.add(Trait.APPENDED);
+    }
   }
 
   /** Notes that the base has all staged bytes now. */
@@ -170,9 +172,11 @@ if (traits.contains(Trait.APPENDING)) { traits.add(Trait.APPENDED); }
   }
 
   /** Whether the next object continues the base, and is no new file under its name. */
-synchronized boolean continuesBase() { return isAppend() || !traits.contains(Trait.WHOLE); }
+  synchronized boolean continuesBase() {
+    return isAppend() || !traits.contains(Trait.WHOLE);
+  }
 
-synchronized boolean isMerged() {
+  synchronized boolean isMerged() {
     return traits.contains(Trait.MERGED);
   }
 
@@ -181,7 +185,9 @@ synchronized boolean isMerged() {
   }
 
   synchronized boolean isLog() {
-    return isAppend() || traits.contains(Trait.APPENDING) || traits.containsAll(List.of(Trait.TEXT, Trait.HAS_LINE));
+    return isAppend()
+        || traits.contains(Trait.APPENDING)
+        || traits.containsAll(List.of(Trait.TEXT, Trait.HAS_LINE));
   }
 
   /** Whether programs have written all of a file of this size, and have asked for no condition. */

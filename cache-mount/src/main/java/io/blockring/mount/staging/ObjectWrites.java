@@ -1,8 +1,5 @@
 package io.blockring.mount.staging;
 
-import java.util.regex.Pattern;
-import java.security.SecureRandom;
-import java.util.HexFormat;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.OpenObject;
@@ -11,7 +8,10 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /**
  * Writes the objects of staged files, and settles their races with other writers. Every request has
@@ -23,9 +23,9 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
   /** So many rounds follow each other at once. Later ones pause, and end at the mount's timeout. */
   private static final int QUICK_ROUNDS = 4;
 
-ObjectWrites(StagedFiles files, Bucket bucket) {
-this(files, bucket, HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
-}
+  ObjectWrites(StagedFiles files, Bucket bucket) {
+    this(files, bucket, HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
+  }
 
   /**
    * Stores a file's bytes up to an offset under a key.
@@ -60,7 +60,7 @@ this(files, bucket, HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
       WriteReply reply;
       try {
         String receipt = mountId + ":" + file.name + ":" + end;
-reply = send(file, end, file.newWrite(file.key).setReceipt(receipt), file.baseEtag);
+        reply = send(file, end, file.newWrite(file.key).setReceipt(receipt), file.baseEtag);
         if (Bucket.isDone(reply)) {
           return reply;
         }
@@ -74,10 +74,10 @@ reply = send(file, end, file.newWrite(file.key).setReceipt(receipt), file.baseEt
         OpenObject current = files.current(file);
         if (reply.getEtag().equals(current == null ? "" : current.etag())) {
           skipReceived(file, end, reply.getReceipts());
-file.rebase(current, file.hasWritten(reply.getWriteId()));
-if (current != null && file.changes.savedEnd() == end) {
-return reply.toBuilder().setStatus(WriteReply.Status.DONE).build();
-}
+          file.rebase(current, file.hasWritten(reply.getWriteId()));
+          if (current != null && file.changes.savedEnd() == end) {
+            return reply.toBuilder().setStatus(WriteReply.Status.DONE).build();
+          }
         }
       }
       pause(retry, round, reply);
@@ -85,14 +85,17 @@ return reply.toBuilder().setStatus(WriteReply.Status.DONE).build();
   }
 
   /** An append whose answer was lost may lie below those of other hosts by now. */
-private static void skipReceived(StagedFile file, long end, String receipts) {
-Pattern.compile(":" + file.name + ":(\\d{1,18})").matcher(receipts).results()
-.mapToLong(receipt -> Long.parseLong(receipt.group(1)))
-.filter(received -> received > file.changes.savedEnd() && received <= end)
-.max().ifPresent(file.changes::savedUpTo);
-}
+  private static void skipReceived(StagedFile file, long end, String receipts) {
+    Pattern.compile(":" + file.name + ":(\\d{1,18})")
+        .matcher(receipts)
+        .results()
+        .mapToLong(receipt -> Long.parseLong(receipt.group(1)))
+        .filter(received -> received > file.changes.savedEnd() && received <= end)
+        .max()
+        .ifPresent(file.changes::savedUpTo);
+  }
 
-private Retry retry() {
+  private Retry retry() {
     return new Retry(Backoff.DEFAULT).until(files.scope().deadlineNanos());
   }
 
@@ -104,16 +107,17 @@ private Retry retry() {
     }
   }
 
-  private WriteReply send(StagedFile file, long end, Change.Builder write, String expected) throws ErrnoException {
+  private WriteReply send(StagedFile file, long end, Change.Builder write, String expected)
+      throws ErrnoException {
     boolean isMerged = file.changes.isMerged();
     long size = file.changes.objectSize(end);
     // An earlier daemon may have deleted the base, in the rename that is resent now.
     boolean isCopy =
         file.state == State.SAVED && size > 0 && (isMerged || !(file.isInherited && file.hasBytes));
     long old = write.getReceipt().isEmpty() ? 0 : file.changes.objectSize(file.changes.savedEnd());
-long copiedEnd = isCopy ? size : old >= Upload.MIN_PART_BYTES ? old : 0;
-Source staged = isMerged ? merged(file) : file::read;
-Source bytes = isCopy ? (offset, target) -> files.readBase(file, offset, target) : staged;
+    long copiedEnd = isCopy ? size : old >= Upload.MIN_PART_BYTES ? old : 0;
+    Source staged = isMerged ? merged(file) : file::read;
+    Source bytes = isCopy ? (offset, target) -> files.readBase(file, offset, target) : staged;
     try {
       if (copiedEnd == 0 && size <= Upload.PART_BYTES) {
         file.abandonUpload();

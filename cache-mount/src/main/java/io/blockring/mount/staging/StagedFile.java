@@ -1,6 +1,5 @@
 package io.blockring.mount.staging;
 
-import io.blockring.wire.v1.Change;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -9,6 +8,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.wire.v1.Change;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -298,10 +298,7 @@ public final class StagedFile {
 
   /** Whether this file may reach the bucket while it is open. */
   boolean isUnsavedLog() {
-    return state == State.CHANGED
-        && writeErrno == 0
-        && changes.isLog()
-        ;
+    return state == State.CHANGED && writeErrno == 0 && changes.isLog();
   }
 
   void abandonUpload() {
@@ -334,12 +331,12 @@ public final class StagedFile {
     return new Attributes(id() & ~ID_BIT, false, size, modifiedMillis);
   }
 
-/** Describes a new write of this file under a key. The first digits of its id name this file. */
-Change.Builder newWrite(String target) {
-return Bucket.change(Change.Kind.PUT, volumeId, target)
-.setWriteId(name + HexFormat.of().toHexDigits((short) RANDOM.nextInt()))
-.setPropertiesOf(!baseEtag.isEmpty() && changes.continuesBase() ? key : "");
-}
+  /** Describes a new write of this file under a key. The first digits of its id name this file. */
+  Change.Builder newWrite(String target) {
+    return Bucket.change(Change.Kind.PUT, volumeId, target)
+        .setWriteId(name + HexFormat.of().toHexDigits((short) RANDOM.nextInt()))
+        .setPropertiesOf(!baseEtag.isEmpty() && changes.continuesBase() ? key : "");
+  }
 
   boolean hasWritten(String writeId) {
     return writeId.startsWith(name);

@@ -465,7 +465,8 @@ public final class StagedFiles {
     if (upload == null) {
       if (file.writtenEnd <= Upload.PART_BYTES
           || file.isDeleted
-          || file.changes.isAppend() || file.changes.isMerged()
+          || file.changes.isAppend()
+          || file.changes.isMerged()
           || TEMPORARY.matcher(file.key).matches()) {
         return;
       }

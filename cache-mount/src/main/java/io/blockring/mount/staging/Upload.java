@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One upload in parts: of a staged file's bytes, and of its base, which the bucket copies. Parts may
- * leave while a program still writes. One that is changed afterwards is sent again. The caller
+ * One upload in parts: of a staged file's bytes, and of its base, which the bucket copies. Parts
+ * may leave while a program still writes. One that is changed afterwards is sent again. The caller
  * holds the file's lock.
  */
 final class Upload {
@@ -24,9 +24,9 @@ final class Upload {
   static final long PART_BYTES = 16L << 20;
 
   /** S3 takes no smaller part before the last one. */
-static final long MIN_PART_BYTES = 5L << 20;
+  static final long MIN_PART_BYTES = 5L << 20;
 
-private static final long COPIED_PART_BYTES = 128L << 20;
+  private static final long COPIED_PART_BYTES = 128L << 20;
   private static final int MAX_PARTS = 10_000;
   private static final int PARTS_PER_UPLOAD = HostShare.scale(16, HostShare.current().processors());
 
@@ -50,7 +50,7 @@ private static final long COPIED_PART_BYTES = 128L << 20;
   private final StagedFile file;
   private final String key;
   private final Change write;
-private final long copiedEnd;
+  private final long copiedEnd;
   private final @Nullable CopySource source;
   private final Source bytes;
   private final long partBytes;
@@ -64,24 +64,26 @@ private final long copiedEnd;
   private volatile boolean isLost;
   private volatile boolean isAbandoned;
 
-/**
- * @param write has the key and the id: see {@link StagedFile#newWrite}
- * @param size of the object, as far as it is known
- * @param copiedEnd the bucket copies the parts up to this offset from the file's base
- */
-Upload(Bucket bucket, StagedFile file, Change write, Source bytes, long size, long copiedEnd) {
-boolean isCopy = copiedEnd > 0;
-this.bytes = bytes;
-this.bucket = bucket;
-this.file = file;
-this.key = write.getKey();
-this.write = write;
-this.copiedEnd = copiedEnd;
-this.source = isCopy ? CopySource.newBuilder().setKey(file.key).setEtag(file.baseEtag).build() : null;
-// Some stores want parts of one size. This one leaves only a few bytes of the base over.
-long even = isCopy ? copiedEnd / Math.ceilDiv(copiedEnd, COPIED_PART_BYTES) : PART_BYTES;
-this.partBytes = Math.max(copiedEnd == size ? COPIED_PART_BYTES : even, Math.ceilDiv(size, MAX_PARTS));
-}
+  /**
+   * @param write has the key and the id: see {@link StagedFile#newWrite}
+   * @param size of the object, as far as it is known
+   * @param copiedEnd the bucket copies the parts up to this offset from the file's base
+   */
+  Upload(Bucket bucket, StagedFile file, Change write, Source bytes, long size, long copiedEnd) {
+    boolean isCopy = copiedEnd > 0;
+    this.bytes = bytes;
+    this.bucket = bucket;
+    this.file = file;
+    this.key = write.getKey();
+    this.write = write;
+    this.copiedEnd = copiedEnd;
+    this.source =
+        isCopy ? CopySource.newBuilder().setKey(file.key).setEtag(file.baseEtag).build() : null;
+    // Some stores want parts of one size. This one leaves only a few bytes of the base over.
+    long even = isCopy ? copiedEnd / Math.ceilDiv(copiedEnd, COPIED_PART_BYTES) : PART_BYTES;
+    this.partBytes =
+        Math.max(copiedEnd == size ? COPIED_PART_BYTES : even, Math.ceilDiv(size, MAX_PARTS));
+  }
 
   /** Starts the parts that end at this offset or before it. */
   void sendUpTo(long end) {
@@ -174,15 +176,18 @@ this.partBytes = Math.max(copiedEnd == size ? COPIED_PART_BYTES : even, Math.cei
   }
 
   private String send(Part part, int index) throws ErrnoException {
-boolean isCopy = index * partBytes + part.length <= copiedEnd;
-try {
-return send(part, index, isCopy);
-} catch (ErrnoException e) {
-if (!isCopy || e.errno() != Errno.EINVAL) { throw e; }
-return send(part, index, false); // The store cannot copy a part.
-}}
+    boolean isCopy = index * partBytes + part.length <= copiedEnd;
+    try {
+      return send(part, index, isCopy);
+    } catch (ErrnoException e) {
+      if (!isCopy || e.errno() != Errno.EINVAL) {
+        throw e;
+      }
+      return send(part, index, false); // The store cannot copy a part.
+    }
+  }
 
-private String send(Part part, int index, boolean isCopy) throws ErrnoException {
+  private String send(Part part, int index, boolean isCopy) throws ErrnoException {
     ErrnoException earlier = failure;
     if (earlier != null) {
       throw earlier;
@@ -193,7 +198,11 @@ private String send(Part part, int index, boolean isCopy) throws ErrnoException 
     long offset = index * partBytes;
     Change.Builder change = change(Change.Kind.PUT_PART).setUploadId(id());
     change.setPartNumber(index + 1).setLength(part.length);
-    if (isCopy) { change.getSourceBuilder().setOffset(offset); } else { change.clearSource(); }
+    if (isCopy) {
+      change.getSourceBuilder().setOffset(offset);
+    } else {
+      change.clearSource();
+    }
     WriteReply reply =
         bucket.send(
             change,

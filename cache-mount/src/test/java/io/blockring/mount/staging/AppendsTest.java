@@ -1,20 +1,20 @@
 package io.blockring.mount.staging;
 
-import io.blockring.mount.kernel.ErrnoException;
-import java.nio.file.Path;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import java.io.IOException;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each append arrives once, and does not send a large object again. */
 @Timeout(300)
@@ -55,7 +55,8 @@ class AppendsTest {
 
   @ParameterizedTest
   @CsvSource({"1, true, ''", "1, true, c", LARGE + ", true, c", LARGE + ", false, c"})
-  void an_append_without_an_answer_arrives_once_below_that_of_another_host(int size, boolean copiesParts, String later) throws Exception {
+  void an_append_without_an_answer_arrives_once_below_that_of_another_host(
+      int size, boolean copiesParts, String later) throws Exception {
     bucket.copiesParts = copiesParts;
     append(there, "x".repeat(size));
     bucket.fault = Fault.ANSWER_LOST;
@@ -90,7 +91,8 @@ class AppendsTest {
 
   @ParameterizedTest
   @CsvSource({"APPEND, " + KEY, "IN_PLACE, " + KEY, "TRUNCATE, ''"})
-  void a_file_keeps_its_properties_unless_it_is_written_anew(Mode mode, String kept) throws Exception {
+  void a_file_keeps_its_properties_unless_it_is_written_anew(Mode mode, String kept)
+      throws Exception {
     append(there, "a");
     here.open(1, KEY, mode).write("b").close();
 

@@ -1,8 +1,5 @@
 package io.blockring.mount.staging;
 
-import java.util.HashMap;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicLong;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.blockring.client.cluster.WriteClient;
@@ -25,10 +22,13 @@ import io.blockring.wire.v1.WriteReply.Status;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Nodes without a cache, before a bucket in memory. */
 final class FakeBucket implements Namespace, Bucket.Nodes {
@@ -51,10 +51,10 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
   final Map<String, Stored> objects = new ConcurrentHashMap<>();
   final AtomicInteger puts = new AtomicInteger();
   final AtomicLong sentBytes = new AtomicLong();
-private final Map<String, String> parts = new HashMap<>();
-volatile Change lastCommit = Change.getDefaultInstance();
-volatile boolean copiesParts = true;
-volatile Fault fault = Fault.NONE;
+  private final Map<String, String> parts = new HashMap<>();
+  volatile Change lastCommit = Change.getDefaultInstance();
+  volatile boolean copiesParts = true;
+  volatile Fault fault = Fault.NONE;
   volatile Runnable duringPut = () -> {};
 
   /** Returns an empty text for a key without an object. */
@@ -66,44 +66,47 @@ volatile Fault fault = Fault.NONE;
   public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, Duration deadline)
       throws IOException {
     sentBytes.addAndGet(WriteClient.bodyLength(change));
-return switch (change.getKind()) {
-case BEGIN_UPLOAD, ABORT_UPLOAD -> reply(Status.DONE, ABSENT).toBuilder().setUploadId(change.getWriteId()).build();
-case PUT_PART -> putPart(change, bytes);
-case COMPLETE_UPLOAD -> commit(change, (_, body) -> join(change.getPartEtagsList(), body));
-default -> commit(change, bytes);
-};
-}
+    return switch (change.getKind()) {
+      case BEGIN_UPLOAD, ABORT_UPLOAD ->
+          reply(Status.DONE, ABSENT).toBuilder().setUploadId(change.getWriteId()).build();
+      case PUT_PART -> putPart(change, bytes);
+      case COMPLETE_UPLOAD -> commit(change, (_, body) -> join(change.getPartEtagsList(), body));
+      default -> commit(change, bytes);
+    };
+  }
 
-private WriteReply putPart(Change change, WriteClient.Bytes bytes) throws IOException {
-String etag = change.getUploadId() + change.getPartNumber();
-Stored source = objects.getOrDefault(change.getSource().getKey(), ABSENT);
-if (!change.hasSource()) {
-byte[] body = new byte[(int) change.getLength()];
-bytes.read(0, ByteBuffer.wrap(body));
-parts.put(etag, new String(body, ISO_8859_1));
-} else if (copiesParts && source.etag.equals(change.getSource().getEtag())) {
-int from = (int) change.getSource().getOffset();
-parts.put(etag, source.text.substring(from, from + (int) change.getLength()));
-} else {
-return reply(copiesParts ? Status.CONFLICT : Status.REFUSED, ABSENT);
-}
-return reply(Status.DONE, ABSENT).toBuilder().setEtag(etag).build();
-}
+  private WriteReply putPart(Change change, WriteClient.Bytes bytes) throws IOException {
+    String etag = change.getUploadId() + change.getPartNumber();
+    Stored source = objects.getOrDefault(change.getSource().getKey(), ABSENT);
+    if (!change.hasSource()) {
+      byte[] body = new byte[(int) change.getLength()];
+      bytes.read(0, ByteBuffer.wrap(body));
+      parts.put(etag, new String(body, ISO_8859_1));
+    } else if (copiesParts && source.etag.equals(change.getSource().getEtag())) {
+      int from = (int) change.getSource().getOffset();
+      parts.put(etag, source.text.substring(from, from + (int) change.getLength()));
+    } else {
+      return reply(copiesParts ? Status.CONFLICT : Status.REFUSED, ABSENT);
+    }
+    return reply(Status.DONE, ABSENT).toBuilder().setEtag(etag).build();
+  }
 
-private void join(List<String> etags, ByteBuffer body) {
-for (String etag : etags) {
-String part = Objects.requireNonNull(parts.get(etag));
-if (part.length() < 5 << 20 && !etag.equals(etags.getLast())) {
-throw new AssertionError("a part has only " + part.length() + " bytes");
-}
-body.put(part.getBytes(ISO_8859_1));
-}}
+  private void join(List<String> etags, ByteBuffer body) {
+    for (String etag : etags) {
+      String part = Objects.requireNonNull(parts.get(etag));
+      if (part.length() < 5 << 20 && !etag.equals(etags.getLast())) {
+        throw new AssertionError("a part has only " + part.length() + " bytes");
+      }
+      body.put(part.getBytes(ISO_8859_1));
+    }
+  }
 
-private WriteReply commit(Change change, WriteClient.Bytes bytes) throws IOException {
-lastCommit = change;
-byte[] all = new byte[(int) change.getLength()];
-ByteBuffer body = ByteBuffer.wrap(all);
-    boolean isPut = change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
+  private WriteReply commit(Change change, WriteClient.Bytes bytes) throws IOException {
+    lastCommit = change;
+    byte[] all = new byte[(int) change.getLength()];
+    ByteBuffer body = ByteBuffer.wrap(all);
+    boolean isPut =
+        change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
     if (isPut) {
       duringPut.run();
       bytes.read(0, body);
@@ -123,8 +126,9 @@ ByteBuffer body = ByteBuffer.wrap(all);
         new Stored(
             new String(all, ISO_8859_1),
             "\"" + puts.incrementAndGet() + "\"",
-            change.getWriteId(), change.getReceipt().isEmpty() ? "" : change.getReceipt() + "," + current.receipts);
-objects.put(change.getKey(), stored);
+            change.getWriteId(),
+            change.getReceipt().isEmpty() ? "" : change.getReceipt() + "," + current.receipts);
+    objects.put(change.getKey(), stored);
     return fault == Fault.NONE ? reply(Status.DONE, stored) : reply(Status.TRY_AGAIN, ABSENT);
   }
 
@@ -132,7 +136,8 @@ objects.put(change.getKey(), stored);
     return WriteReply.newBuilder()
         .setStatus(status)
         .setEtag(object.etag)
-        .setWriteId(object.writeId).setReceipts(object.receipts)
+        .setWriteId(object.writeId)
+        .setReceipts(object.receipts)
         .build();
   }
 
@@ -166,7 +171,9 @@ objects.put(change.getKey(), stored);
     if (!now.etag.equals(object.etag())) {
       throw new ReadException(ReadException.Kind.CHANGED, object.name().key());
     }
-    sink.write(ISO_8859_1.encode(now.text.substring((int) offset, (int) (offset + length))), TierName.ORIGIN);
+    sink.write(
+        ISO_8859_1.encode(now.text.substring((int) offset, (int) (offset + length))),
+        TierName.ORIGIN);
     return TierName.ORIGIN;
   }
 

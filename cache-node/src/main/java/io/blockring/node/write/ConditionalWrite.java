@@ -128,7 +128,7 @@ public final class ConditionalWrite {
       case BEGIN_UPLOAD -> {
         writes.requireOrigin(volume);
         Map<String, String> headers = origin.takesHeadersLast() ? Map.of() : headers();
-yield done().setUploadId(origin.begin(key, change.getWriteId(), headers).id());
+        yield done().setUploadId(origin.begin(key, change.getWriteId(), headers).id());
       }
       case PUT_PART -> done().setEtag(change.hasSource() ? copyPart() : putPart(pieces));
       case COMPLETE_UPLOAD -> complete();
@@ -158,7 +158,9 @@ yield done().setUploadId(origin.begin(key, change.getWriteId(), headers).id());
             .formatted(
                 volume.name(),
                 ignored.namesEtag() ? "If-Match" : "If-None-Match",
-                ignored.operation() == Operation.PUT ? "a put" : "the completion of an upload (or has no uploads in parts)"));
+                ignored.operation() == Operation.PUT
+                    ? "a put"
+                    : "the completion of an upload (or has no uploads in parts)"));
   }
 
   private List<Conditional> neededConditions() {
@@ -173,8 +175,8 @@ yield done().setUploadId(origin.begin(key, change.getWriteId(), headers).id());
 
   private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
     writes.requireOrigin(volume);
-Map<String, String> headers = headers();
-WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
+    Map<String, String> headers = headers();
+    WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
     Body body = new Body(pieces, mark);
     try {
       return commit(
@@ -182,7 +184,12 @@ WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
           () -> body.left == 0,
           () ->
               origin.put(
-                  key, change.getWriteId(), headers, change.getExpectedEtag(), body, change.getLength()),
+                  key,
+                  change.getWriteId(),
+                  headers,
+                  change.getExpectedEtag(),
+                  body,
+                  change.getLength()),
           stored -> cache(stored, List.of(body.take()), null));
     } finally {
       body.discard();
@@ -258,9 +265,13 @@ WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
 
   private WriteReply.Builder complete() throws IOException, OriginException {
     // An append copies from its own key, so its own condition covers the source.
-boolean isAppend = change.getSource().getKey().equals(key) && change.getSource().getEtag().equals(change.getExpectedEtag());
-// A store that ignores the condition of a part's copy may have mixed two versions.
-    if (change.hasSource() && !isAppend && !change
+    boolean isAppend =
+        change.getSource().getKey().equals(key)
+            && change.getSource().getEtag().equals(change.getExpectedEtag());
+    // A store that ignores the condition of a part's copy may have mixed two versions.
+    if (change.hasSource()
+        && !isAppend
+        && !change
             .getSource()
             .getEtag()
             .equals(etag(origin.current(change.getSource().getKey())))) {
@@ -270,13 +281,12 @@ boolean isAppend = change.getSource().getKey().equals(key) && change.getSource()
     List<UploadSpool.Part> parts =
         IntStream.range(0, etags.size()).mapToObj(i -> spooledPart(i + 1, etags.get(i))).toList();
     OpenObject source = isAppend ? null : source();
-Map<String, String> headers = origin.takesHeadersLast() ? headers() : Map.of();
+    Map<String, String> headers = origin.takesHeadersLast() ? headers() : Map.of();
     return commit(
         writes.begin(volume, List.of(key), false),
         () -> true,
         () ->
-            origin.complete(
-                upload, etags, change.getExpectedEtag(), change.getWriteId(), headers),
+            origin.complete(upload, etags, change.getExpectedEtag(), change.getWriteId(), headers),
         stored ->
             cache(
                 stored, writes.spool().end(spooled(upload), parts), isCopy(parts) ? source : null));
@@ -372,7 +382,8 @@ Map<String, String> headers = origin.takesHeadersLast() ? headers() : Map.of();
     String what = current == null ? "deleted" : "written";
     return reply(Status.CONFLICT, "somebody else has " + what + " the file meanwhile")
         .setEtag(etag(current))
-        .setReceipts(current == null ? "" : current.receipts()).setWriteId(current == null ? "" : current.writeId());
+        .setReceipts(current == null ? "" : current.receipts())
+        .setWriteId(current == null ? "" : current.writeId());
   }
 
   private static String etag(@Nullable Stored object) {
@@ -389,7 +400,8 @@ Map<String, String> headers = origin.takesHeadersLast() ? headers() : Map.of();
   private void cache(Stored stored, List<UploadSpool.Body> bodies, @Nullable OpenObject source) {
     // An empty file has no blocks, but its reader would ask the bucket for its version.
     // The owners of a large log would fetch all of it after each append.
-if (key.endsWith("/") || change.getSource().getKey().equals(key)) { bodies.forEach(UploadSpool.Body::discard);
+    if (key.endsWith("/") || change.getSource().getKey().equals(key)) {
+      bodies.forEach(UploadSpool.Body::discard);
       return;
     }
     String etag = stored.etag().replace("\"", "");
@@ -404,10 +416,10 @@ if (key.endsWith("/") || change.getSource().getKey().equals(key)) { bodies.forEa
                 Math.clamp(cachedByNanos - System.nanoTime(), 0, CACHE_WAIT.toNanos())));
   }
 
-private Map<String, String> headers() throws OriginException {
-String old = change.hasSource() ? change.getSource().getKey() : change.getPropertiesOf();
-return ObjectProperties.of(change, old.isEmpty() ? Map.of() : origin.properties(old));
-}
+  private Map<String, String> headers() throws OriginException {
+    String old = change.hasSource() ? change.getSource().getKey() : change.getPropertiesOf();
+    return ObjectProperties.of(change, old.isEmpty() ? Map.of() : origin.properties(old));
+  }
 
   /** Returns the version that an upload copies; null when the cluster does not know it. */
   private @Nullable OpenObject source() {

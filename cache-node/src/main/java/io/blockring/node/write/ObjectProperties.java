@@ -1,13 +1,14 @@
 package io.blockring.node.write;
 
-import java.util.Map;
 import io.blockring.origin.OriginWriter;
-import java.util.HashSet;
-import java.util.Set;
-import java.util.HashMap;
-import java.util.Locale;
 import io.blockring.wire.v1.Change;
 import java.net.URLConnection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
 /** Chooses the headers of an object that a mount writes. */
 final class ObjectProperties {
   private static final String TYPE = "content-type";
@@ -39,7 +40,10 @@ final class ObjectProperties {
     String key = change.getKey();
     String ending = key.substring(Math.max(0, key.lastIndexOf('.'))).toLowerCase(Locale.ROOT);
     if (headers.getOrDefault(TYPE, NO_TYPE).equals(NO_TYPE) && ending.matches("\\.\\w+")) {
-      String type = TYPES.containsKey(ending) ? TYPES.get(ending) : URLConnection.guessContentTypeFromName(ending);
+      String type =
+          TYPES.containsKey(ending)
+              ? TYPES.get(ending)
+              : URLConnection.guessContentTypeFromName(ending);
       if (type != null) {
         headers.put(TYPE, type);
       }

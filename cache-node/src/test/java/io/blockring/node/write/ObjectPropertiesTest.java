@@ -1,11 +1,11 @@
 package io.blockring.node.write;
 
-import org.junit.jupiter.api.Test;
-import java.util.Map;
 import static io.blockring.origin.OriginWriter.RECEIPTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.wire.v1.Change;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
 
 class ObjectPropertiesTest {
   private static Map<String, String> of(String key, String receipt, Map<String, String> kept) {
@@ -15,7 +15,8 @@ class ObjectPropertiesTest {
   @Test
   void only_a_file_without_a_type_gets_one_from_its_name() {
     assertThat(of("run#1/a.JSON", "", Map.of())).containsValue("application/json");
-    assertThat(of("a.log", "", Map.of("content-type", "binary/octet-stream"))).containsValue("text/plain");
+    assertThat(of("a.log", "", Map.of("content-type", "binary/octet-stream")))
+        .containsValue("text/plain");
     assertThat(of("a.json", "", Map.of("content-type", "x/y"))).containsValue("x/y");
     assertThat(of("a.json/", "", Map.of())).isEmpty();
   }

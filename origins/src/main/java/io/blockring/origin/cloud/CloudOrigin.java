@@ -127,7 +127,7 @@ final class CloudOrigin extends BucketOrigin {
     Identity identity = settings.identityMode() == IdentityMode.NONE ? null : Identity.ofEtag(etag);
     Map<String, String> headers = new HashMap<>(object.headers());
     headers.remove(CloudWriter.WRITE_ID);
-headers.remove(OriginWriter.RECEIPTS);
+    headers.remove(OriginWriter.RECEIPTS);
     return new ObjectMetadata(identity, size, head.epochMillis("last-modified"), etag, headers);
   }
 

@@ -1,6 +1,5 @@
 package io.blockring.origin.cloud;
 
-import java.util.List;
 import io.blockring.origin.Copies;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
@@ -8,6 +7,7 @@ import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginProvider;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.remote.CopyMark;
+import java.util.List;
 
 /** The provider of a {@link CloudStore}. */
 public abstract class CloudProvider implements OriginProvider {
@@ -36,9 +36,9 @@ public abstract class CloudProvider implements OriginProvider {
               + ", where each write has an ETag of its own");
     }
     settings.requireUnset("credentials.roleArn", settings.credentials().text("roleArn").isEmpty());
-for (String key : List.of("encryption", "kmsKey", "storageClass")) {
-settings.requireUnset(key, settings.options().text(key).isEmpty());
-}
+    for (String key : List.of("encryption", "kmsKey", "storageClass")) {
+      settings.requireUnset(key, settings.options().text(key).isEmpty());
+    }
   }
 
   @Override

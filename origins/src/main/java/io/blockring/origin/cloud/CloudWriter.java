@@ -43,7 +43,13 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
   }
 
   @Override
-  public Stored put(String key, String writeId, Map<String, String> headers, String expectedEtag, InputStream bytes, long length)
+  public Stored put(
+      String key,
+      String writeId,
+      Map<String, String> headers,
+      String expectedEtag,
+      InputStream bytes,
+      long length)
       throws OriginException {
     String expected = condition(expectedEtag);
     Callable<String> put =
@@ -141,12 +147,14 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
 
   @Override
   public @Nullable Stored current(String key) throws OriginException {
-    CloudStore.Description object =
-        describe(key);
+    CloudStore.Description object = describe(key);
     return object == null
         ? null
         : new Stored(
-            CloudStore.etag(object.tag()), "", object.headers().getOrDefault(WRITE_ID, ""), object.headers().getOrDefault(RECEIPTS, ""));
+            CloudStore.etag(object.tag()),
+            "",
+            object.headers().getOrDefault(WRITE_ID, ""),
+            object.headers().getOrDefault(RECEIPTS, ""));
   }
 
   private CloudStore.@Nullable Description describe(String key) throws OriginException {

@@ -61,7 +61,7 @@ final class S3Connection implements AutoCloseable {
   }
 
   final S3Client sdk;
-final Storage storage;
+  final Storage storage;
 
   /** See {@link io.blockring.origin.remote.OriginCalls.Errors#route}. */
   final String route;
@@ -78,7 +78,7 @@ final Storage storage;
 
   S3Connection(OriginSettings settings) {
     this.storage = Storage.of(settings.options());
-Region region = region(settings);
+    Region region = region(settings);
     String profile = settings.credentials().text("profile");
     HostNetwork network = HostNetwork.of(settings, caBundle(profile));
     this.http = new Http(network, settings.limits());

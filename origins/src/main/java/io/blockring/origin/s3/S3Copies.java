@@ -25,14 +25,14 @@ final class S3Copies extends BucketCopies<S3Origin> {
   private final S3Client s3;
   private final String name;
   private final String prefix;
-private final Storage storage;
+  private final Storage storage;
 
   S3Copies(OriginSettings settings, OriginSettings source, OriginCounters counters) {
     super(
         new S3Origin(settings.withLimits(settings.limits().unhedged()), counters),
         CopyMark.ofSource(source.location(), source.endpoint()));
     this.storage = Storage.of(settings.options());
-this.s3 = bucket.client();
+    this.s3 = bucket.client();
     this.name = settings.location().bucket();
     this.prefix = settings.location().prefix();
   }
@@ -41,7 +41,8 @@ this.s3 = bucket.client();
   protected String store(String key, Map<String, String> headers, byte[] bytes, String md5)
       throws OriginException {
     var put = PutObjectRequest.builder().bucket(name).key(S3Answers.inside(prefix + key));
-    put.overrideConfiguration(with -> storage.addedTo(headers).forEach(with::putHeader)).contentMD5(md5);
+    put.overrideConfiguration(with -> storage.addedTo(headers).forEach(with::putHeader))
+        .contentMD5(md5);
     return s3.putObject(put.build(), body(bytes)).eTag();
   }
 
@@ -54,7 +55,8 @@ this.s3 = bucket.client();
       throws OriginException {
     String path = S3Answers.inside(prefix + key);
     var begin = CreateMultipartUploadRequest.builder().bucket(name).key(path);
-    begin.overrideConfiguration(with -> storage.addedTo(mark.write(source)).forEach(with::putHeader));
+    begin.overrideConfiguration(
+        with -> storage.addedTo(mark.write(source)).forEach(with::putHeader));
     Callable<String> create = () -> s3.createMultipartUpload(begin.build()).uploadId();
     String id = bucket.ask("POST copy", key, deadlineNanos, create);
     return new Parts(key, Duration.ofSeconds(5)) {

@@ -73,9 +73,10 @@ record S3Errors(String route) implements OriginCalls.Errors {
           Kind.UNAVAILABLE, text + StoreRefusal.FOREIGN, refusal.head.retryAfter(), refusal);
     }
     Kind kind = kind(status, code, question.isPinned());
-    text.append(code.equals("AccessDenied") && question.what().matches("(?s)(PUT|POST) .*")
- ? " (a bucket's policy may demand the settings encryption, kmsKey or storageClass)"
- : hint(status, code, refusal.head.header("x-amz-bucket-region"), question.isPinned()));
+    text.append(
+        code.equals("AccessDenied") && question.what().matches("(?s)(PUT|POST) .*")
+            ? " (a bucket's policy may demand the settings encryption, kmsKey or storageClass)"
+            : hint(status, code, refusal.head.header("x-amz-bucket-region"), question.isPinned()));
     if (status == 401 || BAD_CREDENTIALS.contains(code)) {
       return OriginException.ofCredentials(text.toString(), refusal);
     }

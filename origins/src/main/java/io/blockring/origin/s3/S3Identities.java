@@ -1,9 +1,9 @@
 package io.blockring.origin.s3;
 
-import io.blockring.origin.OriginWriter;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.origin.IdentityMode;
+import io.blockring.origin.OriginWriter;
 import io.blockring.origin.remote.ResponseHead;
 import java.util.Map;
 import java.util.Set;
@@ -69,7 +69,9 @@ record S3Identities(IdentityMode mode) {
 
   private static boolean isObjectHeader(String name) {
     return OBJECT_HEADERS.contains(name)
-        || (name.startsWith("x-amz-meta-") && !name.equals(S3Relay.WRITE_ID) && !name.equals(OriginWriter.RECEIPTS));
+        || (name.startsWith("x-amz-meta-")
+            && !name.equals(S3Relay.WRITE_ID)
+            && !name.equals(OriginWriter.RECEIPTS));
   }
 
   /** The weak identity in these headers, whatever the object's age. */

@@ -38,7 +38,7 @@ public final class S3Provider implements OriginProvider {
   @Override
   public void check(OriginSettings settings) {
     Storage.of(settings.options());
-String region = settings.options().text("region");
+    String region = settings.options().text("region");
     if (!region.matches("[A-Za-z0-9-]{0,64}")) {
       throw new IllegalArgumentException(
           "region: '" + region + "' is not a region (at most 64 letters, digits, dashes)");

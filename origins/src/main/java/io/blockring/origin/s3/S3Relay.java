@@ -58,9 +58,12 @@ public final class S3Relay {
       Map<String, String> headers,
       InputStream body,
       long length) {
-boolean beginsObject() {
-return method.equals("PUT") ? query.isEmpty() : method.equals("POST") && query.containsKey("uploads");
-}}
+    boolean beginsObject() {
+      return method.equals("PUT")
+          ? query.isEmpty()
+          : method.equals("POST") && query.containsKey("uploads");
+    }
+  }
 
   /**
    * The bucket's answer, whatever its status.
@@ -73,9 +76,12 @@ return method.equals("PUT") ? query.isEmpty() : method.equals("POST") && query.c
   private final S3Connection connection;
 
   S3Relay(S3Connection connection) {
-    this.connection = connection; }
+    this.connection = connection;
+  }
 
-Storage storage() { return connection.storage; }
+  Storage storage() {
+    return connection.storage;
+  }
 
   /** Returns an id that tells a write from every other write of its key: 16 hex digits. */
   public static String newWriteId() {
@@ -91,7 +97,10 @@ Storage storage() { return connection.storage; }
    */
   public Response send(Request request, Consumer<Response> onKeepAlive) throws IOException {
     Clock signedBy = connection.clock();
-    Map<String, String> headers = request.beginsObject() ? storage().addedTo(request.headers()) : new HashMap<>(request.headers());
+    Map<String, String> headers =
+        request.beginsObject()
+            ? storage().addedTo(request.headers())
+            : new HashMap<>(request.headers());
     if (request.length() >= EXPECT_BYTES) {
       headers.put("expect", "100-continue");
     }

@@ -1,7 +1,6 @@
 package io.blockring.origin.s3;
 
 import io.blockring.client.names.Digest;
-import java.util.Base64;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
@@ -12,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +27,7 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  */
 record S3Writer(S3Relay relay, String bucket, String prefix) implements OriginWriter {
   private static final int NOT_FOUND = 404;
-private static final int NOT_ALLOWED = 405;
+  private static final int NOT_ALLOWED = 405;
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int NOT_IMPLEMENTED = 501;
@@ -36,16 +36,24 @@ private static final int NOT_ALLOWED = 405;
   private static final String NO_OBJECTS_ETAG = "\"" + "0".repeat(32) + "\"";
   private static final Set<String> UPLOAD_LOST = Set.of("NoSuchUpload", "InvalidPart");
 
-
-
   /** The probes whose keys differ only in their last word run one after the other. */
   private static final Pattern PROBE_SERIES =
       Pattern.compile("(.*" + Pattern.quote(Origin.PROBE_KEY) + "-\\w+-)\\w+");
 
   @Override
-  public Stored put(String key, String writeId, Map<String, String> headers, String expectedEtag, InputStream bytes, long length)
+  public Stored put(
+      String key,
+      String writeId,
+      Map<String, String> headers,
+      String expectedEtag,
+      InputStream bytes,
+      long length)
       throws OriginException {
-    Call call = new Call("PUT", key).headers(headers).header(S3Relay.WRITE_ID, writeId).expect(expectedEtag);
+    Call call =
+        new Call("PUT", key)
+            .headers(headers)
+            .header(S3Relay.WRITE_ID, writeId)
+            .expect(expectedEtag);
     return call.send(bytes, length).stored();
   }
 
@@ -69,7 +77,8 @@ private static final int NOT_ALLOWED = 405;
     return part(upload, number)
         .header(COPY_SOURCE, source(sourceKey))
         .header(COPY_SOURCE + "-if-match", sourceEtag)
-        .header(COPY_SOURCE + "-range", "bytes=" + offset + "-" + (offset + length - 1)).sendCopy()
+        .header(COPY_SOURCE + "-range", "bytes=" + offset + "-" + (offset + length - 1))
+        .sendCopy()
         .stored()
         .etag();
   }
@@ -140,20 +149,26 @@ private static final int NOT_ALLOWED = 405;
 
   @Override
   public Map<String, String> properties(String key) throws OriginException {
-Call head = new Call("HEAD", key).mayMiss().send();
-if (head.status == NOT_FOUND) { return Map.of(); }
-Map<String, String> kept = relay.storage().keptOf(head.answered);
-if (!head.answered.getOrDefault("x-amz-tagging-count", "0").equals("0")) {
-Element tags = new Call("GET", key).query("tagging", "").mayMiss().send().document;
-for (Element tag : tags.first("TagSet").all("Tag")) {
-String pair = SdkHttpUtils.urlEncode(tag.text("Key")) + "=" + SdkHttpUtils.urlEncode(tag.text("Value"));
-kept.merge("x-amz-tagging", pair, (earlier, next) -> earlier + "&" + next);
-}}
-return kept;
-}
+    Call head = new Call("HEAD", key).mayMiss().send();
+    if (head.status == NOT_FOUND) {
+      return Map.of();
+    }
+    Map<String, String> kept = relay.storage().keptOf(head.answered);
+    if (!head.answered.getOrDefault("x-amz-tagging-count", "0").equals("0")) {
+      Element tags = new Call("GET", key).query("tagging", "").mayMiss().send().document;
+      for (Element tag : tags.first("TagSet").all("Tag")) {
+        String pair =
+            SdkHttpUtils.urlEncode(tag.text("Key"))
+                + "="
+                + SdkHttpUtils.urlEncode(tag.text("Value"));
+        kept.merge("x-amz-tagging", pair, (earlier, next) -> earlier + "&" + next);
+      }
+    }
+    return kept;
+  }
 
-@Override
-public boolean honours(Conditional conditional, String probeKey) throws OriginException {
+  @Override
+  public boolean honours(Conditional conditional, String probeKey) throws OriginException {
     String failing = conditional.namesEtag() ? NO_OBJECTS_ETAG : "";
     new Call("PUT", probeKey).sendProbe();
     try {
@@ -245,23 +260,26 @@ public boolean honours(Conditional conditional, String probeKey) throws OriginEx
       return this;
     }
 
-    Call headers(Map<String, String> more) { headers.putAll(more); return this; }
+    Call headers(Map<String, String> more) {
+      headers.putAll(more);
+      return this;
+    }
 
-/** Sends a probe's bytes. A bucket with Object Lock takes none without a checksum. */
-Call sendProbe() throws OriginException {
-byte[] md5 = Digest.algorithm("MD5").digest("probe".getBytes(StandardCharsets.UTF_8));
-return header("content-md5", Base64.getEncoder().encodeToString(md5)).send( "probe");
-}
+    /** Sends a probe's bytes. A bucket with Object Lock takes none without a checksum. */
+    Call sendProbe() throws OriginException {
+      byte[] md5 = Digest.algorithm("MD5").digest("probe".getBytes(StandardCharsets.UTF_8));
+      return header("content-md5", Base64.getEncoder().encodeToString(md5)).send("probe");
+    }
 
-/** A store that ignores the source of a copy stores an empty part, and sends no document. */
-Call sendCopy() throws OriginException {
-if (send().document.name().isEmpty()) {
-throw new OriginException(Kind.BROKEN, this + ": the answer is not that of a copy");
-}
-return this;
-}
+    /** A store that ignores the source of a copy stores an empty part, and sends no document. */
+    Call sendCopy() throws OriginException {
+      if (send().document.name().isEmpty()) {
+        throw new OriginException(Kind.BROKEN, this + ": the answer is not that of a copy");
+      }
+      return this;
+    }
 
-Call expect(String etag) {
+    Call expect(String etag) {
       return etag.isEmpty() ? header("if-none-match", "*") : header("if-match", etag);
     }
 
@@ -338,7 +356,8 @@ Call expect(String etag) {
       return new Stored(
           S3Identities.quoted(etag),
           answered.getOrDefault("x-amz-version-id", ""),
-          answered.getOrDefault(S3Relay.WRITE_ID, ""), answered.getOrDefault(RECEIPTS, ""));
+          answered.getOrDefault(S3Relay.WRITE_ID, ""),
+          answered.getOrDefault(RECEIPTS, ""));
     }
 
     @Override

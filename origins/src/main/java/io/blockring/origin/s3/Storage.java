@@ -1,9 +1,10 @@
 package io.blockring.origin.s3;
 
-import java.util.HashMap;
 import io.blockring.origin.OriginOptions;
-import java.util.regex.Pattern;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
+
 /** How a volume wants its new objects stored. An empty value leaves the choice to the bucket. */
 record Storage(String encryption, String kmsKey, String storageClass) {
   private static final String ENCRYPTION = "x-amz-server-side-encryption";
@@ -22,12 +23,21 @@ record Storage(String encryption, String kmsKey, String storageClass) {
     String key = text(options, "kmsKey", "[!-~]{1,2048}", "the id, alias or ARN of a key");
     String encryption =
         key.isEmpty()
-            ? text(options, "encryption", "AES256|aws:kms(:dsse)?", "AES256, aws:kms or aws:kms:dsse")
-            : text(options, "encryption", "aws:kms(:dsse)?", "aws:kms or aws:kms:dsse, as kmsKey needs");
+            ? text(
+                options, "encryption", "AES256|aws:kms(:dsse)?", "AES256, aws:kms or aws:kms:dsse")
+            : text(
+                options,
+                "encryption",
+                "aws:kms(:dsse)?",
+                "aws:kms or aws:kms:dsse, as kmsKey needs");
     return new Storage(
         encryption.isEmpty() && !key.isEmpty() ? "aws:kms" : encryption,
         key,
-        text(options, "storageClass", "(?!(GLACIER|DEEP_ARCHIVE)$)[\\w-]{1,64}", "a class whose objects can be read at once, such as STANDARD_IA"));
+        text(
+            options,
+            "storageClass",
+            "(?!(GLACIER|DEEP_ARCHIVE)$)[\\w-]{1,64}",
+            "a class whose objects can be read at once, such as STANDARD_IA"));
   }
 
   private static String text(OriginOptions options, String key, String form, String wanted) {

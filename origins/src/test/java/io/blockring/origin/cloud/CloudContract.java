@@ -243,7 +243,8 @@ public abstract class CloudContract extends OriginContract {
   void a_body_that_ends_early_stores_nothing() throws Exception {
     InputStream bytes = new ByteArrayInputStream(CONTENT);
 
-    assertFails(Kind.UNAVAILABLE, () -> writer().put("short", WRITE, Map.of(), "", bytes, SIZE + 1));
+    assertFails(
+        Kind.UNAVAILABLE, () -> writer().put("short", WRITE, Map.of(), "", bytes, SIZE + 1));
     assertThat(writer().current("short")).isNull();
   }
 
@@ -284,14 +285,14 @@ public abstract class CloudContract extends OriginContract {
 
   @Test
   void a_put_has_the_properties_that_it_was_given() throws Exception {
-var given = Map.of("content-type", "text/csv", OriginWriter.RECEIPTS, "a:b:1,c:d:2");
-writer().put("typed", WRITE, given, "", new ByteArrayInputStream(new byte[1]), 1);
+    var given = Map.of("content-type", "text/csv", OriginWriter.RECEIPTS, "a:b:1,c:d:2");
+    writer().put("typed", WRITE, given, "", new ByteArrayInputStream(new byte[1]), 1);
 
-assertThat(writer().properties("typed")).containsAllEntriesOf(given);
-}
+    assertThat(writer().properties("typed")).containsAllEntriesOf(given);
+  }
 
-@Test
-void a_part_is_copied_from_one_version() throws Exception {
+  @Test
+  void a_part_is_copied_from_one_version() throws Exception {
     String etag = origin.head("model.safetensors", in(60_000)).etag();
     Upload upload = writer().begin("copy", WRITE, Map.of());
 
@@ -339,6 +340,7 @@ void a_part_is_copied_from_one_version() throws Exception {
   }
 
   private Stored put(String key, String expectedEtag, byte[] bytes) throws OriginException {
-    return writer().put(key, WRITE, Map.of(), expectedEtag, new ByteArrayInputStream(bytes), bytes.length);
+    return writer()
+        .put(key, WRITE, Map.of(), expectedEtag, new ByteArrayInputStream(bytes), bytes.length);
   }
 }

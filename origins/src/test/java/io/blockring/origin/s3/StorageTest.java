@@ -1,30 +1,34 @@
 package io.blockring.origin.s3;
 
-import io.blockring.origin.OriginOptions;
-import io.blockring.origin.OriginWriter;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.HashMap;
-import org.junit.jupiter.api.Test;
-import java.util.Map;
-import io.blockring.client.read.OriginException;
-import java.util.Objects;
-import org.junit.jupiter.params.provider.CsvSource;
 import static io.blockring.origin.s3.ScriptedBucket.answer;
 import static io.blockring.origin.s3.ScriptedBucket.error;
 import static io.blockring.origin.s3.ScriptedBucket.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.read.OriginException;
+import io.blockring.origin.OriginOptions;
+import io.blockring.origin.OriginWriter;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
 /** Writes to buckets as companies set them up. */
 class StorageTest extends ScriptedBucketTests {
   private static final String ENCRYPTION = "x-amz-server-side-encryption";
   private static final String KEY = ENCRYPTION + "-aws-kms-key-id";
   private static final String CLASS = "x-amz-storage-class";
-  private static final ScriptedBucket.Reply DONE = text(200, "<R><UploadId>1</UploadId><ETag>e</ETag></R>");
+  private static final ScriptedBucket.Reply DONE =
+      text(200, "<R><UploadId>1</UploadId><ETag>e</ETag></R>");
 
   private OriginWriter writer() {
     origin.close();
-    origin = new S3Origin(settings().withOption("kmsKey", "team").withOption("storageClass", "COLD"), counters);
+    origin =
+        new S3Origin(
+            settings().withOption("kmsKey", "team").withOption("storageClass", "COLD"), counters);
     return Objects.requireNonNull(origin.writer());
   }
 
@@ -34,9 +38,14 @@ class StorageTest extends ScriptedBucketTests {
     writer().honours(new OriginWriter.Conditional(OriginWriter.Operation.COMPLETE, true), "probe");
 
     assertThat(bucket.requests().subList(0, 4))
-        .map(one -> String.join(" ", one.header(ENCRYPTION), one.header(KEY), one.header(CLASS)).strip())
+        .map(
+            one ->
+                String.join(" ", one.header(ENCRYPTION), one.header(KEY), one.header(CLASS))
+                    .strip())
         .containsExactly("aws:kms team COLD", "aws:kms team COLD", "", "");
-    assertThat(bucket.requests()).filteredOn(one -> one.method().equals("PUT")).noneMatch(one -> one.header("content-md5").isEmpty());
+    assertThat(bucket.requests())
+        .filteredOn(one -> one.method().equals("PUT"))
+        .noneMatch(one -> one.header("content-md5").isEmpty());
   }
 
   @Test
@@ -45,9 +54,13 @@ class StorageTest extends ScriptedBucketTests {
     Map<String, String> head = new HashMap<>(own);
     head.put("x-amz-tagging-count", "2");
     String tags = "<Tag><Key>a b</Key><Value>=</Value></Tag><Tag><Key>c</Key><Value/></Tag>";
-    bucket.then(answer(200, head, new byte[0])).then(text(200, "<T><TagSet>" + tags + "</TagSet></T>"));
+    bucket
+        .then(answer(200, head, new byte[0]))
+        .then(text(200, "<T><TagSet>" + tags + "</TagSet></T>"));
 
-    assertThat(headersOfCopy()).containsAllEntriesOf(own).containsEntry("x-amz-tagging", "a%20b=%3D&c=");
+    assertThat(headersOfCopy())
+        .containsAllEntriesOf(own)
+        .containsEntry("x-amz-tagging", "a%20b=%3D&c=");
   }
 
   @Test
@@ -66,11 +79,15 @@ class StorageTest extends ScriptedBucketTests {
 
   @Test
   void a_copy_that_the_store_refuses_or_ignores_is_not_worth_a_retry() {
-    bucket.then(error(501, "NotImplemented", Map.of())).then(error(405, "MethodNotAllowed", Map.of()))
+    bucket
+        .then(error(501, "NotImplemented", Map.of()))
+        .then(error(405, "MethodNotAllowed", Map.of()))
         .then(answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]));
     OriginWriter writer = writer();
     for (int i = 0; i < 3; i++) {
-      assertFails(OriginException.Kind.BROKEN, () -> writer.copyPart(new OriginWriter.Upload("new", "1"), 1, "old", ETAG, 0, 9));
+      assertFails(
+          OriginException.Kind.BROKEN,
+          () -> writer.copyPart(new OriginWriter.Upload("new", "1"), 1, "old", ETAG, 0, 9));
     }
   }
 

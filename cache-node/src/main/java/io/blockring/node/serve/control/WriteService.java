@@ -108,8 +108,10 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
 
   private @Nullable WriteReply refusal(Change change, Volume volume, ApiKey writer) {
     List<String> named =
-        List.of(change.getKey(), change.hasSource() ? change.getSource().getKey() : change.getKey(),
-change.getPropertiesOf().isEmpty() ? change.getKey() : change.getPropertiesOf());
+        List.of(
+            change.getKey(),
+            change.hasSource() ? change.getSource().getKey() : change.getKey(),
+            change.getPropertiesOf().isEmpty() ? change.getKey() : change.getPropertiesOf());
     for (String key : named) {
       String path = "/" + volume.name() + "/" + key;
       if (!writer.mayRead(path)) {
@@ -140,7 +142,8 @@ change.getPropertiesOf().isEmpty() ? change.getKey() : change.getPropertiesOf())
     return WRITE_ID.matcher(change.getWriteId()).matches()
         && !(needsId && change.getWriteId().isEmpty())
         && (upload.isEmpty() ? !needsUpload : !upload.isBlank() && !Writes.hasDotSegment(upload))
-        && Stream.of(upload, change.getExpectedEtag(), change.getSource().getEtag(), change.getReceipt())
+        && Stream.of(
+                upload, change.getExpectedEtag(), change.getSource().getEtag(), change.getReceipt())
             .allMatch(text -> HEADER.matcher(text).matches())
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
