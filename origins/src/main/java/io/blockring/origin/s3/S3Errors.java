@@ -74,7 +74,9 @@ record S3Errors(String route) implements OriginCalls.Errors {
     }
     Kind kind = kind(status, code, question.isPinned());
     text.append(
-        hint(status, code, refusal.head.header("x-amz-bucket-region"), question.isPinned()));
+        code.equals("AccessDenied") && question.what().matches("(?s)(PUT|POST) .*")
+            ? " (a bucket's policy may demand the settings encryption, kmsKey or storageClass)"
+            : hint(status, code, refusal.head.header("x-amz-bucket-region"), question.isPinned()));
     if (status == 401 || BAD_CREDENTIALS.contains(code)) {
       return OriginException.ofCredentials(text.toString(), refusal);
     }
