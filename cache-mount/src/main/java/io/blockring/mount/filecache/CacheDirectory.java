@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -45,7 +46,14 @@ public final class CacheDirectory implements AutoCloseable {
   private final Path folder;
   private final long limitBytes;
   private final LongSupplier spareBytes;
-  private final FileChannel lock;
+
+  /** The bytes that are on their way to the disk, and that its free space may not show yet. */
+  private final AtomicLong reservedBytes = new AtomicLong();
+
+  /** The open lock file, and what tells it from a later file of its name. */
+  private record Claim(FileChannel lock, Object fileKey) {}
+
+  private volatile Claim claim;
 
   // The size of each cached file, least recently used first.
   @GuardedBy("this")
@@ -83,8 +91,23 @@ public final class CacheDirectory implements AutoCloseable {
   public CacheDirectory(Path directory, long limitBytes, LongSupplier spareBytes)
       throws IOException, InterruptedException {
     this.spareBytes = spareBytes;
-    this.folder = Files.createDirectories(directory.resolve("copies"));
+    this.folder = directory.resolve("copies");
     this.limitBytes = limitBytes;
+    Claim first = tryClaim(folder);
+    // The daemon of a directory that was just unmounted may still be ending.
+    for (int attempt = 1; first == null; attempt++) {
+      if (attempt == LOCK_ATTEMPTS) {
+        throw new IOException("another mount uses it; give each mount a directory of its own");
+      }
+      Thread.sleep(LOCK_PAUSE_MILLIS);
+      first = tryClaim(folder);
+    }
+    this.claim = first;
+  }
+
+  /** Creates the folder and locks it. Returns null when another process has the lock. */
+  private static @Nullable Claim tryClaim(Path folder) throws IOException {
+    Files.createDirectories(folder);
     // Another owner could plant wrong files here, or links to files that this process overwrites.
     int owner = (int) Files.getAttribute(folder, "unix:uid", LinkOption.NOFOLLOW_LINKS);
     if (Files.isSymbolicLink(folder) || owner != ThisProcess.userId()) {
@@ -93,17 +116,49 @@ public final class CacheDirectory implements AutoCloseable {
     }
     // Other users must not read here what the mount would refuse them.
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
-    this.lock =
+    FileChannel lock =
         FileChannel.open(
             folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    // The daemon of a directory that was just unmounted may still be ending.
-    for (int attempt = 1; lock.tryLock() == null; attempt++) {
-      if (attempt == LOCK_ATTEMPTS) {
+    Claim made = null;
+    try {
+      made = lock.tryLock() == null ? null : new Claim(lock, lockKey(folder));
+      return made;
+    } finally {
+      if (made == null) {
         lock.close();
-        throw new IOException("another mount uses it; give each mount a directory of its own");
       }
-      Thread.sleep(LOCK_PAUSE_MILLIS);
     }
+  }
+
+  private static Object lockKey(Path folder) throws IOException {
+    return Files.getAttribute(folder.resolve("lock"), "fileKey", LinkOption.NOFOLLOW_LINKS);
+  }
+
+  /** Whether the folder is still the one that this process has checked and locked. */
+  private boolean isClaimed() {
+    try {
+      return claim.fileKey().equals(lockKey(folder));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Begins anew if somebody has removed the folder. */
+  @GuardedBy("this")
+  private void reclaim() throws IOException {
+    if (isClaimed()) {
+      return;
+    }
+    Claim next = tryClaim(folder);
+    if (next == null) {
+      throw new IOException("another mount has taken " + folder);
+    }
+    claim.lock().close();
+    claim = next;
+    sizes.clear();
+    unfinished.clear();
+    usedBytes = 0;
+    isScanned = false;
   }
 
   /** Creates an empty file, with which a caller can try what this file system supports. */
@@ -119,6 +174,9 @@ public final class CacheDirectory implements AutoCloseable {
 
   /** Notes a use, and tells whether the version has a file, complete or not. */
   synchronized boolean touch(Digest digest) {
+    if (!isClaimed()) {
+      return false;
+    }
     sizes.computeIfPresent(digest, (_, bytes) -> bytes);
     long now = System.currentTimeMillis();
     return path(digest, "data").toFile().setLastModified(now)
@@ -132,6 +190,7 @@ public final class CacheDirectory implements AutoCloseable {
    * @throws IOException also when there is no room; nothing was evicted then
    */
   synchronized ChecksummedFile open(Version version, Predicate<Digest> isOpen) throws IOException {
+    reclaim();
     Digest digest = version.digest();
     Path complete = complete(version);
     if (complete != null) {
@@ -184,16 +243,48 @@ public final class CacheDirectory implements AutoCloseable {
   }
 
   /**
-   * Evicts files if a write of so many bytes would go below the floor. Files are sparse, and other
-   * programs use the disk too, so the room that {@link #open} saw may be gone.
+   * Sets room above the floor aside for a write, until {@link #release}. Files are sparse, and
+   * other programs use the disk too, so the room that {@link #open} saw may be gone.
    *
-   * @throws IOException when there is no room; nothing was evicted then
+   * @throws IOException when there is no room
    */
-  void keepFloor(long bytes, Predicate<Digest> isOpen) throws IOException {
-    if (spareBytes.getAsLong() < bytes) {
+  void reserve(long bytes, Predicate<Digest> isOpen) throws IOException {
+    if (reservedBytes.addAndGet(bytes) <= spareBytes.getAsLong()) {
+      return;
+    }
+    release(bytes);
+    synchronized (this) {
+      reclaim();
+      scanOnce();
+      long needed = reservedBytes.addAndGet(bytes);
+      try {
+        int before;
+        do { // An unfinished file frees less than its size.
+          before = unfinished.size();
+          makeRoom(needed, spareBytes.getAsLong(), isOpen);
+        } while (unfinished.size() < before);
+      } catch (IOException e) {
+        release(bytes);
+        throw e;
+      }
+    }
+  }
+
+  void release(long bytes) {
+    reservedBytes.addAndGet(-bytes);
+  }
+
+  /** Evicts files when others, such as staged files, have filled the disk beyond the floor. */
+  void giveWay(Predicate<Digest> isOpen) throws IOException {
+    if (spareBytes.getAsLong() < 0 && isClaimed()) {
       synchronized (this) {
         scanOnce();
-        makeRoom(bytes, spareBytes.getAsLong(), isOpen);
+        long closedBytes =
+            sizes.entrySet().stream()
+                .filter(file -> !isOpen.test(file.getKey()))
+                .mapToLong(Map.Entry::getValue)
+                .sum();
+        makeRoom(Math.min(closedBytes, -spareBytes.getAsLong()), 0, isOpen);
       }
     }
   }
@@ -277,6 +368,6 @@ public final class CacheDirectory implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    lock.close();
+    claim.lock().close();
   }
 }

@@ -174,17 +174,26 @@ final class Fetcher implements AutoCloseable {
    */
   private boolean fetch(CachedFile cached, int block, ReadScope scope)
       throws ReadException, IOException {
-    long start = (long) block * cached.version.blockBytes();
     int length = cached.version.blockLength(block);
     if (!held.makeRoom(cached, length)) {
       return false;
     }
+    try {
+      copy(cached, (long) block * cached.version.blockBytes(), length, scope);
+      return true;
+    } finally {
+      held.endWrite(length);
+    }
+  }
+
+  private void copy(CachedFile cached, long start, int length, ReadScope scope)
+      throws ReadException, IOException {
     Retry retry = new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
     while (true) {
       try {
         cluster.read(
             cached.object, start, length, cached.file.writer(start, length, BUFFER.get()), scope);
-        return true;
+        return;
       } catch (ReadException e) {
         boolean mayHelp =
             switch (e.kind()) {

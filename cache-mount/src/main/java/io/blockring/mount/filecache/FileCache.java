@@ -1,5 +1,6 @@
 package io.blockring.mount.filecache;
 
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
@@ -29,6 +30,7 @@ public final class FileCache implements AutoCloseable {
   /** Smaller files are not cached. */
   public static final long MIN_FILE_BYTES = 1 << 20;
 
+  private static final Duration FLOOR_CHECKS = Duration.ofMillis(500);
   private static final int CELL = Blocks.CELL_BYTES;
   private static final int MAX_READ_BYTES = 1 << 20;
 
@@ -51,6 +53,7 @@ public final class FileCache implements AutoCloseable {
   private final Options options;
   private final HeldFiles held;
   private final Fetcher fetcher;
+  private final PeriodicTask floor;
 
   private final DiskCalls disk = new DiskCalls();
 
@@ -62,6 +65,8 @@ public final class FileCache implements AutoCloseable {
     this.options = options;
     this.held = new HeldFiles(options.directory());
     this.fetcher = new Fetcher(cluster, held, options, onComplete);
+    this.floor = PeriodicTask.onPlatformThread("copy-floor", FLOOR_CHECKS, held::giveWay);
+    floor.start();
   }
 
   /** Protects a version's cached file from eviction until {@link #release}. */
@@ -210,6 +215,7 @@ public final class FileCache implements AutoCloseable {
   @Override
   public void close() {
 
+    floor.close();
     fetcher.close();
     disk.close();
   }

@@ -109,7 +109,7 @@ final class HeldFiles {
   }
 
   /**
-   * Whether a block may be written; see {@link CacheDirectory#keepFloor}. A file that finds nothing
+   * Whether a block may be written; see {@link CacheDirectory#reserve}. A file that finds nothing
    * to evict keeps its blocks, and gets no more while it is held.
    */
   boolean makeRoom(CachedFile cached, int bytes) {
@@ -119,7 +119,7 @@ final class HeldFiles {
     }
     boolean mayEvict = !cached.isLook();
     try {
-      directory.keepFloor(bytes, mayEvict ? uses::containsKey : _ -> true);
+      directory.reserve(bytes, mayEvict ? uses::containsKey : _ -> true);
       return true;
     } catch (IOException e) {
       if (mayEvict) {
@@ -127,6 +127,20 @@ final class HeldFiles {
         warn(cached.version, e);
       }
       return false;
+    }
+  }
+
+  /** Ends a write that {@link #makeRoom} has allowed. */
+  void endWrite(int bytes) {
+    directory.release(bytes);
+  }
+
+  /** See {@link CacheDirectory#giveWay}. */
+  void giveWay() {
+    try {
+      directory.giveWay(uses::containsKey);
+    } catch (IOException e) {
+      log.debug("the file cache has made no room on its disk", e);
     }
   }
 

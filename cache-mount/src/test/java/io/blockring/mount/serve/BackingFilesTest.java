@@ -349,6 +349,48 @@ class BackingFilesTest {
     assertThat(fetchedBlocks()).hasSize(30);
   }
 
+  @Test
+  void blocks_on_their_way_count_against_the_floor() throws Exception {
+    OpenObject file = put("f", 16 * BLOCK);
+    local.open(1, 1, file);
+    readFirst(file, BLOCK);
+    cluster.hangAhead = new CountDownLatch(1);
+    spareBytes = () -> 2L * BLOCK;
+    read(file, 0, BLOCK, 3);
+    await(() -> fetchedBlocks().size() == 3);
+
+    assertThat(read(file, 9 * BLOCK, BLOCK)).isFalse();
+    cluster.hangAhead.countDown();
+    await(() -> read(file, 9 * BLOCK, 1));
+  }
+
+  @Test
+  void closed_files_give_way_when_others_fill_the_disk() throws Exception {
+    OpenObject open = copy(put("open", BLOCK));
+    OpenObject closed = copy(put("closed", BLOCK));
+    local.open(1, 1, open);
+    spareBytes = () -> -50L * BLOCK;
+
+    await(() -> Files.notExists(path(closed, "data")));
+    assertThat(path(open, "data")).exists();
+  }
+
+  @Test
+  void a_removed_folder_is_made_again_but_a_planted_one_is_not_read() throws Exception {
+    OpenObject file = copy(put("f", SIZE));
+    restart();
+    Path away = Files.move(home.resolve("copies"), home.resolve("away"));
+    Files.delete(away.resolve("lock"));
+    Files.createFile(away.resolve("lock"));
+    Files.createSymbolicLink(home.resolve("copies"), away);
+    assertThat(local.open(1, 1, file)).isZero();
+    assertThat(read(file, 0, BLOCK)).isFalse();
+    local.release(1, 1);
+
+    Files.delete(home.resolve("copies"));
+    assertThat(path(copy(file), "data")).hasBinaryContent(bytes(file, 0, SIZE));
+  }
+
   private void restart() throws Exception {
     stop();
     start();
