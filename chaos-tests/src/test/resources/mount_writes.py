@@ -157,9 +157,32 @@ def python_imports_a_module_that_it_has_just_written():
         __import__(name)
 
 
+def symbolic_links_work_on_every_host():
+    for step in ["step-8", "step-9"]:
+        os.makedirs(f"run/{step}")
+        save(f"run/{step}/model", step.encode())
+        subprocess.run(["ln", "-sfn", step, "run/latest"], check=True)
+        assert seen("run/latest/model") == step.encode()
+    os.rename("run", "old")
+    assert {one.name: one.is_symlink() for one in os.scandir(f"{there}/old")} == {"latest": True, "step-8": False, "step-9": False}
+    fails(errno.EEXIST, os.symlink, "other", f"{there}/old/latest")
+    save("last", b"file")
+    os.rename("old/latest", "last")
+    assert os.readlink(f"{there}/last") == "step-9" and os.lstat("last").st_size == 6
+    os.rename("old/step-8/model", "last")
+    assert seen("last") == b"step-8"
+    os.unlink("last")
+    os.symlink(b"/\xff", "dangling")
+    assert os.readlink(f"{there}/dangling".encode()) == b"/\xff"
+    os.unlink("dangling")
+    assert os.listdir(there) == ["old"]
+
+
 def refusals_have_their_errors():
     save("file", b"x")
-    fails(errno.EPERM, os.symlink, "file", "link")
+    fails(errno.EINVAL, save, "link.rclonelink", b"file")
+    fails(errno.EINVAL, os.rename, "file", "link.rclonelink")
+    fails(errno.ENAMETOOLONG, os.symlink, "file", "x" * 245)
     fails(errno.EPERM, os.link, "file", "link")
     fails(errno.EPERM, os.mkfifo, "pipe")
     fails(errno.EOPNOTSUPP, os.setxattr, "file", "user.a", b"b")
@@ -200,8 +223,6 @@ def folders_sort_by_time_on_every_host():
     for name in names:
         os.mkdir(name)
         save(f"{name}/model", b"x")
-        saved = time.time()
-        until(lambda: time.time() > saved + 1)
     for host in [here, there]:
         assert sorted(os.listdir(host), key=lambda name: os.path.getmtime(f"{host}/{name}")) == names
 

@@ -211,15 +211,23 @@ class MountIT {
   }
 
   private static void csiRefusesWrongPaths(Kubelet kubelet) throws Exception {
-    // A mount has no links, so another file system has to bring one.
+    // Another file system covers a folder, and brings a link.
     kubelet.shell("mount -t tmpfs other $0/host/datasets && ln -s / $0/host/datasets/link");
     Map.of(
-            "", "must be an absolute path",
-            "/models/../..", "must be without . and ..",
-            "/models2", "this host mounts only /models",
-            "/models/typo", "has no folder /models/typo",
-            "/models/big.bin", "must be a folder",
-            "/models/datasets/link/etc", "does not serve")
+            "",
+            "must be an absolute path",
+            "/models/../..",
+            "must be without . and ..",
+            "/models2",
+            "this host mounts only /models",
+            "/models/typo",
+            "has no folder /models/typo",
+            "/models/big.bin",
+            "must be a folder",
+            "/models/datasets",
+            "does not serve",
+            "/models/datasets/link/etc",
+            "no link on its way")
         .forEach(
             (path, why) ->
                 assertThatThrownBy(() -> kubelet.publish("b", path)).hasMessageContaining(why));

@@ -129,6 +129,7 @@ class MountWritesIT {
         "a_rename_saves_an_open_file",
         "files_and_folders_are_renamed",
         "names_are_removed",
+        "symbolic_links_work_on_every_host",
         "the_last_of_two_writers_wins_and_all_appends_arrive",
         "folders_sort_by_time_on_every_host",
         "a_working_directory_follows_its_rename",

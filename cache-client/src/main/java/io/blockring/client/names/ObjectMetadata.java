@@ -20,6 +20,9 @@ public record ObjectMetadata(
     long lastModifiedEpochMillis,
     String etag,
     Map<String, String> headers) {
+  /** This header of a folder's marker says when a mount made it, in milliseconds of the epoch. */
+  public static final String MADE = "x-amz-meta-blockring-made";
+
   private static final String CONTENT_TYPE = "content-type";
   private static final int CHARACTERS_PER_WEIGHT = 512;
   private static final int OVERHEAD_PER_HEADER = 96;

@@ -177,10 +177,15 @@ final class CsiVolumes {
                 ? "is read-only, but must be writable"
                 : "is writable, but must be read-only");
       }
-      Path folder = host.point().target().resolve(mounted.path().relativize(path));
-      if (!Files.readAttributes(folder, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
-          .isDirectory()) {
-        throw failure(Status.INVALID_ARGUMENT, "path is '" + path + "', but must be a folder");
+      Path folder = host.point().target();
+      for (Path part : mounted.path().relativize(path)) {
+        folder = folder.resolve(part);
+        if (!Files.readAttributes(folder, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
+            .isDirectory()) {
+          throw failure(
+              Status.INVALID_ARGUMENT,
+              "path is '" + path + "', but must be a folder, with no link on its way");
+        }
       }
       return folder;
     } catch (NoSuchFileException e) {

@@ -1,20 +1,38 @@
 package io.blockring.mount.kernel;
 
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * What {@code stat} shows.
  *
  * @param inode the number that programs see; not the id that the kernel uses with us
  * @param size bytes; 0 for a directory
- * @param modifiedEpochMillis 0 when unknown
- * @param changedEpochMillis the change time, which is also shown as the access time
+ * @param modified the epoch when unknown
+ * @param changed the change time, which is also shown as the access time
  */
-public record Attributes(
-    long inode, boolean isDirectory, long size, long modifiedEpochMillis, long changedEpochMillis) {
+public record Attributes(long inode, Type type, long size, Instant modified, Instant changed) {
+  /** The kinds of inodes. */
+  public enum Type {
+    DIRECTORY(4),
+    FILE(8),
+    LINK(10);
+
+    /** The {@code d_type} of a listed name, which is also the top of {@code st_mode}. */
+    final int code;
+
+    Type(int code) {
+      this.code = code;
+    }
+  }
+
   /** Creates attributes whose times are all the same. */
   public Attributes(long inode, boolean isDirectory, long size, long epochMillis) {
-    this(inode, isDirectory, size, epochMillis, epochMillis);
+    this(inode, isDirectory ? Type.DIRECTORY : Type.FILE, size, Instant.ofEpochMilli(epochMillis));
+  }
+
+  public Attributes(long inode, Type type, long size, Instant time) {
+    this(inode, type, size, time, time);
   }
 
   /**

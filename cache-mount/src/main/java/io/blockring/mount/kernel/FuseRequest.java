@@ -73,6 +73,8 @@ public sealed interface FuseRequest {
 
   record Release(Header header, long handle) implements FuseRequest {}
 
+  record ReadLink(Header header) implements FuseRequest {}
+
   record OpenDirectory(Header header) implements FuseRequest {}
 
   /**
@@ -148,6 +150,9 @@ public sealed interface FuseRequest {
 
   record MakeDirectory(Header header, @Nullable String name) implements Change {}
 
+  /** Makes a symbolic link. Its target may be any bytes. */
+  record MakeLink(Header header, @Nullable String name, ByteBuffer target) implements Change {}
+
   record Unlink(Header header, @Nullable String name) implements Change {}
 
   record RemoveDirectory(Header header, @Nullable String name) implements Change {}
@@ -162,6 +167,6 @@ public sealed interface FuseRequest {
 
   record SetXattr(Header header, @Nullable String name, String value) implements Change {}
 
-  /** A request that always gets the same error, such as one that would make a link. */
+  /** A request that always gets the same error, such as one that would make a pipe. */
   record Unsupported(Header header, int errno) implements FuseRequest {}
 }

@@ -93,9 +93,23 @@ public record MountPoint(Path target) {
     }
   }
 
-  /** Shows a folder here, over what is mounted already, with the flags of the folder's mount. */
-  public void bind(Path folder) throws SystemCallException {
-    Libc.mount(folder.toString(), target.toString(), "", Libc.MS_BIND, "");
+  /**
+   * Shows a folder here, over what is mounted already, with the flags of the folder's mount.
+   *
+   * @throws IOException also when the folder's path leads through a symbolic link
+   */
+  public void bind(Path folder) throws IOException {
+    // A descriptor keeps its folder, even if a writer swaps a part of the path for a link.
+    int descriptor = Libc.open(folder.toString(), Libc.O_PATH | Libc.O_CLOEXEC);
+    try {
+      Path opened = Path.of("/proc/self/fd/" + descriptor);
+      if (!Files.readSymbolicLink(opened).equals(folder)) {
+        throw new IOException(folder + " has moved, or leads through a symbolic link");
+      }
+      Libc.mount(opened.toString(), target.toString(), "", Libc.MS_BIND, "");
+    } finally {
+      Libc.close(descriptor);
+    }
   }
 
   /** Unmounts; refused with {@link Errno#EBUSY} while files are open. */

@@ -8,8 +8,6 @@ package io.blockring.mount.kernel;
  *     Only an owner may call chmod and utimes, and tar and cp need those
  */
 public record Ownership(int userId, int groupId, int fileMode, boolean isCaller) {
-  private static final int TYPE_DIRECTORY = 0040000;
-  private static final int TYPE_FILE = 0100000;
 
   /** Creates the ownership of one user. */
   public Ownership(int userId, int groupId, int fileMode) {
@@ -17,7 +15,12 @@ public record Ownership(int userId, int groupId, int fileMode, boolean isCaller)
   }
 
   /** {@code st_mode}. Anyone who may read the files may also enter the directories. */
-  int mode(boolean isDirectory) {
-    return isDirectory ? TYPE_DIRECTORY | fileMode | (fileMode & 0444) >> 2 : TYPE_FILE | fileMode;
+  int mode(Attributes.Type type) {
+    return (type.code << 12)
+        | switch (type) {
+          case DIRECTORY -> fileMode | (fileMode & 0444) >> 2;
+          case FILE -> fileMode;
+          case LINK -> 0777;
+        };
   }
 }

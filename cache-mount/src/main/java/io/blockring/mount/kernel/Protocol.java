@@ -66,8 +66,5 @@ final class Protocol {
   /** Set in the number of a request that is sent again. */
   static final long UNIQUE_RESEND = 1L << 63;
 
-  static final int ENTRY_DIRECTORY = 4;
-  static final int ENTRY_FILE = 8;
-
   private Protocol() {}
 }

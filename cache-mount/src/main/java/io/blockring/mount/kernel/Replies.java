@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 
 /** Encodes the bodies of replies to the kernel. {@link FuseDevice} adds the header. */
 public record Replies(Ownership owner) {
@@ -139,9 +140,8 @@ public record Replies(Ownership owner) {
       if (isWithEntries) {
         put(out, entry);
       }
-      boolean isDirectory = entry.attributes().isDirectory();
       out.putLong(entry.attributes().inode()).putLong(cookie).putInt(text.length);
-      out.putInt(isDirectory ? Protocol.ENTRY_DIRECTORY : Protocol.ENTRY_FILE).put(text);
+      out.putInt(entry.attributes().type().code).put(text);
       out.position(end);
     }
 
@@ -162,23 +162,19 @@ public record Replies(Ownership owner) {
   }
 
   private ByteBuffer put(ByteBuffer out, Attributes attributes) {
-    long modified = attributes.modifiedEpochMillis();
-    long changed = attributes.changedEpochMillis();
+    Instant modified = attributes.modified();
+    Instant changed = attributes.changed();
     out.putLong(attributes.inode()).putLong(attributes.size());
     out.putLong((attributes.size() + 511) / 512);
-    out.putLong(seconds(changed)).putLong(seconds(modified)).putLong(seconds(changed));
-    out.putInt(nanos(changed)).putInt(nanos(modified)).putInt(nanos(changed));
-    out.putInt(owner.mode(attributes.isDirectory()));
-    out.putInt(attributes.isDirectory() ? 2 : 1).putInt(owner.userId()).putInt(owner.groupId());
+    out.putLong(changed.getEpochSecond())
+        .putLong(modified.getEpochSecond())
+        .putLong(changed.getEpochSecond());
+    out.putInt(changed.getNano()).putInt(modified.getNano()).putInt(changed.getNano());
+    out.putInt(owner.mode(attributes.type()));
+    out.putInt(attributes.type() == Attributes.Type.DIRECTORY ? 2 : 1)
+        .putInt(owner.userId())
+        .putInt(owner.groupId());
     return out.putInt(0).putInt(CACHE_PAGE).putInt(0);
-  }
-
-  private static long seconds(long epochMillis) {
-    return Math.floorDiv(epochMillis, 1_000);
-  }
-
-  private static int nanos(long epochMillis) {
-    return Math.floorMod(epochMillis, 1_000) * 1_000_000;
   }
 
   private static ByteBuffer buffer(int bytes) {

@@ -101,6 +101,7 @@ final class RequestReader {
       case OPEN -> new FuseRequest.Open(header, body.getInt(0));
       case READ -> new FuseRequest.Read(header, body.getLong(0), body.getLong(8), body.getInt(16));
       case RELEASE -> new FuseRequest.Release(header, body.getLong(0));
+      case READLINK -> new FuseRequest.ReadLink(header);
       case OPENDIR -> new FuseRequest.OpenDirectory(header);
       case READDIR, READDIRPLUS ->
           new FuseRequest.ReadDirectory(
@@ -135,6 +136,12 @@ final class RequestReader {
       case FLUSH -> new FuseRequest.Flush(header, body.getLong(0));
       case FSYNC -> new FuseRequest.Sync(header);
       case MKDIR -> new FuseRequest.MakeDirectory(header, name(from(body, 8)));
+      case SYMLINK -> {
+        ByteBuffer rest = from(body, length(body) + 1);
+        byte[] target = new byte[length(rest)];
+        rest.get(target);
+        yield new FuseRequest.MakeLink(header, name(body), ByteBuffer.wrap(target));
+      }
       case UNLINK -> new FuseRequest.Unlink(header, name(body));
       case RMDIR -> new FuseRequest.RemoveDirectory(header, name(body));
       case RENAME -> rename(header, body.getLong(0), 0, from(body, 8));
@@ -165,8 +172,7 @@ final class RequestReader {
   private static int refusal(int opcode) {
     return switch (opcode) {
       case IOCTL -> Errno.ENOTTY;
-      case READLINK -> Errno.EINVAL; // A mount has no symbolic links.
-      case SYMLINK, MKNOD, LINK -> Errno.EPERM;
+      case MKNOD, LINK -> Errno.EPERM;
       // After one ENOSYS, the kernel handles such requests itself.
       default -> Errno.ENOSYS;
     };

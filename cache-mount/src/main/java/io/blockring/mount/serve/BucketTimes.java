@@ -3,88 +3,182 @@ package io.blockring.mount.serve;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.tree.Inode;
 import java.time.Duration;
-import java.util.Objects;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the folders of writable volumes the time of their marker or of their newest direct file, so
- * that programs can rotate checkpoints by time on any host. A bucket has whole seconds. The
- * milliseconds count the folder's names, for programs that poll it. Safe for many threads.
+ * Gives the folders of writable volumes their times, so that programs can rotate checkpoints by
+ * time on any host. Safe for many threads.
+ *
+ * <p>The second is the bucket's: that of the folder's marker or of its newest direct file. The
+ * fraction sorts the folders of one second by when mounts made them. The later of the two times
+ * would not do: folders would tie wherever the bucket rounds up, or its clock is ahead.
+ *
+ * <p>A folder without a marker, as in a data set, is not listed for its time, and has a fixed one.
  */
 final class BucketTimes {
+  /** rclone shows the same date. A ZIP file cannot hold one before 1980. */
+  private static final Instant UNMARKED = Instant.parse("2000-01-01T00:00:00Z");
+
   private static final int MAX_FOLDERS = 50_000;
 
   /** Only so many of a folder's first names count. */
-  private static final int MAX_NAMES = 10_000;
+  private static final int MAX_NAMES = 1_000;
+
+  /** The order within a second holds while a mount's clock is this close to the bucket's. */
+  private static final long MAX_SKEW_MILLIS = 100_000;
+
+  /**
+   * Each name adds the least time that a double shows, so that Python's imports notice it. That
+   * keeps the order, because no program saves four files in a millisecond.
+   */
+  private static final long STEP_NANOS = 250;
 
   /** The kernel may need a folder's attributes for each path that leads through it. */
-  private static final Duration VALID = Duration.ofSeconds(1);
+  private static final long VALID_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private record Known(long epochMillis, long expiresNanos) {}
+  private static final Duration LONGEST_UNMARKED = Duration.ofMinutes(1);
 
+  /**
+   * What the bucket says about a folder.
+   *
+   * @param hasAllNames whether each new name moves the time
+   */
+  private record Stored(Instant time, boolean hasAllNames, long expiresNanos) {}
+
+  /** What programs were last told. It is out of date when the mount's count of changes differs. */
+  private record Known(Stored stored, Instant time, long changes, long expiresNanos) {}
+
+  private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
+  private final FolderTimes polled;
   private final LongSupplier nanoTime;
+  private final AtomicLong changes = new AtomicLong();
   private final Cache<String, Known> known =
       Caffeine.newBuilder().maximumSize(MAX_FOLDERS).executor(Runnable::run).build();
 
-  BucketTimes(Folders folders, Lookups lookups, LongSupplier nanoTime) {
+  BucketTimes(
+      Namespace cluster,
+      Folders folders,
+      Lookups lookups,
+      FolderTimes polled,
+      LongSupplier nanoTime) {
+    this.cluster = cluster;
     this.folders = folders;
     this.lookups = lookups;
+    this.polled = polled;
     this.nanoTime = nanoTime;
   }
 
-  /** Returns attributes without a listing. If they are not valid, a {@code stat} asks again. */
+  /** Returns attributes without a request. If they are not valid, a {@code stat} asks again. */
   FolderTimes.Shown last(Inode.Directory directory) {
-    return shown(
-        directory,
-        Objects.requireNonNullElse(
-            known.getIfPresent(path(directory)), new Known(0, nanoTime.getAsLong())));
+    return shown(directory, known.getIfPresent(path(directory)));
   }
 
-  /** Returns valid attributes. It fails rather than make a time up, by which somebody deletes. */
+  /**
+   * Returns valid attributes. In an outage they are the last known ones, because reads need them
+   * too. Without any, a writable mount fails rather than make up a time by which somebody deletes.
+   */
   FolderTimes.Shown current(Inode.Directory directory, ReadScope scope) throws ErrnoException {
     VolumeInfo volume = lookups.volume(directory.volume());
-    boolean isChanging = !lookups.stagedBelow(volume, directory.prefix()).isEmpty();
-    long seconds = 0;
-    int names = 0;
-    String next = "";
-    do {
-      String after = next;
-      ListPage page =
-          ErrnoException.retrying(
-                  scope, () -> folders.listFolder(volume, directory.prefix(), after, scope))
-              .page();
-      for (ListPage.Entry entry : page.entries()) {
-        seconds = Math.max(seconds, entry.lastModifiedEpochMillis() / 1_000);
+    String prefix = directory.prefix();
+    long changesBefore = changes.get();
+    boolean isChanging =
+        lookups.stagedBelow(volume, prefix).keySet().stream()
+            .anyMatch(key -> key.indexOf('/', prefix.length()) < 0);
+    Known last = known.getIfPresent(path(directory));
+    Stored stored;
+    if (last == null && lookups.isWritable()) {
+      stored = ErrnoException.retrying(scope, () -> ask(volume, prefix, scope));
+    } else if (last != null
+        && last.changes == changesBefore
+        && last.stored.expiresNanos - nanoTime.getAsLong() > 0) {
+      stored = last.stored;
+    } else {
+      try {
+        stored = ask(volume, prefix, last == null ? scope : FolderTimes.brief(scope));
+      } catch (ReadException e) {
+        stored = last == null ? new Stored(UNMARKED, false, nanoTime.getAsLong()) : last.stored;
+        isChanging = false;
       }
-      names += page.entries().size();
-      next = page.nextStartAfter();
-    } while (!next.isEmpty() && names < MAX_NAMES);
-    Known time =
+    }
+    // A program that has read the folder must notice the names that the time leaves out.
+    long moved = stored.hasAllNames ? 0 : polled.movedMillis(directory, scope);
+    Instant time = stored.time.plusNanos(moved == 0 ? 0 : (1 + moved % MAX_NAMES) * STEP_NANOS);
+    Known now =
         new Known(
-            seconds * 1_000 + names % 1_000,
-            nanoTime.getAsLong() + (isChanging ? 0 : VALID.toNanos()));
-    known.put(path(directory), time);
-    return shown(directory, time);
+            stored, time, changesBefore, nanoTime.getAsLong() + (isChanging ? 0 : VALID_NANOS));
+    known.put(path(directory), now);
+    return shown(directory, now);
   }
 
   /** Notes that this mount changes names. A rename also changes the folders below them. */
   void change() {
-    known.invalidateAll();
+    changes.incrementAndGet();
   }
 
-  private FolderTimes.Shown shown(Inode.Directory directory, Known time) {
+  private Stored ask(VolumeInfo volume, String prefix, ReadScope scope) throws ReadException {
+    OpenObject marker;
+    try {
+      marker = cluster.open(volume, prefix, Namespace.Intent.STAT, scope);
+    } catch (ReadException e) {
+      if (e.kind() != ReadException.Kind.NOT_FOUND && e.kind() != ReadException.Kind.DENIED) {
+        throw e;
+      }
+      Duration valid = Collections.min(List.of(volume.freshness(), LONGEST_UNMARKED));
+      return new Stored(UNMARKED, false, nanoTime.getAsLong() + valid.toNanos());
+    }
+    List<ListPage.Entry> names = new ArrayList<>();
+    String next = "";
+    do {
+      ListPage page = folders.listFolder(volume, prefix, next, scope).page();
+      page.entries().stream().limit(MAX_NAMES - names.size()).forEach(names::add);
+      next = page.nextStartAfter();
+    } while (!next.isEmpty() && names.size() < MAX_NAMES);
+    long second =
+        names.stream()
+                .mapToLong(ListPage.Entry::lastModifiedEpochMillis)
+                .reduce(marker.lastModifiedEpochMillis(), Math::max)
+            / 1_000;
+    String made = marker.headers().getOrDefault(ObjectMetadata.MADE, "");
+    long madeMillis =
+        made.matches("[0-9]{1,18}") ? Long.parseLong(made) : marker.lastModifiedEpochMillis();
+    // Each millisecond of the mount's clock becomes a microsecond of the fraction.
+    long micros = Math.clamp(madeMillis - second * 1_000 + MAX_SKEW_MILLIS, 0, 2 * MAX_SKEW_MILLIS);
+    Instant time = Instant.ofEpochSecond(second, micros * 1_000 + names.size() * STEP_NANOS);
+    return new Stored(time, names.size() < MAX_NAMES, nanoTime.getAsLong());
+  }
+
+  private FolderTimes.Shown shown(Inode.Directory directory, @Nullable Known last) {
+    long validNanos =
+        last == null || last.changes != changes.get()
+            ? 0
+            : last.expiresNanos - nanoTime.getAsLong();
     return new FolderTimes.Shown(
-        new Attributes(directory.attributes().inode(), true, 0, time.epochMillis),
-        Duration.ofNanos(Math.max(0, time.expiresNanos - nanoTime.getAsLong())));
+        new Attributes(
+            directory.attributes().inode(),
+            Attributes.Type.DIRECTORY,
+            0,
+            last == null ? UNMARKED : last.time,
+            last == null ? UNMARKED : last.stored.time),
+        Duration.ofNanos(Math.max(0, validNanos)));
   }
 
   private static String path(Inode.Directory directory) {

@@ -69,7 +69,7 @@ final class Directories {
     this.nanoTime = nanoTime;
     this.times =
         new FolderTimes(cluster, folders, lookups, nanoTime, settings.stateFile("mounted"));
-    this.bucketTimes = new BucketTimes(folders, lookups, nanoTime);
+    this.bucketTimes = new BucketTimes(cluster, folders, lookups, times, nanoTime);
     this.walks = new Runs(folders, ahead, ListingsAhead.MAX_RUNNING);
   }
 
@@ -100,7 +100,7 @@ final class Directories {
         return;
       }
     }
-    Inode inode = kept.present(parent, child, found.valid());
+    Inode inode = present(parent, child, found.valid());
     Attributes.Entry entry = entry(inode, folder, found.valid());
     if (!pending.answer(replies.to(pending.request()).entry(entry))) {
       inodes.forget(entry.id(), 1);
@@ -242,7 +242,8 @@ final class Directories {
       return false;
     }
     Folders.Found now =
-        folders.findNonBlocking(lookups.volume(parent.volume()), parent.prefix() + child.name());
+        folders.findNonBlocking(
+            lookups.volume(parent.volume()), parent.prefix() + child.storedName());
     if (now == null) {
       return isJustListed;
     }
@@ -270,8 +271,19 @@ final class Directories {
   }
 
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {
-    Inode inode = kept.present(parent, child, valid);
+    Inode inode = present(parent, child, valid);
     return entry(inode, inode instanceof Inode.Directory folder ? last(folder) : null, valid);
+  }
+
+  /** A saved file has the same time on every host, whether a listing or a header has told it. */
+  private Inode present(Inode.Directory parent, Children.Child child, Duration valid) {
+    Stamp stamp = child.stamp();
+    return kept.present(
+        parent,
+        stamp != null && showsWrites(parent)
+            ? new Children.Child(child.name(), stamp.inWholeSeconds(), child.isLink())
+            : child,
+        valid);
   }
 
   private FolderTimes.Shown last(Inode.Directory directory) {
@@ -280,8 +292,14 @@ final class Directories {
 
   /** The mount's root must answer in every outage, and has no siblings to be sorted among. */
   private boolean isWritten(Inode.Directory directory) {
+    return directory.id() != InodeTable.ROOT
+        && !directory.prefix().isEmpty()
+        && showsWrites(directory);
+  }
+
+  private boolean showsWrites(Inode.Directory directory) {
     VolumeInfo volume = cluster.volume(directory.volume());
-    return volume != null && directory.id() != InodeTable.ROOT && folders.showsWrites(volume);
+    return volume != null && folders.showsWrites(volume);
   }
 
   private static Attributes.Entry entry(

@@ -43,14 +43,16 @@ public final class FileSystem {
   private final InodeTable inodes;
   private final Lookups lookups;
   private final Directories directories;
+  private final Links links;
   private final SmallFiles smallFiles;
   private final ReadAhead readAhead;
   private final FileReads reads;
   private final @Nullable BackingFiles backing;
 
-  // Both are null for a mount that is not writable.
+  // These are null for a mount that is not writable.
   private final @Nullable FileWrites writes;
   private final @Nullable NameChanges names;
+  private final Links.@Nullable Writer linkWriter;
 
   /** Each handle reads one version until it is closed. */
   private final Map<Long, OpenObject> files = new ConcurrentHashMap<>();
@@ -81,6 +83,9 @@ public final class FileSystem {
         writing == null ? null : new NameChanges(cluster, folders, lookups, inodes, writing);
     this.directories =
         new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
+    this.links = new Links(cluster, lookups);
+    this.linkWriter =
+        writing == null || names == null ? null : links.new Writer(names, writing, this::scope);
     long largestSmall = backing == null ? SmallFiles.LARGEST_BYTES : FileCache.MIN_FILE_BYTES - 1;
     this.smallFiles =
         new SmallFiles(cluster, folders, ahead, inodes, largestSmall, settings.memoryBytes());
@@ -98,6 +103,7 @@ public final class FileSystem {
           FuseRequest.GetAttributes _,
           FuseRequest.Open _,
           FuseRequest.Read _,
+          FuseRequest.ReadLink _,
           FuseRequest.ReadDirectory _ ->
           false;
       case FuseRequest.Init _,
@@ -141,6 +147,7 @@ public final class FileSystem {
         release(asked.header().inode(), asked.handle());
         pending.answer();
       }
+      case FuseRequest.ReadLink asked -> pending.answer(links.read(inode(asked), scope()));
       case FuseRequest.OpenDirectory asked ->
           pending.answer(Replies.openedDirectory(asked.header().id()));
       case FuseRequest.ReadDirectory asked ->
@@ -166,7 +173,7 @@ public final class FileSystem {
   /** Answers a change of a directory, or of a file that is not staged. */
   private void change(FuseRequest.Change request, PendingRequest pending)
       throws ErrnoException, IOException {
-    if (writes == null || names == null) {
+    if (writes == null || names == null || linkWriter == null) {
       // After ENOSYS, the kernel answers these two by itself.
       boolean isHarmless =
           request instanceof FuseRequest.Flush || request instanceof FuseRequest.Sync;
@@ -176,6 +183,7 @@ public final class FileSystem {
       case FuseRequest.Create asked -> {
         Inode.Directory parent = changing(asked.header().inode());
         String key = NameChanges.key(parent, asked.name());
+        Links.requirePlain(key);
         writes.create(lookups.volume(parent.volume()), key, asked, pending);
       }
       case FuseRequest.SetAttributes asked -> {
@@ -194,13 +202,16 @@ public final class FileSystem {
             pending,
             scope());
       }
-      case FuseRequest.Unlink asked ->
-          names.unlink(changing(asked.header().inode()), asked, this::scope);
+      case FuseRequest.MakeLink asked -> {
+        Inode.Directory parent = changing(asked.header().inode());
+        directories.answer(parent, asked.name(), linkWriter.make(parent, asked), pending, null);
+      }
+      case FuseRequest.Unlink asked -> linkWriter.unlink(changing(asked.header().inode()), asked);
       case FuseRequest.RemoveDirectory asked ->
           names.removeDirectory(changing(asked.header().inode()), asked, scope());
       case FuseRequest.Rename asked ->
-          names.rename(
-              changing(asked.header().inode()), changing(asked.newDirectory()), asked, scope());
+          linkWriter.rename(
+              changing(asked.header().inode()), changing(asked.newDirectory()), asked);
       case FuseRequest.SetXattr asked when Journal.ATTRIBUTE.equals(asked.name()) ->
           writes.command(directory(asked), asked.value());
       case FuseRequest.SetXattr _, FuseRequest.Write _, FuseRequest.Allocate _ ->

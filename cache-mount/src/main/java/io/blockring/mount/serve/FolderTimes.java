@@ -18,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -93,6 +94,7 @@ final class FolderTimes {
   private final Lookups lookups;
   private final LongSupplier nanoTime;
   private final long mountedEpochMillis;
+  private final long startedEpochMillis = System.currentTimeMillis();
 
   // The folder that was read last is last.
   @GuardedBy("this")
@@ -116,9 +118,8 @@ final class FolderTimes {
     this.folders = folders;
     this.lookups = lookups;
     this.nanoTime = nanoTime;
-    long now = System.currentTimeMillis();
-    this.mountedEpochMillis = marker == null ? now : timeOf(marker);
-    Arrays.fill(epochMillisByGroup, now);
+    this.mountedEpochMillis = marker == null ? startedEpochMillis : timeOf(marker);
+    Arrays.fill(epochMillisByGroup, startedEpochMillis);
   }
 
   /** Adds the next names of a folder to the digest of its content. */
@@ -220,9 +221,19 @@ final class FolderTimes {
     }
   }
 
+  /** Returns how far the {@link #current} time has moved; 0 for a folder that nobody has read. */
+  long movedMillis(Inode.Directory directory, ReadScope scope) {
+    return current(directory, scope).attributes().modified().toEpochMilli() - startedEpochMillis;
+  }
+
+  /** Returns the scope of a check whose caller has an answer to fall back on. */
+  static ReadScope brief(ReadScope scope) {
+    long left = scope.deadlineNanos() - System.nanoTime();
+    return scope.until(System.nanoTime() + Math.min(LONGEST_CHECK.toNanos(), left));
+  }
+
   private Folders.@Nullable Listing listAgain(Inode.Directory directory, ReadScope scope) {
-    long nanos = Math.min(LONGEST_CHECK.toNanos(), scope.deadlineNanos() - System.nanoTime());
-    ReadScope brief = new ReadScope(scope.traceId(), scope.forWhom(), System.nanoTime() + nanos);
+    ReadScope brief = brief(scope);
     try {
       return folders.listFolder(lookups.volume(directory.volume()), directory.prefix(), "", brief);
     } catch (ReadException | ErrnoException e) {
@@ -247,7 +258,14 @@ final class FolderTimes {
 
   private Shown shown(Inode.Directory directory, long epochMillis, Duration valid) {
     long number = directory.attributes().inode();
-    return new Shown(new Attributes(number, true, 0, epochMillis, mountedEpochMillis), valid);
+    return new Shown(
+        new Attributes(
+            number,
+            Attributes.Type.DIRECTORY,
+            0,
+            Instant.ofEpochMilli(epochMillis),
+            Instant.ofEpochMilli(mountedEpochMillis)),
+        valid);
   }
 
   private static long timeOf(Path marker) {

@@ -22,9 +22,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a name is a file, a folder or nothing, with few questions to the metadata cache.
- * A key hides a folder of the same name, but a known folder stays one until that key becomes known.
- * Safe for many threads.
+ * Decides whether a name is a file, a folder, a link or nothing, with few questions to the metadata
+ * cache. A key hides a folder of the same name, but a known folder stays one until that key becomes
+ * known. Both hide a link in the same way. Safe for many threads.
  */
 final class Lookups {
   /** Events cannot reach the kernel, and new keys appear in immutable volumes too. */
@@ -39,6 +39,8 @@ final class Lookups {
   private static final Duration SHORTEST_FOLDER = Duration.ofSeconds(1);
 
   private static final int MAX_WITNESSES = 10_000;
+
+  private static final Folders.Found IMPOSSIBLE = new Folders.Found(null, LONGEST);
 
   /**
    * @param child null when the name does not exist
@@ -94,7 +96,7 @@ final class Lookups {
     }
     VolumeInfo volume = volume(parent.volume());
     String key = parent.prefix() + name;
-    Folders.Found file = folders.findNonBlocking(volume, key);
+    Folders.Found file = Children.isLink(key) ? IMPOSSIBLE : folders.findNonBlocking(volume, key);
     if (file == null) {
       return null;
     }
@@ -102,7 +104,14 @@ final class Lookups {
       return file(volume, key, name, file);
     }
     Folders.Found folder = folders.findNonBlocking(volume, key + "/");
-    return folder == null ? null : withoutKey(name, file, folder);
+    if (folder == null) {
+      return null;
+    }
+    if (exists(folder)) {
+      return folder(name, folder.valid());
+    }
+    Folders.Found link = cachedLink(volume, key);
+    return link == null ? null : linkOrNothing(name, file, folder, link);
   }
 
   Found find(Inode.Directory parent, @Nullable String name, ReadScope scope) throws ErrnoException {
@@ -119,6 +128,10 @@ final class Lookups {
   /** Returns the staged files at any depth below a prefix, by their keys. */
   Map<String, StagedFile> stagedBelow(VolumeInfo volume, String prefix) {
     return staged == null ? Map.of() : staged.below(volume.name(), prefix);
+  }
+
+  boolean isWritable() {
+    return staged != null;
   }
 
   /** Whether a listed name may stand for a staged file. One that is only staged has no ETag. */
@@ -155,12 +168,16 @@ final class Lookups {
   private Found ask(VolumeInfo volume, String key, String name, ReadScope scope)
       throws ReadException {
     String prefix = key + "/";
-    Folders.Found file = known(volume, key, scope);
+    Folders.Found file = Children.isLink(key) ? IMPOSSIBLE : known(volume, key, scope);
     Folders.Found folder = null;
     if (!exists(file)) {
       folder = fresh(known(volume, prefix, scope), volume, prefix, scope);
       if (folder != null && exists(folder)) {
         return folder(name, keptAsFolder(volume, folder));
+      }
+      Folders.Found link = cachedLink(volume, key);
+      if (file != null && link != null && exists(link)) {
+        return link(name, link);
       }
     }
     if (file == null || !file.valid().isPositive()) {
@@ -170,9 +187,18 @@ final class Lookups {
       return file(volume, key, name, file);
     }
     folder = folder != null ? folder : folders.find(volume, prefix, scope);
-    return exists(folder)
-        ? folder(name, keptAsFolder(volume, folder))
-        : withoutKey(name, file, folder);
+    if (exists(folder)) {
+      return folder(name, keptAsFolder(volume, folder));
+    }
+    Folders.Found link =
+        Links.fits(key) ? folders.find(volume, key + Children.LINK_SUFFIX, scope) : IMPOSSIBLE;
+    return linkOrNothing(name, file, folder, link);
+  }
+
+  private Folders.@Nullable Found cachedLink(VolumeInfo volume, String key) {
+    return Links.fits(key)
+        ? folders.findNonBlocking(volume, key + Children.LINK_SUFFIX)
+        : IMPOSSIBLE;
   }
 
   /** With {@code always} nothing that is known can answer, so it is not worth a call. */
@@ -226,10 +252,16 @@ final class Lookups {
     return new Found(new Children.Child(name, Stamp.of(entry)), found.valid());
   }
 
-  private static Found withoutKey(String name, Folders.Found key, Folders.Found folder) {
-    return exists(folder)
-        ? folder(name, folder.valid())
-        : nothing(shorter(key.valid(), folder.valid()));
+  private static Found linkOrNothing(
+      String name, Folders.Found key, Folders.Found folder, Folders.Found link) {
+    return exists(link)
+        ? link(name, link)
+        : nothing(shorter(link.valid(), shorter(key.valid(), folder.valid())));
+  }
+
+  private static Found link(String name, Folders.Found link) {
+    Stamp stamp = Stamp.of(Objects.requireNonNull(link.entry()));
+    return new Found(new Children.Child(name, stamp, true), link.valid());
   }
 
   private static Found folder(String name, Duration valid) {

@@ -35,7 +35,7 @@ final class NameChanges {
   /** A folder with more objects gets EXDEV, after which {@code mv} copies it by itself. */
   private static final int MAX_MOVED_OBJECTS = 1_000;
 
-  private static final int MAX_KEY_BYTES = 1_024;
+  static final int MAX_KEY_BYTES = 1_024;
 
   private final Namespace cluster;
   private final Folders folders;

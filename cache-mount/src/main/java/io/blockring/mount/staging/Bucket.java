@@ -63,6 +63,14 @@ public final class Bucket {
     return isDone(send(put.setWriteId(ReadScope.newTraceId())));
   }
 
+  /** Writes the object of a symbolic link. Returns false when the key has an object already. */
+  public boolean putLink(VolumeInfo volume, String key, ByteBuffer target) throws ErrnoException {
+    Change.Builder put = change(Change.Kind.PUT, volume.id().toString(), key);
+    put.setWriteId(ReadScope.newTraceId()).setLength(target.remaining());
+    Source bytes = (offset, room) -> room.put(target.slice((int) offset, room.remaining()));
+    return isDone(send(put, bytes, 0, () -> true));
+  }
+
   /** Deletes an object. Returns false when the key has another object by now. */
   public boolean delete(VolumeInfo volume, String key, String etag) throws ErrnoException {
     return isDone(
@@ -75,7 +83,12 @@ public final class Bucket {
   }
 
   static Change.Builder change(Change.Kind kind, String volumeId, String key) {
-    return Change.newBuilder().setKind(kind).setVolumeId(volumeId).setKey(key);
+    long made = kind == Change.Kind.PUT && key.endsWith("/") ? System.currentTimeMillis() : 0;
+    return Change.newBuilder()
+        .setKind(kind)
+        .setVolumeId(volumeId)
+        .setKey(key)
+        .setMadeEpochMillis(made);
   }
 
   static boolean isDone(WriteReply reply) {

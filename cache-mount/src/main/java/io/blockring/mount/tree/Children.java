@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>a key that ends with a slash is a marker and no file;
  *   <li>a part that {@link #isPossible} refuses is hidden, with all that is below it;
+ *   <li>a key {@code a.rclonelink} is the symbolic link {@code a}, unless a file or a directory has
+ *       that name;
  *   <li>when a key {@code a} stands beside keys below {@code a/}, the file is shown and the
  *       directory is hidden.
  * </ul>
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Used by one thread at a time.
  */
 public final class Children {
+  /** The key of a symbolic link ends with this, as rclone has it. The object holds the target. */
+  public static final String LINK_SUFFIX = ".rclonelink";
+
   /** The length of the longest name, in bytes of UTF-8. */
   private static final int MAX_NAME_BYTES = 255;
 
@@ -62,6 +67,17 @@ public final class Children {
         && part.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES;
   }
 
+  /** Whether a key, or its last part, stands for a symbolic link. */
+  public static boolean isLink(String key) {
+    return key.endsWith(LINK_SUFFIX)
+        && isPossible(key.substring(key.lastIndexOf('/') + 1, key.length() - LINK_SUFFIX.length()));
+  }
+
+  /** Returns a key as programs see it. */
+  static String shown(String key) {
+    return isLink(key) ? key.substring(0, key.length() - LINK_SUFFIX.length()) : key;
+  }
+
   /** Returns a CRC of a name, because {@link String#hashCode} collides for numbered names. */
   public static int hash(String name) {
     CRC32C hash = new CRC32C();
@@ -73,7 +89,7 @@ public final class Children {
   public List<Child> of(List<ListPage.Entry> page) {
     List<Child> children = new ArrayList<>();
     for (ListPage.Entry entry : page) {
-      Child child = child(entry);
+      Child child = child(entry, page);
       if (child != null) {
         children.add(child);
       }
@@ -81,7 +97,7 @@ public final class Children {
     return children;
   }
 
-  private @Nullable Child child(ListPage.Entry entry) {
+  private @Nullable Child child(ListPage.Entry entry, List<ListPage.Entry> page) {
     String name = entry.name().substring(prefix.length());
     boolean isDirectory = entry.isPrefix();
     if (isDirectory && name.endsWith("/")) {
@@ -94,10 +110,17 @@ public final class Children {
       return null;
     }
     if (!isDirectory) {
-      files.addLast(name);
-      return new Child(name, Stamp.of(entry));
+      if (isLink(name) && (files.contains(shown(name)) || has(page, prefix + shown(name) + "/"))) {
+        return null;
+      }
+      files.addLast(shown(name));
+      return new Child(shown(name), Stamp.of(entry), isLink(name));
     }
     return files.contains(name) ? null : new Child(name, null);
+  }
+
+  private static boolean has(List<ListPage.Entry> page, String name) {
+    return page.stream().anyMatch(entry -> entry.name().equals(name));
   }
 
   /**
@@ -105,7 +128,17 @@ public final class Children {
    *
    * @param stamp null for a directory
    */
-  public record Child(String name, @Nullable Stamp stamp) {
+  public record Child(String name, @Nullable Stamp stamp, boolean isLink) {
+    /** Creates a file or a directory. */
+    public Child(String name, @Nullable Stamp stamp) {
+      this(name, stamp, false);
+    }
+
+    /** Returns the last part of the key. */
+    public String storedName() {
+      return isLink ? name + LINK_SUFFIX : name;
+    }
+
     public int nameHash() {
       return hash(name);
     }

@@ -2,6 +2,7 @@ package io.blockring.mount.tree;
 
 import io.blockring.mount.kernel.Attributes;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 
 /**
  * What the kernel knows by an id. A directory is a prefix. A file is one version of a key: another
@@ -38,21 +39,23 @@ public sealed interface Inode {
         return new Directory(0, child.name(), "");
       }
       Stamp stamp = child.stamp();
-      String path = prefix + child.name();
+      String path = prefix + child.storedName();
       return stamp == null
           ? new Directory(0, volume, path + "/")
           : new File(0, volume, path, stamp);
     }
   }
 
-  /** One version of one key. */
+  /** One version of one key, which may be that of a symbolic link. */
   record File(long id, String volume, String key, Stamp stamp) implements Inode {
 
     @Override
     public Attributes attributes() {
       long number =
           number(volume, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
-      return new Attributes(number, false, stamp.size(), stamp.modifiedEpochMillis());
+      Attributes.Type type = Children.isLink(key) ? Attributes.Type.LINK : Attributes.Type.FILE;
+      return new Attributes(
+          number, type, stamp.size(), Instant.ofEpochMilli(stamp.modifiedEpochMillis()));
     }
   }
 

@@ -146,7 +146,8 @@ public final class InodeTable {
         String path = path(record);
         if (path.startsWith(folder) && path.indexOf('/', folder.length()) < 0) {
           Stamp stamp = inode(0, record) instanceof Inode.File file ? file.stamp() : null;
-          visitor.accept(new Children.Child(path.substring(folder.length()), stamp));
+          boolean isLink = name(record).startsWith(Children.LINK_SUFFIX, path.length());
+          visitor.accept(new Children.Child(path.substring(folder.length()), stamp, isLink));
         }
       }
       address = record.getInt(NEXT_IN_FOLDER);
@@ -161,7 +162,10 @@ public final class InodeTable {
     ByteBuffer record = records.get(address);
     record.putLong(LOOKUPS, record.getLong(LOOKUPS) + 1);
     // An inode keeps its first modification time: with another, tar and git would think that the
-    // file changed.
+    // file changed. Only a later save of the same bytes moves it.
+    if (stamp.modifiedEpochMillis() - record.getLong(MODIFIED_MILLIS) >= 1_000) {
+      record.putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis());
+    }
     long millis = record.getLong(MODIFIED_MILLIS);
     Stamp first = new Stamp(stamp.etag(), stamp.size(), stamp.modifiedEpochSeconds(), millis);
     return inode((long) record.getInt(SERIAL) << 32 | address, volume, key, first);
@@ -416,7 +420,9 @@ public final class InodeTable {
   private String path(ByteBuffer record) {
     String text = name(record);
     int end = text.indexOf('\0');
-    return text.substring(0, text.charAt(end - 1) == '/' ? end - 1 : end);
+    return text.charAt(end - 1) == '/'
+        ? text.substring(0, end - 1)
+        : Children.shown(text.substring(0, end));
   }
 
   /** Returns what the paths of a directory's names begin with. */

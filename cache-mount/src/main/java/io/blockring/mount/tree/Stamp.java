@@ -53,6 +53,12 @@ public record Stamp(
         new ObjectMetadata(bound, size, modifiedEpochMillis, etag, ""));
   }
 
+  /** Drops the milliseconds, which some stores give in listings but none in headers. */
+  public Stamp inWholeSeconds() {
+    return new Stamp(
+        etag, size, modifiedEpochSeconds, modifiedEpochMillis / 1_000 * 1_000, identity);
+  }
+
   /** Whether both may be the same version. */
   public boolean matches(Stamp other) {
     boolean isOtherIdentity =

@@ -54,6 +54,7 @@ final class FakeCluster implements Namespace, Folders {
   record Fetch(long offset, long length, TrafficClass trafficClass) {}
 
   final Map<String, Stored> objects = new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
+  final Map<String, Map<String, String>> headers = new ConcurrentHashMap<>();
   final Queue<Fetch> fetches = new ConcurrentLinkedQueue<>();
   final Set<Integer> hinted = ConcurrentHashMap.newKeySet();
   final AtomicLong nanos = new AtomicLong();
@@ -134,7 +135,7 @@ final class FakeCluster implements Namespace, Folders {
     if (isDenied) {
       throw new ReadException(ReadException.Kind.DENIED, key + ": scripted");
     }
-    if (entry == null) {
+    if (entry == null || (key.endsWith("/") && !objects.containsKey(key))) {
       throw new ReadException(ReadException.Kind.NOT_FOUND, key + ": no such key");
     }
     return object(volume, entry);
@@ -149,7 +150,7 @@ final class FakeCluster implements Namespace, Folders {
             entry.size(),
             1_000,
             entry.etag(),
-            ""));
+            headers.getOrDefault(entry.name(), Map.of())));
   }
 
   @Override

@@ -301,6 +301,34 @@ class NamesTest {
         .hasSize(handles.length);
   }
 
+  @Test
+  void a_read_only_mount_shows_a_link_and_fetches_its_target_once() throws Exception {
+    cluster.put("latest.rclonelink", 6, "1");
+    assertThat(mode("latest")).isEqualTo(0120777);
+    for (int walk = 0; walk < 2; walk++) {
+      ByteBuffer target =
+          kernel.ask(new FuseRequest.ReadLink(kernel.header(find("latest")))).bytes();
+      assertThat(target.remaining()).isEqualTo(6);
+      assertThat(target.get(5)).isEqualTo(FakeCluster.at("\"1\"", 5));
+    }
+    assertRequests(0, 3, 1);
+    assertThat(find("latest.rclonelink")).isZero();
+    assertThat(listAnew()).containsExactly("latest");
+  }
+
+  @Test
+  void a_file_or_a_folder_hides_a_link() throws Exception {
+    for (String key : List.of(".rclonelink", "d.rclonelink", "d/f", "f", "f.a", "f.rclonelink")) {
+      cluster.put(key, 1, "1");
+    }
+    assertThat(List.of(mode("d"), mode("f"))).containsExactly(040555, 0100444);
+    assertThat(listAnew()).containsExactly(".rclonelink", "d", "f", "f.a");
+  }
+
+  private int mode(String name) throws InterruptedException {
+    return kernel.lookUp(ROOT, name).bytes().getInt(100);
+  }
+
   private static String name(int number) {
     return "f" + (10_000 + number);
   }
