@@ -1,5 +1,6 @@
 package io.blockring.node.write;
 
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.origin.OriginWriter;
 import io.blockring.wire.v1.Change;
 import java.net.URLConnection;
@@ -48,7 +49,8 @@ final class ObjectProperties {
         headers.put(TYPE, type);
       }
     }
-    headers.remove(OriginWriter.RECEIPTS);
+    if (change.getMadeEpochMillis() != 0) { headers.putIfAbsent(ObjectMetadata.MADE, "" + change.getMadeEpochMillis()); }
+headers.remove(OriginWriter.RECEIPTS);
     if (!change.getReceipt().isEmpty()) {
       addReceipts(headers, change.getReceipt(), kept.getOrDefault(OriginWriter.RECEIPTS, ""));
     }
