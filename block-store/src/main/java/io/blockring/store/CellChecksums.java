@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import io.blockring.client.names.Crcs;
 import static io.blockring.client.names.Blocks.CELL_BYTES;
 
 import io.blockring.client.names.Blocks;
@@ -9,13 +10,9 @@ import java.util.zip.CRC32C;
 /**
  * The CRC32C of each cell of one block on its way in. Whoever needs a cell first computes it, so a
  * fill's readers and the store share the work. The checksum of a range is joined from those of its
- * cells, as zlib's {@code crc32_combine} does. Safe for many threads: a race computes a cell twice.
+ * cells. Safe for many threads: a race computes a cell twice.
  */
 public final class CellChecksums {
-  // Polynomials have their lowest coefficient in the highest bit.
-  private static final int CASTAGNOLI = 0x82F63B78;
-  private static final int ONE = 1 << 31;
-  private static final int SHIFT_OF_CELL = shiftOf(CELL_BYTES);
   private static final int CACHE_LINE_BYTES = 64;
 
   /** A 0 stands for a cell that is not computed yet. */
@@ -39,10 +36,8 @@ public final class CellChecksums {
     while (bytes.hasRemaining()) {
       int at = offset + bytes.position();
       int count = Math.min(CELL_BYTES - at % CELL_BYTES, bytes.remaining());
-      all =
-          count == CELL_BYTES
-              ? multiply(all, SHIFT_OF_CELL) ^ ofCell(at / CELL_BYTES, bytes, crc)
-              : multiply(all, shiftOf(count)) ^ BlockHeader.crc(crc, bytes, count);
+      int next = count == CELL_BYTES ? ofCell(at / CELL_BYTES, bytes, crc) : BlockHeader.crc(crc, bytes, count);
+all = Crcs.join(all, next, count);
     }
     return all;
   }
@@ -71,24 +66,5 @@ public final class CellChecksums {
       sum += bytes.get(at);
     }
     touched = sum;
-  }
-
-  /** Returns x to the power of the bits in this many bytes. */
-  private static int shiftOf(int bytes) {
-    int power = ONE;
-    for (int left = bytes, square = ONE >>> Byte.SIZE; left > 0; left >>= 1) {
-      power = (left & 1) == 0 ? power : multiply(power, square);
-      square = multiply(square, square);
-    }
-    return power;
-  }
-
-  private static int multiply(int one, int other) {
-    int product = 0;
-    for (int bits = one, term = other; bits != 0; bits <<= 1) {
-      product ^= term & (bits >> 31);
-      term = (term >>> 1) ^ (CASTAGNOLI & -(term & 1));
-    }
-    return product;
   }
 }

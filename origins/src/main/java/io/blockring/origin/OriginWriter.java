@@ -19,7 +19,11 @@ import org.jspecify.annotations.Nullable;
 public interface OriginWriter {
   /** The requests that can have a condition. */
   enum Operation {
-    PUT,
+/** A put whose condition is the CRC32C of its bytes. */
+PUT_WITH_CRC,
+/** An upload whose parts have that condition. */
+PARTS_WITH_CRC,
+PUT,
     COMPLETE,
     COPY,
     DELETE
@@ -32,8 +36,24 @@ public interface OriginWriter {
    */
   record Conditional(Operation operation, boolean namesEtag) {}
 
-  /** An upload in parts. Nobody sees its bytes before it is complete. */
-  record Upload(String key, String id) {}
+/**
+ * An upload in parts. Nobody sees its bytes before it is complete.
+ *
+ * @param hasCrcs whether each part comes with its CRC32C. Otherwise none does
+ */
+record Upload(String key, String id, boolean hasCrcs) {
+public Upload(String key, String id) { this(key, id, false); }
+}
+
+/**
+ * The bytes of an object or a part.
+ *
+ * @param checksum a CRC32C or an MD5. The store refuses bytes that differ from it, which is a failure of kind THROTTLED: nothing has happened, and a repetition may succeed
+ */
+record Bytes(InputStream stream, long length, @Nullable ObjectChecksum checksum) {}
+
+/** Returns a writer that reports each sign of progress during a long copy or completion. */
+OriginWriter reporting(Runnable onProgress);
 
   /**
    * An object in the origin.
@@ -49,7 +69,7 @@ public interface OriginWriter {
   }
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
-  Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
+  Stored put(String key, String writeId, String expectedEtag, Bytes bytes)
       throws OriginException;
 
   /**
@@ -57,14 +77,14 @@ public interface OriginWriter {
    *
    * @param headers those of a copied object, as {@link ObjectMetadata#headers} has them
    */
-  Upload begin(String key, String writeId, Map<String, String> headers) throws OriginException;
+  Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs) throws OriginException;
 
   /**
    * Stores a part, and returns its ETag. All parts but the last have one size, of at least 5 MiB.
    *
    * @param number from 1 to 10,000
    */
-  String putPart(Upload upload, int number, InputStream bytes, long length) throws OriginException;
+  String putPart(Upload upload, int number, Bytes bytes) throws OriginException;
 
   /** Like {@link #putPart}, for bytes of another object, which do not pass the caller. */
   String copyPart(

@@ -180,35 +180,12 @@ public class ControlClient implements AutoCloseable {
     call(node, firstSilence, MountsGrpc::newBlockingStub, stub -> stub.report(report));
   }
 
-  /** Asks a node for one change, and streams the change's bytes. */
-  WriteReply write(
-      ControlAddress node, String token, Change change, WriteClient.Bytes bytes, Duration deadline)
-      throws IOException, InterruptedException {
-    Metadata headers = new Metadata();
-    headers.put(WriteClient.TOKEN, token);
-    BlockingClientCall<WriteRequest, WriteReply> call =
-        WritesGrpc.newBlockingV2Stub(channels.to(node))
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-            .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)
-            .write();
-    try {
-      boolean isOpen = call.write(WriteRequest.newBuilder().setChange(change).build());
-      byte[] piece = new byte[0];
-      for (long sent = 0; isOpen && sent < WriteClient.bodyLength(change); sent += piece.length) {
-        piece = WriteClient.room(piece, change.getLength() - sent);
-        isOpen = call.write(WriteClient.piece(bytes, sent, piece));
-      }
-      call.halfClose();
-      WriteReply reply = call.read();
-      call.read(); // The end of the call follows its answer.
-      return Objects.requireNonNullElse(reply, WriteReply.getDefaultInstance());
-    } catch (StatusException e) {
-      throw new ControlException(
-          kind(e.getStatus()), "control port of " + node + ": " + e.getMessage(), e);
-    } finally {
-      call.cancel("the write is over", null);
-    }
-  }
+/** Begins the call for one change. */
+WriteCall write(ControlAddress node, String token, WriteClient.Progress progress) {
+Metadata headers = new Metadata();
+headers.put(WriteClient.TOKEN, token);
+return new WriteCall(node, WritesGrpc.newBlockingV2Stub(channels.to(node)).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)), progress);
+}
 
   /** Refuses the answer of a node of another version, and logs that once a minute. */
   protected final void checkVersion(ControlAddress node, String named) throws ControlException {

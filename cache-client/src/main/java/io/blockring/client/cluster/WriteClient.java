@@ -1,5 +1,6 @@
 package io.blockring.client.cluster;
 
+import io.blockring.client.names.Crcs;
 import com.google.protobuf.UnsafeByteOperations;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Routes;
@@ -39,7 +40,16 @@ public final class WriteClient {
     void read(long offset, ByteBuffer target) throws IOException;
   }
 
-  private final ControlClient control;
+  /** The clock of one attempt. */
+public interface Progress {
+/** Notes that the attempt has got further. */
+void advanced();
+
+/** Returns how much longer the attempt may stand still. */
+long remainingNanos();
+}
+
+private final ControlClient control;
   private final Routes routes;
   private final Supplier<String> token;
   private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
@@ -51,11 +61,11 @@ public final class WriteClient {
   }
 
   /**
-   * Returns the node's answer. When no node answers, the status is TRY_AGAIN.
+   * Returns the node's answer. When no node answers, the status is TRY_AGAIN, and {@code is_working} says that the change may still happen.
    *
    * @throws IOException what {@code bytes} throws; the change has not happened
    */
-  public WriteReply send(Change change, Bytes bytes, Duration deadline)
+  public WriteReply send(Change change, Bytes bytes, Progress progress)
       throws IOException, InterruptedException {
     long now = System.nanoTime();
     silentSinceNanos.values().removeIf(since -> now - since > AVOIDED.toNanos());
@@ -66,20 +76,14 @@ public final class WriteClient {
                     member -> silentSinceNanos.getOrDefault(member.id(), Long.MIN_VALUE)))
             .orElse(null);
     if (node == null) {
-      return WriteReply.newBuilder().setMessage("no member takes writes").build();
+      return WriteReply.newBuilder().setMessage("no node takes writes").build();
     }
-    try {
-      WriteReply reply =
-          control.write(ControlAddress.of(node), token.get(), change, bytes, deadline);
-      if (reply.getNodeIsCutOff()) {
-        silentSinceNanos.put(node.id(), System.nanoTime());
-      }
-      return reply;
-    } catch (ControlException e) {
-      silentSinceNanos.put(node.id(), System.nanoTime());
-      return WriteReply.newBuilder().setMessage(String.valueOf(e.getMessage())).build();
-    }
-  }
+WriteReply reply = control.write(ControlAddress.of(node), token.get(), progress).send(change, bytes);
+if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
+silentSinceNanos.put(node.id(), System.nanoTime());
+}
+return reply;
+}
 
   /** Returns how many bytes follow a change in its stream. */
   public static long bodyLength(Change change) {
@@ -91,9 +95,7 @@ public final class WriteClient {
 
   /** Returns the checksum that travels with a piece. */
   public static int crc(byte[] piece) {
-    CRC32C crc = new CRC32C();
-    crc.update(piece);
-    return (int) crc.getValue();
+    return Crcs.of(ByteBuffer.wrap(piece));
   }
 
   /**

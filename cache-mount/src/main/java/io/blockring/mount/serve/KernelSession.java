@@ -1,5 +1,7 @@
 package io.blockring.mount.serve;
 
+import io.blockring.mount.staging.StagedFile;
+import io.blockring.mount.staging.Patience;
 import io.blockring.client.flow.HostShare;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -28,6 +30,7 @@ public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
   private static final int MAX_CONCURRENT = HostShare.scale(512, HostShare.current().processors());
   private static final long LOOK_AGAIN_MILLIS = 100;
+private static final long LAST_CLOSE_MILLIS = 3_000;
   private static final long SIGKILL_BIT = 1L << 8;
 
   private final FileSystem files;
@@ -102,11 +105,16 @@ public final class KernelSession {
       long unique = pending.request().header().unique();
       pending.keepBytes();
       waiting.put(unique, pending);
+if (pending.request() instanceof FuseRequest.Flush flush && StagedFile.isStaged(flush.header().inode())) {
+// A killed process closes its files as it exits, and the kernel sends no INTERRUPT then.
+Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
+}
       Thread.ofVirtual()
           .name("request-" + unique)
           .start(
               () -> {
-                // The channel's thread must go on, or a killed program could not leave. The kernel
+                Patience.beginCall(System.nanoTime());
+// The channel's thread must go on, or a killed program could not leave. The kernel
                 // bounds the waiting requests: one for each thread of a program, and its
                 // read-ahead.
                 permits.acquireUninterruptibly();
@@ -164,14 +172,13 @@ public final class KernelSession {
       }
       return;
     }
-    Thread.ofVirtual().name("interrupt-" + interrupt.target()).start(() -> breakOff(target));
+    Thread.ofVirtual().name("interrupt-" + interrupt.target()).start(() -> breakOff(target, 0));
   }
 
   /**
    * The kernel reports only the first signal, so this keeps checking whether a fatal one follows.
    */
-  private void breakOff(PendingRequest target) {
-    try {
+  private void breakOff(PendingRequest target, long delayMillis) { try { Thread.sleep(delayMillis);
       while (!target.isAnswered()) {
         if (isDying.test(target.request().header().processId())) {
           target.refuse(Errno.EINTR);

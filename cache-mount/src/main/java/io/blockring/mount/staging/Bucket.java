@@ -1,5 +1,7 @@
 package io.blockring.mount.staging;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Semaphore;
 import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.VolumeInfo;
@@ -16,31 +18,31 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bucket, as a mount reaches it through the nodes. A call is repeated until it has failed for
- * the mount's timeout, because a program cannot repeat a {@code close}. Safe for many threads.
+ * The bucket, as a mount reaches it through the nodes. A call is repeated while the mount has {@link Patience}, because a program cannot repeat a {@code close}. Safe for many threads.
  */
 public final class Bucket {
-  /** A node needs up to this long for the marks of a write. */
-  private static final Duration NODE_TIME = Duration.ofSeconds(30);
+/** The first check of a store takes many requests, and no program waits for it. */
+private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
-  /** A call gets one more second for each of these many bytes that it moves or caches. */
-  private static final long BYTES_PER_SECOND = 512 << 10;
 
-  private static final Duration LONGEST_CALL = Duration.ofMinutes(25);
+
+
 
   /** Makes one attempt: see {@link WriteClient#send}. */
   @FunctionalInterface
   public interface Nodes {
-    WriteReply send(Change change, WriteClient.Bytes bytes, Duration deadline)
+    WriteReply send(Change change, WriteClient.Bytes bytes, WriteClient.Progress progress)
         throws IOException, InterruptedException;
   }
 
   private final Nodes nodes;
   private final Duration timeout;
+private final Patience patience;
 
   public Bucket(Nodes nodes, Duration timeout) {
     this.nodes = nodes;
     this.timeout = timeout;
+this.patience = new Patience(timeout, System::nanoTime);
   }
 
   /**
@@ -54,7 +56,7 @@ public final class Bucket {
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
-    send(change(Change.Kind.CHECK_STORE, volume.id().toString(), prefix));
+    new Bucket(nodes, timeout.plus(PROBE_TIME)).send(change(Change.Kind.CHECK_STORE, volume.id().toString(), prefix));
   }
 
   /** Writes the marker of a folder. Returns false when it was there already. */
@@ -96,33 +98,73 @@ public final class Bucket {
   WriteReply send(
       Change.Builder change, @Nullable Source bytes, long offset, BooleanSupplier mayRepeat)
       throws ErrnoException {
-    Retry retry = null;
-    while (true) {
-      WriteReply reply = attempt(change.build(), (at, target) -> read(bytes, offset + at, target));
-      int errno =
-          switch (reply.getStatus()) {
-            case DONE, CONFLICT, UPLOAD_LOST -> 0;
-            case READ_ONLY -> Errno.EROFS;
-            case DENIED -> Errno.EACCES;
-            case REFUSED -> Errno.EINVAL;
-            case TRY_AGAIN, UNRECOGNIZED -> Errno.EIO;
-          };
-      if (errno == 0) {
-        return reply;
-      }
-      retry =
-          retry != null ? retry : ErrnoException.pauses(ReadScope.forReader(timeout.toMillis()));
-      if (errno != Errno.EIO || !mayRepeat.getAsBoolean() || !retry.pause(Duration.ZERO)) {
-        throw new ErrnoException(errno, reply.getMessage());
-      }
-    }
-  }
+Source source = bytes != null ? bytes : (_, _) -> {};
+long length = WriteClient.bodyLength(change.build());
+change.setTimeoutMillis(timeout.toMillis()).setCrc(source.crc(offset, length));
+WriteClient.Bytes body = (at, target) -> read(source, offset + at, target);
+WriteReply reply = repeat(change.build(), body, mayRepeat);
+return reply.getStatus() == WriteReply.Status.NEEDS_MD5
+ ? repeat(change.setMd5(source.md5(offset, length)).build(), body, mayRepeat) : reply;
+}
 
-  private WriteReply attempt(Change change, WriteClient.Bytes bytes) throws ErrnoException {
-    Duration deadline = timeout.plus(NODE_TIME).plusSeconds(change.getLength() / BYTES_PER_SECOND);
-    try {
-      return nodes.send(
-          change, bytes, deadline.compareTo(LONGEST_CALL) < 0 ? deadline : LONGEST_CALL);
+private WriteReply repeat(Change change, WriteClient.Bytes bytes, BooleanSupplier mayRepeat) throws ErrnoException {
+Retry retry = ErrnoException.pauses(ReadScope.forReader(timeout.toMillis()));
+try (Patience.Wait wait = patience.begin(change)) {
+while (true) {
+WriteReply reply = outcome(change, attempt(change, bytes, wait), wait);
+if (isDone(reply)) {
+wait.succeeded();
+}
+int errno =
+ switch (reply.getStatus()) {
+ case DONE, CONFLICT, UPLOAD_LOST, NEEDS_MD5 -> 0;
+ case READ_ONLY -> Errno.EROFS;
+ case DENIED -> Errno.EACCES;
+ case REFUSED -> Errno.EINVAL;
+ case TRY_AGAIN, UNRECOGNIZED -> Errno.EIO;
+ };
+if (errno == 0) {
+return reply;
+}
+if (errno != Errno.EIO || (!mayRepeat.getAsBoolean() && wait.remainingNanos() > 0)) {
+throw new ErrnoException(errno, reply.getMessage());
+}
+if (!retry.until(wait.deadlineNanos()).pause(Duration.ZERO)) {
+throw wait.timedOut(reply.getMessage());
+}
+wait.repeat();
+}
+}
+}
+
+/** Looks up whether a commit without an answer has happened, as {@link #lookUp} does. */
+private WriteReply outcome(Change change, WriteReply reply, Patience.Wait wait) throws ErrnoException {
+boolean isCommit = change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
+// The look-up would delete a folder's marker, whose deletion has no condition.
+if (!reply.getIsWorking() || !isCommit || change.getKey().endsWith("/")) {
+return reply;
+}
+wait.repeat();
+Change lookUp = change(Change.Kind.DELETE, change.getVolumeId(), change.getKey()).setWriteId(change.getWriteId()).build();
+WriteReply found = attempt(lookUp, (_, _) -> {}, wait);
+return found.getWriteId().equals(change.getWriteId()) ? found.toBuilder().setStatus(WriteReply.Status.DONE).build() : reply;
+}
+
+/** Takes one of the places that requests share. It waits while their holders make progress. */
+void acquire(Semaphore places) throws ErrnoException {
+try {
+while (!places.tryAcquire(patience.leftNanos(), TimeUnit.NANOSECONDS)) {
+// The next round throws if a holder has timed out.
+}
+} catch (InterruptedException e) {
+Thread.currentThread().interrupt();
+throw new ErrnoException(Errno.EIO, "a part was interrupted");
+}
+}
+
+private WriteReply attempt(Change change, WriteClient.Bytes bytes, Patience.Wait wait) throws ErrnoException {
+try {
+return nodes.send(change, bytes, wait);
     } catch (IOException e) {
       throw e.getCause() instanceof ErrnoException ofBytes
           ? ofBytes
@@ -133,15 +175,13 @@ public final class Bucket {
     }
   }
 
-  private static void read(@Nullable Source bytes, long offset, ByteBuffer target)
+  private static void read(Source bytes, long offset, ByteBuffer target)
       throws IOException {
     try {
-      Objects.requireNonNull(bytes).read(offset, target);
+      bytes.readFully(offset, target);
     } catch (ErrnoException e) {
       throw new IOException(e.getMessage(), e);
     }
-    if (target.hasRemaining()) {
-      throw new IOException("the staged bytes end too early");
-    }
+    
   }
 }

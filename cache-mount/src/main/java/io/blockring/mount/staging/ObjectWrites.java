@@ -89,7 +89,7 @@ record ObjectWrites(StagedFiles files, Bucket bucket) {
     // An earlier daemon may have deleted the base, in the rename that is resent now.
     boolean isCopy =
         file.state == State.SAVED && size > 0 && (isMerged || !(file.isInherited && file.hasBytes));
-    Source bytes = isMerged ? merged(file) : file::read;
+    Source bytes = isMerged ? merged(file) : file.data;
     try {
       if (!isCopy && size <= Upload.PART_BYTES) {
         file.abandonUpload();

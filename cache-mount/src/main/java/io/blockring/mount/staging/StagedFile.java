@@ -147,13 +147,14 @@ public final class StagedFile {
   final boolean isInherited;
 
   private final StagingDirectory directory;
-  private volatile @Nullable FileChannel data;
+  final StagedBytes data;
 
   /** Creates a file that is equal to its base. */
   StagedFile(StagingDirectory directory, VolumeInfo volume, String key, String etag, long size) {
     this.directory = directory;
     this.name = HexFormat.of().toHexDigits(RANDOM.nextLong(), NAME_DIGITS);
-    this.volume = volume.name();
+this.data = new StagedBytes(directory, name);
+this.volume = volume.name();
     this.volumeId = volume.id().toString();
     this.key = key;
     this.baseEtag = etag;
@@ -166,6 +167,7 @@ public final class StagedFile {
   StagedFile(StagingDirectory directory, String name, Properties saved) {
     this.directory = directory;
     this.name = name;
+this.data = new StagedBytes(directory, name);
     this.volume = saved.getProperty("volume");
     this.volumeId = saved.getProperty("volumeId");
     this.key = saved.getProperty("key");
@@ -186,6 +188,11 @@ public final class StagedFile {
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
+// Version 0.3 has kept no sums. A power loss may part a growing log from its sums.
+String boot = saved.getProperty("boot");
+if (boot == null || (!boot.equals(directory.boot) && !isSynced && changes.isLog())) {
+directory.delete(directory.sums(name));
+}
     if (hasBytes && state != State.SAVED && !Files.exists(path())) {
       hasBytes = false;
       writeErrno = Errno.EIO;
@@ -209,7 +216,8 @@ public final class StagedFile {
     }
     Properties saved = new Properties();
     Map.<String, Object>ofEntries(
-            Map.entry("volume", volume),
+            Map.entry("boot", directory.boot),
+Map.entry("volume", volume),
             Map.entry("volumeId", volumeId),
             Map.entry("key", key),
             Map.entry("baseEtag", baseEtag),
@@ -378,75 +386,18 @@ public final class StagedFile {
     return directory.data(name);
   }
 
-  /** Reads staged bytes until the buffer is full or the file ends. */
-  void read(long offset, ByteBuffer target) throws ErrnoException {
-    int start = target.position();
-    FileChannel channel = data();
-    directory.onDisk(
-        () -> {
-          while (target.hasRemaining()
-              && channel.read(target, offset + target.position() - start) > 0) {
-            // The buffer's position advances.
-          }
-          return target;
-        });
-  }
+/** Reads staged bytes until the buffer is full or the file ends. */
+void read(long offset, ByteBuffer target) throws ErrnoException { data.read(offset, target); }
 
-  void write(long offset, ByteBuffer bytes) throws ErrnoException {
-    directory.requireRoom(bytes.remaining());
-    ByteBuffer rest = bytes.slice();
-    FileChannel channel = data();
-    directory.onDisk(
-        () -> {
-          while (rest.hasRemaining()) {
-            channel.write(rest, offset + rest.position());
-          }
-          return rest;
-        });
-  }
+void write(long offset, ByteBuffer bytes) throws ErrnoException { data.write(offset, bytes); }
 
-  /** Sets the length of the staged bytes. New bytes are zeros, and take no room. */
-  void setLength(long length) throws ErrnoException {
-    directory.onDisk(
-        () -> {
-          try (RandomAccessFile file = new RandomAccessFile(path().toFile(), "rw")) {
-            file.setLength(length);
-          }
-          return length;
-        });
-  }
+void setLength(long length) throws ErrnoException { data.setLength(length); }
 
-  void sync() throws ErrnoException {
-    directory.onDisk(() -> StagingDirectory.force(path()));
-  }
+void sync() throws ErrnoException { data.sync(); }
 
-  private FileChannel data() throws ErrnoException {
-    FileChannel open = data;
-    if (open != null) {
-      return open;
-    }
-    synchronized (this) {
-      open = data;
-      if (open == null) {
-        open = directory.onDisk(() -> FileChannel.open(path(), READ, WRITE));
-        data = open;
-      }
-      return open;
-    }
-  }
 
-  /** Frees the descriptor. The next use opens the file again. */
-  synchronized void closeData() {
-    FileChannel open = data;
-    data = null;
-    try {
-      if (open != null) {
-        open.close();
-      }
-    } catch (IOException e) {
-      LoggerFactory.getLogger(StagedFile.class).debug("{} did not close", path(), e);
-    }
-  }
+
+void closeData() { data.close(); }
 
   /** Gives the staged bytes up. The file is then equal to its base. */
   void releaseBytes() {

@@ -469,7 +469,7 @@ public final class StagedFiles {
           || TEMPORARY.matcher(file.key).matches()) {
         return;
       }
-      upload = new Upload(bucket, file, file.key, file::read, file.size);
+      upload = new Upload(bucket, file, file.key, file.data, file.size);
       file.upload = upload;
     }
     upload.sendUpTo(file.writtenEnd);

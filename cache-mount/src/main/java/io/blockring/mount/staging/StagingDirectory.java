@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory with two files for each staged file: {@code ID.data} has its bytes, and {@code
+ * The directory with three files for each staged file: {@code ID.data} has its bytes, {@code ID.sums} their checksums, and {@code
  * ID.state} what the next daemon must know. One process uses it at a time. Safe for many threads.
  */
 public final class StagingDirectory implements AutoCloseable {
@@ -50,15 +50,19 @@ public final class StagingDirectory implements AutoCloseable {
   private static final int THREADS = HostShare.scale(8, HostShare.current().processors());
   private static final int BLOCK_BYTES = 4096;
   private static final int MAX_WAITING = 8192;
-  private static final String RENAME = "rename-";
-  private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|state|next)");
+  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+private static final String RENAME = "rename-";
+  private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|sums|state|next)");
 
   /** Work that may block in the kernel. */
   interface DiskWork<T> {
     T run() throws IOException;
   }
 
-  private final Path path;
+  /** The id of the running kernel. What was written under another id may have met a power loss. */
+final String boot;
+
+private final Path path;
   private final FileChannel lock;
   private final WorkerPool disk =
       WorkerPool.onPlatformThreads("staging-", THREADS, MAX_WAITING)
@@ -70,7 +74,8 @@ public final class StagingDirectory implements AutoCloseable {
    * @throws IOException also when another mount uses the directory
    */
   public StagingDirectory(Path path) throws IOException {
-    this.path = SecretFile.createDirectories(path);
+    this.boot = Files.isReadable(BOOT_ID) ? Files.readAllLines(BOOT_ID).getFirst() : "";
+this.path = SecretFile.createDirectories(path);
     this.lock = FileChannel.open(path.resolve("lock"), CREATE, WRITE);
     Retry retry =
         new Retry(Backoff.exact(LOCK_PAUSE, LOCK_PAUSE))
@@ -83,7 +88,9 @@ public final class StagingDirectory implements AutoCloseable {
     }
   }
 
-  Path data(String name) {
+  Path sums(String name) { return path.resolve(name + ".sums"); }
+
+Path data(String name) {
     return path.resolve(name + ".data");
   }
 
@@ -175,6 +182,7 @@ public final class StagingDirectory implements AutoCloseable {
 
   void deleteData(String name) {
     delete(data(name));
+delete(sums(name));
   }
 
   void deleteState(String name) {

@@ -1,5 +1,6 @@
 package io.blockring.mount.staging;
 
+import java.nio.ByteBuffer;
 import io.blockring.client.flow.HostShare;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -148,10 +149,10 @@ final class Upload {
         .name("upload-part")
         .start(
             () -> {
-              places.acquireUninterruptibly();
-              ALL_PARTS.acquireUninterruptibly();
+              Patience.beginCall(System.nanoTime());
+places.acquireUninterruptibly();
               try {
-                part.etag.complete(send(part, index));
+                part.etag.complete(sendInTurn(part, index));
               } catch (ErrnoException | RuntimeException | Error e) {
                 failure =
                     e instanceof ErrnoException known
@@ -159,7 +160,6 @@ final class Upload {
                         : new ErrnoException(Errno.EIO, e.toString());
                 part.etag.completeExceptionally(e);
               } finally {
-                ALL_PARTS.release();
                 places.release();
                 file.runningParts.decrementAndGet();
               }
@@ -167,11 +167,46 @@ final class Upload {
     return part;
   }
 
-  private String send(Part part, int index) throws ErrnoException {
-    ErrnoException earlier = failure;
-    if (earlier != null) {
-      throw earlier;
-    }
+  private String sendInTurn(Part part, int index) throws ErrnoException {
+requireNoFailure();
+bucket.acquire(ALL_PARTS);
+try {
+return send(part, index);
+} catch (ErrnoException e) {
+if (part.isStale) {
+return "";
+}
+throw e;
+} finally {
+ALL_PARTS.release();
+}
+}
+
+private void requireNoFailure() throws ErrnoException {
+ErrnoException earlier = failure;
+if (earlier != null) {
+throw earlier;
+}
+}
+
+/** Breaks a part off when a program changes it, because its checksum has left already. */
+private record Unchanged(Part part, Source bytes) implements Source {
+@Override
+public void read(long offset, ByteBuffer target) throws ErrnoException {
+bytes.read(offset, target);
+if (part.isStale) {
+throw new ErrnoException(Errno.EIO, "the part has changed");
+}
+}
+
+@Override
+public int crc(long offset, long length) throws ErrnoException {
+return bytes.crc(offset, length);
+}
+}
+
+private String send(Part part, int index) throws ErrnoException {
+requireNoFailure();
     if (isAbandoned || part.isStale) {
       return "";
     }
@@ -183,9 +218,7 @@ final class Upload {
     }
     WriteReply reply =
         bucket.send(
-            change,
-            bytes,
-            offset,
+            change, bytes == null ? null : new Unchanged(part, bytes), offset,
             () -> {
               part.hasLostAnswer = true;
               return !isAbandoned && !part.isStale;
@@ -200,13 +233,8 @@ final class Upload {
   /** Begins the upload at its first use. The state names it before the bucket can have it. */
   private synchronized String id() throws ErrnoException {
     String known = id;
-    ErrnoException earlier = failure;
-    if (known != null) {
-      return known;
-    }
-    if (earlier != null) {
-      throw earlier;
-    }
+    if (known != null) { return known; }
+requireNoFailure();
     StagedFile.OpenUpload unknown = new StagedFile.OpenUpload(key, "");
     AtomicBoolean hasLostAnswer = new AtomicBoolean(!file.openUploads.add(unknown));
     try {

@@ -56,7 +56,7 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
   }
 
   @Override
-  public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, Duration deadline)
+  public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, WriteClient.Progress progress)
       throws IOException {
     ByteBuffer body = ByteBuffer.allocate((int) change.getLength());
     boolean isPut = change.getKind() == Change.Kind.PUT;

@@ -1,5 +1,6 @@
 package io.blockring.node.write;
 
+import io.blockring.origin.ObjectChecksum;
 import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ObjectName;
@@ -48,7 +49,15 @@ public final class ConditionalWrite {
   /** The wait for the cache ends this long before the caller gives up. */
   private static final Duration REPLY_TIME = Duration.ofSeconds(10);
 
-  private static final List<Conditional> NEEDED =
+  /**
+ * The id of an upload with CRCs begins like this for the mount. A node of version 0.3 cannot
+ * continue such an upload. It finds none with this id, so the mount begins another.
+ */
+private static final String WITH_CRCS = "crc32c-";
+
+private static final String OTHER_NODES = "the other nodes";
+
+private static final List<Conditional> NEEDED =
       List.of(
           new Conditional(Operation.PUT, false),
           new Conditional(Operation.PUT, true),
@@ -73,21 +82,29 @@ public final class ConditionalWrite {
   private final Change change;
   private final String key;
   private final long cachedByNanos;
+private final WriteProgress progress;
   private final OriginWriter.Upload upload;
 
   /**
    * @param volume is writable, and the caller may write the change's keys
    * @param timeout how long the caller waits for the reply
    */
-  public ConditionalWrite(Writes writes, Volume volume, Change change, Duration timeout) {
+  public ConditionalWrite(Writes writes, Volume volume, Change change, Duration timeout, WriteProgress progress) {
+this.progress = progress;
     this.cachedByNanos = System.nanoTime() + timeout.minus(REPLY_TIME).toNanos();
     this.writes = writes;
     this.volume = volume;
-    this.origin = Objects.requireNonNull(volume.origin().writer());
+    this.origin = Objects.requireNonNull(volume.origin().writer()).reporting(progress::advanced);
     this.change = change;
     this.key = change.getKey();
-    this.upload = new OriginWriter.Upload(key, change.getUploadId());
-  }
+    this.upload = upload(change); }
+
+/** Returns a change's upload as the origin knows it. */
+public static OriginWriter.Upload upload(Change change) {
+String id = change.getUploadId();
+boolean hasCrcs = id.startsWith(WITH_CRCS);
+return new OriginWriter.Upload(change.getKey(), hasCrcs ? id.substring(WITH_CRCS.length()) : id, hasCrcs);
+}
 
   public static WriteReply.Builder reply(Status status, @Nullable String message) {
     return WriteReply.newBuilder().setStatus(status).setMessage(String.valueOf(message));
@@ -96,7 +113,8 @@ public final class ConditionalWrite {
   /** Makes the change. Every failure is a reply. */
   public WriteReply run(Pieces pieces) throws InterruptedException {
     try {
-      WriteReply.Builder refusal = ifIgnored(neededConditions());
+      awaitBucket();
+WriteReply.Builder refusal = ifIgnored(neededConditions());
       return (refusal != null ? refusal : answer(pieces)).build();
     } catch (IOException e) {
       return reply(Status.TRY_AGAIN, e.getMessage()).setNodeIsCutOff(true).build();
@@ -122,21 +140,52 @@ public final class ConditionalWrite {
   private WriteReply.Builder answer(Pieces pieces)
       throws IOException, OriginException, InterruptedException {
     return switch (change.getKind()) {
-      case CHECK, CHECK_STORE -> done();
+      case CHECK -> done();
+case CHECK_STORE -> {
+// The first save need not wait for these probes.
+BoundedThreads.forEach(2, List.of(Operation.PUT_WITH_CRC, Operation.PARTS_WITH_CRC), this::usesCrc);
+yield done();
+}
       case PUT -> put(pieces);
       case DELETE -> delete();
       case BEGIN_UPLOAD -> {
         writes.requireOrigin(volume);
-        yield done().setUploadId(origin.begin(key, change.getWriteId(), headers(source())).id());
+        // MinIO copies no part into an upload with checksums.
+boolean hasCrcs = !change.hasSource() && usesCrc(Operation.PARTS_WITH_CRC);
+String id = origin.begin(key, change.getWriteId(), headers(source()), hasCrcs).id();
+yield done().setUploadId(hasCrcs ? WITH_CRCS + id : id);
       }
-      case PUT_PART -> done().setEtag(change.hasSource() ? copyPart() : putPart(pieces));
+      case PUT_PART -> change.hasSource() ? done().setEtag(copyPart()) : putPart(pieces);
       case COMPLETE_UPLOAD -> complete();
       case ABORT_UPLOAD -> abort();
       case UNRECOGNIZED -> reply(Status.REFUSED, "this node does not know the kind of change");
     };
   }
 
-  private static WriteReply.Builder done() {
+  private boolean usesCrc(Operation operation) throws OriginException {
+return change.hasCrc() && writes.honours(volume, new Conditional(operation, false), key);
+}
+
+/** Returns the mount's checksum for the store; null if it has sent none of the kind. */
+private @Nullable ObjectChecksum checksum(boolean isCrc) {
+if (isCrc) {
+return ObjectChecksum.ofCrc32c(change.getCrc());
+}
+return change.getMd5().isEmpty() ? null : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, change.getMd5());
+}
+
+private WriteMarks.Mark mark(boolean mayDelete) throws IOException {
+progress.awaits(OTHER_NODES);
+WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete);
+awaitBucket();
+return mark;
+}
+
+private void awaitBucket() {
+progress.awaits("the bucket of volume " + volume.name());
+}
+
+private static WriteReply.Builder done() {
     return reply(Status.DONE, "");
   }
 
@@ -171,7 +220,9 @@ public final class ConditionalWrite {
   }
 
   private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
-    WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
+    ObjectChecksum checksum = checksum(usesCrc(Operation.PUT_WITH_CRC));
+if (checksum == null && change.hasCrc()) { return reply(Status.NEEDS_MD5, ""); }
+WriteMarks.Mark mark = mark(false);
     Body body = new Body(pieces, mark);
     try {
       return commit(
@@ -179,7 +230,7 @@ public final class ConditionalWrite {
           () -> body.left == 0,
           () ->
               origin.put(
-                  key, change.getWriteId(), change.getExpectedEtag(), body, change.getLength()),
+                  key, change.getWriteId(), change.getExpectedEtag(), new OriginWriter.Bytes(body, change.getLength(), checksum)),
           stored -> cache(stored, List.of(body.take()), null));
     } finally {
       body.discard();
@@ -194,13 +245,13 @@ public final class ConditionalWrite {
             origin.delete(key, null);
             return null;
           };
-      return commit(writes.begin(volume, List.of(key), true), () -> true, delete, _ -> {});
+      return commit(mark(true), () -> true, delete, _ -> {});
     }
     String expected = change.getExpectedEtag();
     boolean isConditional =
         !expected.isEmpty() && writes.honours(volume, new Conditional(Operation.DELETE, true), key);
     return commit(
-        writes.begin(volume, List.of(key), true),
+        mark(true),
         () -> true,
         () -> {
           if (!isConditional && !expected.equals(etag(origin.current(key)))) {
@@ -214,13 +265,15 @@ public final class ConditionalWrite {
         _ -> {});
   }
 
-  private String putPart(Pieces pieces) throws OriginException, IOException {
+  private WriteReply.Builder putPart(Pieces pieces) throws OriginException, IOException {
+ObjectChecksum checksum = checksum(upload.hasCrcs());
+if (checksum == null && change.hasCrc()) { return reply(Status.NEEDS_MD5, ""); }
+
     writes.requireOrigin(volume);
     Body body = new Body(pieces, null);
     try {
-      String etag = origin.putPart(upload, change.getPartNumber(), body, change.getLength());
-      writes.spool().keep(spooledPart(change.getPartNumber(), etag), body.take());
-      return etag;
+      String etag = origin.putPart(upload, change.getPartNumber(), new OriginWriter.Bytes(body, change.getLength(), checksum));
+      writes.spool().keep(spooledPart(change.getPartNumber(), etag), body.take()); return done().setEtag(etag);
     } finally {
       body.discard();
     }
@@ -267,7 +320,7 @@ public final class ConditionalWrite {
         IntStream.range(0, etags.size()).mapToObj(i -> spooledPart(i + 1, etags.get(i))).toList();
     OpenObject source = source();
     return commit(
-        writes.begin(volume, List.of(key), false),
+        mark(false),
         () -> true,
         () ->
             origin.complete(
@@ -333,7 +386,8 @@ public final class ConditionalWrite {
         return conflict(stored, e);
       }
     }
-    boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
+    progress.awaits(OTHER_NODES);
+boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
     writes.end(
         mark,
         volume,
@@ -345,14 +399,12 @@ public final class ConditionalWrite {
     if (stored != null) {
       cache.accept(stored);
     }
-    return done().setEtag(etag(stored));
+    return done().setEtag(etag(stored)).setWriteId(stored == null ? "" : change.getWriteId());
   }
 
   /** Whether the key is as this change leaves it, because an earlier attempt has succeeded. */
   private boolean isDone(@Nullable Stored current) {
-    return change.getKind() == Change.Kind.DELETE
-        ? current == null
-        : current != null && current.writeId().equals(change.getWriteId());
+    return current == null ? change.getKind() == Change.Kind.DELETE : !change.getWriteId().isEmpty() && current.writeId().equals(change.getWriteId());
   }
 
   /** Some stores cut a connection off instead of saying that its condition has failed. */
@@ -391,12 +443,13 @@ public final class ConditionalWrite {
     var written =
         new CacheOnWrite.Written(
             volume.info(), key, etag, stored.versionId(), identityId(), bodies, source);
-    writes
-        .cache()
-        .keep(
+    progress.awaits("the cache");
+// The object is saved, so the mount must not give up on it.
+Duration longest = change.getTimeoutMillis() > 0 ? Duration.ofMillis(Math.min(change.getTimeoutMillis() / 2, CACHE_WAIT.toMillis())) : CACHE_WAIT;
+writes.cache().keep(
             written,
             Duration.ofNanos(
-                Math.clamp(cachedByNanos - System.nanoTime(), 0, CACHE_WAIT.toNanos())));
+                Math.clamp(cachedByNanos - System.nanoTime(), 0, longest.toNanos())));
   }
 
   private static Map<String, String> headers(@Nullable OpenObject source) {
@@ -463,6 +516,7 @@ public final class ConditionalWrite {
     private void advance() throws IOException {
       next = WriteClient.room(next, left);
       pieces.next(next);
+progress.advanced();
       if (next.length == left && mark != null) {
         mark.renew();
       }

@@ -21,7 +21,7 @@ final class CloudCopies extends BucketCopies<CloudOrigin> {
   @Override
   protected String store(String key, Map<String, String> headers, byte[] bytes, String md5)
       throws IOException {
-    return bucket.store().put(key, headers, null, new Payload(Http.Content.of(bytes), md5));
+    return bucket.store().put(key, headers, null, new Payload(Http.Content.of(bytes), md5, ""));
   }
 
   @Override
@@ -32,7 +32,7 @@ final class CloudCopies extends BucketCopies<CloudOrigin> {
       @Override
       protected String send(int number, byte[] bytes, String md5) throws IOException {
         String part = CloudWriter.newId();
-        bucket.store().putPart(upload, part, new Payload(Http.Content.of(bytes), md5));
+        bucket.store().putPart(upload, part, new Payload(Http.Content.of(bytes), md5, ""));
         return part;
       }
 

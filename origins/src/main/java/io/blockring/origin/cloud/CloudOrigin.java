@@ -146,7 +146,7 @@ final class CloudOrigin extends BucketOrigin {
           usual.withTimeouts(usual.connectTimeout(), usual.firstByteTimeout(), WRITE_TIMEOUT);
       writes = provider.connect(settings.withLimits(limits));
     }
-    return new CloudWriter(this, writes);
+    return new CloudWriter(this, writes, () -> {});
   }
 
   CloudStore store() {

@@ -28,8 +28,12 @@ public interface CloudStore extends OriginCalls.Errors, AutoCloseable {
    * The bytes of an object or a part.
    *
    * @param md5 in Base64, for the store to verify; empty when unknown
+   * @param crc32c likewise
    */
-  record Payload(Http.Content content, String md5) {}
+  record Payload(Http.Content content, String md5, String crc32c) {}
+
+/** Returns whether the store verifies {@link Payload#crc32c}. */
+default boolean checksCrc() { return false; }
 
   /**
    * What the headers of a HEAD or GET say.

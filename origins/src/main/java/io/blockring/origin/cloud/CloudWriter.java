@@ -1,5 +1,8 @@
 package io.blockring.origin.cloud;
 
+import io.blockring.origin.ObjectChecksum;
+import java.io.IOException;
+import java.io.FilterInputStream;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginWriter;
@@ -17,7 +20,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** Writes to a {@link CloudStore}. The store learns of an upload only by its parts. */
-record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter {
+record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress) implements OriginWriter {
 
   static final String WRITE_ID = "x-amz-meta-blockring-write";
 
@@ -32,21 +35,20 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
   }
 
   @Override
-  public Stored put(String key, String writeId, String expectedEtag, InputStream bytes, long length)
+  public Stored put(String key, String writeId, String expectedEtag, Bytes bytes)
       throws OriginException {
     String expected = condition(expectedEtag);
     Callable<String> put =
-        () -> store.put(key, Map.of(WRITE_ID, writeId), expected, payload(bytes, length));
+        () -> store.put(key, Map.of(WRITE_ID, writeId), expected, payload(bytes));
     return new Stored(CloudStore.etag(send("PUT", key, true, put)), "", writeId);
   }
 
   @Override
-  public Upload begin(String key, String writeId, Map<String, String> headers) {
-    return new Upload(key, newId());
+  public Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs) { return new Upload(key, newId(), hasCrcs);
   }
 
   @Override
-  public String putPart(Upload upload, int number, InputStream bytes, long length)
+  public String putPart(Upload upload, int number, Bytes bytes)
       throws OriginException {
     requireIds(List.of(upload.id()));
     String part = newId();
@@ -55,7 +57,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
         upload.key(),
         false,
         () -> {
-          store.putPart(upload, part, payload(bytes, length));
+          store.putPart(upload, part, payload(bytes));
           return "\"" + part + "\"";
         });
   }
@@ -76,7 +78,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
             Kind.CHANGED,
             origin.what("GET", sourceKey) + ": the answer is not " + range + " of " + sourceEtag);
       }
-      return putPart(upload, number, source.stream(), length);
+      return putPart(upload, number, new Bytes(reported(source.stream()), length, null));
     }
   }
 
@@ -142,16 +144,35 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
   /** Unlike S3, these protocols have one store each, which documents its conditions. */
   @Override
   public boolean honours(Conditional conditional, String probeKey) {
-    return conditional.operation() != Operation.COPY;
+    if (conditional.operation() == Operation.PUT_WITH_CRC || conditional.operation() == Operation.PARTS_WITH_CRC) { return store.checksCrc(); }
+return conditional.operation() != Operation.COPY;
   }
 
   private static String condition(String expectedEtag) throws OriginException {
     return expectedEtag.isEmpty() ? "" : CloudOrigin.tag(expectedEtag);
   }
 
-  private static Payload payload(InputStream bytes, long length) {
-    return new Payload(new Http.Content(bytes, length), "");
-  }
+private static Payload payload(Bytes bytes) {
+ObjectChecksum sum = bytes.checksum();
+String value = sum == null ? "" : sum.value();
+boolean isMd5 = sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5;
+return new Payload(new Http.Content(bytes.stream(), bytes.length()), isMd5 ? value : "", isMd5 ? "" : value);
+}
+
+@Override
+public OriginWriter reporting(Runnable listener) {
+return new CloudWriter(origin, store, listener);
+}
+
+private InputStream reported(InputStream bytes) {
+return new FilterInputStream(bytes) {
+@Override
+public int read(byte[] target, int offset, int length) throws IOException {
+onProgress.run();
+return super.read(target, offset, length);
+}
+};
+}
 
   /** The ids come back from a mount, and become parts of names. */
   private static void requireIds(List<String> ids) throws OriginException {

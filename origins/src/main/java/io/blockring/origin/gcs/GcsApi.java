@@ -204,7 +204,8 @@ final class GcsApi implements AutoCloseable {
     if (!bytes.md5().isEmpty()) {
       resource.put("md5Hash", bytes.md5());
     }
-    String boundary = UUID.randomUUID().toString();
+    if (!bytes.crc32c().isEmpty()) { resource.put("crc32c", bytes.crc32c()); }
+String boundary = UUID.randomUUID().toString();
     byte[] before =
         ("--"
                 + boundary
@@ -304,8 +305,10 @@ final class GcsApi implements AutoCloseable {
       throw StoreRefusal.foreign(head);
     }
     String text = document.path("error").path("message").asText();
-    throw head.status() == 404
-        ? new StoreRefusal(head, text, missing)
+    if (head.status() == 400 && text.contains("match calculated")) { // The bytes were damaged.
+throw new StoreRefusal(head, text, Kind.THROTTLED);
+}
+throw head.status() == 404 ? new StoreRefusal(head, text, missing)
         : StoreRefusal.of(head, text);
   }
 

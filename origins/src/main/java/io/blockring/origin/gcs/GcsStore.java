@@ -50,7 +50,10 @@ final class GcsStore implements CloudStore {
   }
 
   @Override
-  public String route() {
+  public boolean checksCrc() { return true; }
+
+@Override
+public String route() {
     return api.route();
   }
 

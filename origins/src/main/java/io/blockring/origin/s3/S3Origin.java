@@ -272,7 +272,7 @@ public final class S3Origin extends BucketOrigin {
 
   @Override
   public OriginWriter writer() {
-    return new S3Writer(relay(), bucket, prefix);
+    return new S3Writer(relay(), bucket, prefix, () -> {});
   }
 
   @Override

@@ -228,13 +228,13 @@ public abstract class CloudContract extends OriginContract {
 
     assertFails(
         Kind.UNAVAILABLE,
-        () -> writer().put("a", WRITE, "", failing, moreThanAnArrayHolds),
+        () -> writer().put("a", WRITE, "", new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
         "end here");
     assertFails(
         Kind.UNAVAILABLE,
         () ->
             writer()
-                .putPart(writer().begin("a", WRITE, Map.of()), 1, failing, moreThanAnArrayHolds),
+                .putPart(writer().begin("a", WRITE, Map.of(), false), 1, new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
         "end here");
     assertThat(readers).containsExactly(Thread.currentThread());
   }
@@ -243,20 +243,20 @@ public abstract class CloudContract extends OriginContract {
   void a_body_that_ends_early_stores_nothing() throws Exception {
     InputStream bytes = new ByteArrayInputStream(CONTENT);
 
-    assertFails(Kind.UNAVAILABLE, () -> writer().put("short", WRITE, "", bytes, SIZE + 1));
+    assertFails(Kind.UNAVAILABLE, () -> writer().put("short", WRITE, "", new OriginWriter.Bytes(bytes, SIZE + 1, null)));
     assertThat(writer().current("short")).isNull();
   }
 
   @Test
   void the_parts_of_two_writers_never_mix_and_the_second_one_loses() throws Exception {
-    Upload ours = writer().begin("large", WRITE, Map.of());
-    Upload theirs = writer().begin("large", WRITE, Map.of());
+    Upload ours = writer().begin("large", WRITE, Map.of(), false);
+    Upload theirs = writer().begin("large", WRITE, Map.of(), false);
     List<String> ourParts = new ArrayList<>();
     List<String> theirParts = new ArrayList<>();
     for (int i = 0; i < 40; i++) { // Google joins only 32 parts at once.
       ourParts.add(
-          writer().putPart(ours, i + 1, new ByteArrayInputStream(CONTENT, i * 100, 100), 100));
-      theirParts.add(writer().putPart(theirs, i + 1, new ByteArrayInputStream(new byte[100]), 100));
+          writer().putPart(ours, i + 1, new OriginWriter.Bytes(new ByteArrayInputStream(CONTENT, i * 100, 100), 100, null)));
+      theirParts.add(writer().putPart(theirs, i + 1, new OriginWriter.Bytes(new ByteArrayInputStream(new byte[100]), 100, null)));
     }
     assertThat(origin.list("", "", null, 9, in(60_000)).entries()).hasSize(1);
 
@@ -285,7 +285,7 @@ public abstract class CloudContract extends OriginContract {
   @Test
   void a_part_is_copied_from_one_version() throws Exception {
     String etag = origin.head("model.safetensors", in(60_000)).etag();
-    Upload upload = writer().begin("copy", WRITE, Map.of());
+    Upload upload = writer().begin("copy", WRITE, Map.of(), false);
 
     String part = writer().copyPart(upload, 1, "model.safetensors", etag, 5, 1000);
     put("model.safetensors", new byte[2000]);
@@ -331,6 +331,11 @@ public abstract class CloudContract extends OriginContract {
   }
 
   private Stored put(String key, String expectedEtag, byte[] bytes) throws OriginException {
-    return writer().put(key, WRITE, expectedEtag, new ByteArrayInputStream(bytes), bytes.length);
+    var withCrc = new OriginWriter.Conditional(OriginWriter.Operation.PUT_WITH_CRC, false);
+ObjectChecksum.Algorithm algorithm = writer().honours(withCrc, "") ? ObjectChecksum.Algorithm.CRC32C : ObjectChecksum.Algorithm.MD5;
+ObjectChecksum.Sum sum = algorithm.begin();
+sum.add(ByteBuffer.wrap(bytes));
+var checksum = new ObjectChecksum(algorithm, sum.value());
+return writer().put(key, WRITE, expectedEtag, new OriginWriter.Bytes(new ByteArrayInputStream(bytes), bytes.length, checksum));
   }
 }

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.control;
 
+import io.blockring.node.write.WriteProgress;
 import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.VolumeId;
@@ -45,7 +46,8 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
   /** How long a call may wait for its turn, and a caller for its next piece. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private static final long MAX_BODY_BYTES = 5L << 30;
+  private static final Duration KEEP_ALIVE = Duration.ofMillis(250);
+private static final long MAX_BODY_BYTES = 5L << 30;
   private static final Pattern WRITE_ID = Pattern.compile("([0-9a-f]{16})?");
   private static final Pattern HEADER = Pattern.compile("[ -~]{0,2048}");
 
@@ -76,7 +78,8 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
     } else {
       var holder = new Permits.Holder(writer.name(), CallCheck.HOLDER.get().address());
       call.replies.request(1);
-      Thread.ofVirtual().name("mount-write").start(() -> call.end(run(call, writer, holder)));
+      Thread worker = Thread.ofVirtual().name("mount-write").start(() -> call.end(run(call, writer, holder)));
+Thread.startVirtualThread(() -> call.watch(worker));
     }
     return call;
   }
@@ -84,6 +87,7 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
   private WriteReply run(Call call, ApiKey writer, Permits.Holder holder) {
     try {
       Change change = call.next().getChange();
+call.wantsKeepAlives = change.getTimeoutMillis() > 0;
       Volume volume = volumes.byId(VolumeId.parse(change.getVolumeId()));
       if (volume == null) {
         return refusal(Status.TRY_AGAIN, "this node does not have the volume");
@@ -94,7 +98,7 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
       }
       try (Permits.Permit _ = writes.permits().acquire(holder, 1, TIMEOUT)) {
         call.replies.request(2);
-        return new ConditionalWrite(writes, volume, change, call.remaining()).run(call::nextPiece);
+        return new ConditionalWrite(writes, volume, change, call.remaining(), call.progress).run(call::nextPiece);
       }
     } catch (IOException | TimeoutException | InterruptedException e) {
       return refusal(Status.TRY_AGAIN, String.valueOf(e.getMessage()));
@@ -137,11 +141,11 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
         change.getKind() == Change.Kind.PUT_PART || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
     boolean needsId =
         change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
-    String upload = change.getUploadId();
+    String upload = ConditionalWrite.upload(change).id();
     return WRITE_ID.matcher(change.getWriteId()).matches()
         && !(needsId && change.getWriteId().isEmpty())
         && (upload.isEmpty() ? !needsUpload : !upload.isBlank() && !Writes.hasDotSegment(upload))
-        && Stream.of(upload, change.getExpectedEtag(), change.getSource().getEtag())
+        && Stream.of(upload, change.getMd5(), change.getExpectedEtag(), change.getSource().getEtag())
             .allMatch(text -> HEADER.matcher(text).matches())
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
@@ -160,7 +164,10 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
     /** An empty element ends the stream. */
     private final BlockingQueue<Optional<WriteRequest>> requests = new ArrayBlockingQueue<>(4);
 
-    Call(ServerCallStreamObserver<WriteReply> replies) {
+    private final WriteProgress progress = new WriteProgress();
+private volatile boolean wantsKeepAlives;
+
+Call(ServerCallStreamObserver<WriteReply> replies) {
       this.replies = replies;
       replies.disableAutoRequest();
       replies.setOnCancelHandler(() -> {}); // Without a handler, a late reply would throw.
@@ -200,7 +207,28 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
       replies.request(1);
     }
 
-    void end(WriteReply reply) {
+    /** Sends keep-alives. A write whose caller has left gets some time to end its mark. */
+void watch(Thread worker) {
+try {
+while (!worker.join(KEEP_ALIVE) && !replies.isCancelled()) {
+keepAlive();
+}
+if (!worker.join(TIMEOUT)) {
+worker.interrupt();
+}
+} catch (InterruptedException e) {
+Thread.currentThread().interrupt();
+}
+}
+
+private synchronized void keepAlive() {
+if (wantsKeepAlives && replies.isReady()) {
+replies.onNext(progress.keepAlive());
+}
+}
+
+synchronized void end(WriteReply reply) {
+wantsKeepAlives = false;
       replies.onNext(reply);
       replies.onCompleted();
     }
