@@ -1,9 +1,9 @@
 package io.blockring.store;
 
-import io.blockring.client.names.Crcs;
 import static io.blockring.client.names.Blocks.CELL_BYTES;
 
 import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Crcs;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
@@ -36,8 +36,11 @@ public final class CellChecksums {
     while (bytes.hasRemaining()) {
       int at = offset + bytes.position();
       int count = Math.min(CELL_BYTES - at % CELL_BYTES, bytes.remaining());
-      int next = count == CELL_BYTES ? ofCell(at / CELL_BYTES, bytes, crc) : BlockHeader.crc(crc, bytes, count);
-all = Crcs.join(all, next, count);
+      int next =
+          count == CELL_BYTES
+              ? ofCell(at / CELL_BYTES, bytes, crc)
+              : BlockHeader.crc(crc, bytes, count);
+      all = Crcs.join(all, next, count);
     }
     return all;
   }

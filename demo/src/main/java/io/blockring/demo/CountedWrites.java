@@ -87,10 +87,10 @@ public final class CountedWrites {
       return error("501 Not Implemented", "NotImplemented");
     }
     // This is a node's probe. A bucket that seems to check no CRC32C gets MD5s, which cost more.
-if (key.contains("probe") && "AAAAAA==".equals(head.header("x-amz-checksum-crc32c"))) {
-return error("400 Bad Request", "BadDigest");
-}
-if (key.isEmpty()) {
+    if (key.contains("probe") && "AAAAAA==".equals(head.header("x-amz-checksum-crc32c"))) {
+      return error("400 Bad Request", "BadDigest");
+    }
+    if (key.isEmpty()) {
       return error("409 Conflict", "BucketAlreadyOwnedByYou");
     }
     if (!holds(head, bucket.find(key))) {

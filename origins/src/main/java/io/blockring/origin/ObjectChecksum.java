@@ -20,11 +20,11 @@ import java.util.zip.Checksum;
 public record ObjectChecksum(Algorithm algorithm, String value) {
 
   public static ObjectChecksum ofCrc32c(int crc) {
-byte[] bytes = ByteBuffer.allocate(Integer.BYTES).putInt(crc).array();
-return new ObjectChecksum(Algorithm.CRC32C, Base64.getEncoder().encodeToString(bytes));
-}
+    byte[] bytes = ByteBuffer.allocate(Integer.BYTES).putInt(crc).array();
+    return new ObjectChecksum(Algorithm.CRC32C, Base64.getEncoder().encodeToString(bytes));
+  }
 
-/** The algorithms that object stores have, the best for us first. */
+  /** The algorithms that object stores have, the best for us first. */
   public enum Algorithm {
     CRC32C(() -> new Crc(new CRC32C(), Integer.BYTES)),
     CRC32(() -> new Crc(new CRC32(), Integer.BYTES)),

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 public interface OriginWriter {
   /** The requests that can have a condition. */
   enum Operation {
-/** A put whose condition is the CRC32C of its bytes. */
-PUT_WITH_CRC,
-/** An upload whose parts have that condition. */
-PARTS_WITH_CRC,
-PUT,
+    /** A put whose condition is the CRC32C of its bytes. */
+    PUT_WITH_CRC,
+    /** An upload whose parts have that condition. */
+    PARTS_WITH_CRC,
+    PUT,
     COMPLETE,
     COPY,
     DELETE
@@ -36,24 +36,27 @@ PUT,
    */
   record Conditional(Operation operation, boolean namesEtag) {}
 
-/**
- * An upload in parts. Nobody sees its bytes before it is complete.
- *
- * @param hasCrcs whether each part comes with its CRC32C. Otherwise none does
- */
-record Upload(String key, String id, boolean hasCrcs) {
-public Upload(String key, String id) { this(key, id, false); }
-}
+  /**
+   * An upload in parts. Nobody sees its bytes before it is complete.
+   *
+   * @param hasCrcs whether each part comes with its CRC32C. Otherwise none does
+   */
+  record Upload(String key, String id, boolean hasCrcs) {
+    public Upload(String key, String id) {
+      this(key, id, false);
+    }
+  }
 
-/**
- * The bytes of an object or a part.
- *
- * @param checksum a CRC32C or an MD5. The store refuses bytes that differ from it, which is a failure of kind THROTTLED: nothing has happened, and a repetition may succeed
- */
-record Bytes(InputStream stream, long length, @Nullable ObjectChecksum checksum) {}
+  /**
+   * The bytes of an object or a part.
+   *
+   * @param checksum a CRC32C or an MD5. The store refuses bytes that differ from it, which is a
+   *     failure of kind THROTTLED: nothing has happened, and a repetition may succeed
+   */
+  record Bytes(InputStream stream, long length, @Nullable ObjectChecksum checksum) {}
 
-/** Returns a writer that reports each sign of progress during a long copy or completion. */
-OriginWriter reporting(Runnable onProgress);
+  /** Returns a writer that reports each sign of progress during a long copy or completion. */
+  OriginWriter reporting(Runnable onProgress);
 
   /**
    * An object in the origin.
@@ -69,15 +72,15 @@ OriginWriter reporting(Runnable onProgress);
   }
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
-  Stored put(String key, String writeId, String expectedEtag, Bytes bytes)
-      throws OriginException;
+  Stored put(String key, String writeId, String expectedEtag, Bytes bytes) throws OriginException;
 
   /**
    * Begins an upload.
    *
    * @param headers those of a copied object, as {@link ObjectMetadata#headers} has them
    */
-  Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs) throws OriginException;
+  Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs)
+      throws OriginException;
 
   /**
    * Stores a part, and returns its ETag. All parts but the last have one size, of at least 5 MiB.

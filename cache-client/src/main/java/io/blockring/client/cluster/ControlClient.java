@@ -4,7 +4,6 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
-import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.ListRequest;
@@ -17,22 +16,16 @@ import io.blockring.wire.v1.RevocationRequest;
 import io.blockring.wire.v1.Revoked;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
-import io.blockring.wire.v1.WriteReply;
-import io.blockring.wire.v1.WriteRequest;
 import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.BindableService;
 import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
-import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -180,12 +173,16 @@ public class ControlClient implements AutoCloseable {
     call(node, firstSilence, MountsGrpc::newBlockingStub, stub -> stub.report(report));
   }
 
-/** Begins the call for one change. */
-WriteCall write(ControlAddress node, String token, WriteClient.Progress progress) {
-Metadata headers = new Metadata();
-headers.put(WriteClient.TOKEN, token);
-return new WriteCall(node, WritesGrpc.newBlockingV2Stub(channels.to(node)).withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)), progress);
-}
+  /** Begins the call for one change. */
+  WriteCall write(ControlAddress node, String token, WriteClient.Progress progress) {
+    Metadata headers = new Metadata();
+    headers.put(WriteClient.TOKEN, token);
+    return new WriteCall(
+        node,
+        WritesGrpc.newBlockingV2Stub(channels.to(node))
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)),
+        progress);
+  }
 
   /** Refuses the answer of a node of another version, and logs that once a minute. */
   protected final void checkVersion(ControlAddress node, String named) throws ControlException {

@@ -1,7 +1,7 @@
 package io.blockring.client.cluster;
 
-import io.blockring.client.names.Crcs;
 import com.google.protobuf.UnsafeByteOperations;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Routes;
 import io.blockring.wire.v1.Change;
@@ -15,7 +15,6 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 
 /**
  * Sends changes to the nodes, one attempt for each call. All changes of a key go to the same node
@@ -41,15 +40,15 @@ public final class WriteClient {
   }
 
   /** The clock of one attempt. */
-public interface Progress {
-/** Notes that the attempt has got further. */
-void advanced();
+  public interface Progress {
+    /** Notes that the attempt has got further. */
+    void advanced();
 
-/** Returns how much longer the attempt may stand still. */
-long remainingNanos();
-}
+    /** Returns how much longer the attempt may stand still. */
+    long remainingNanos();
+  }
 
-private final ControlClient control;
+  private final ControlClient control;
   private final Routes routes;
   private final Supplier<String> token;
   private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
@@ -61,7 +60,8 @@ private final ControlClient control;
   }
 
   /**
-   * Returns the node's answer. When no node answers, the status is TRY_AGAIN, and {@code is_working} says that the change may still happen.
+   * Returns the node's answer. When no node answers, the status is TRY_AGAIN, and {@code
+   * is_working} says that the change may still happen.
    *
    * @throws IOException what {@code bytes} throws; the change has not happened
    */
@@ -78,12 +78,13 @@ private final ControlClient control;
     if (node == null) {
       return WriteReply.newBuilder().setMessage("no node takes writes").build();
     }
-WriteReply reply = control.write(ControlAddress.of(node), token.get(), progress).send(change, bytes);
-if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
-silentSinceNanos.put(node.id(), System.nanoTime());
-}
-return reply;
-}
+    WriteReply reply =
+        control.write(ControlAddress.of(node), token.get(), progress).send(change, bytes);
+    if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
+      silentSinceNanos.put(node.id(), System.nanoTime());
+    }
+    return reply;
+  }
 
   /** Returns how many bytes follow a change in its stream. */
   public static long bodyLength(Change change) {

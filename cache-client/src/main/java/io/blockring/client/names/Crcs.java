@@ -21,7 +21,8 @@ public final class Crcs {
 
   /** Returns the checksum of two ranges that follow each other. */
   public static int join(int first, int second, int secondBytes) {
-    return multiply(first, secondBytes == Blocks.CELL_BYTES ? SHIFT_OF_CELL : shiftOf(secondBytes)) ^ second;
+    return multiply(first, secondBytes == Blocks.CELL_BYTES ? SHIFT_OF_CELL : shiftOf(secondBytes))
+        ^ second;
   }
 
   /** Returns x to the power of the bits in this many bytes. */

@@ -25,7 +25,7 @@ public final class Errno {
   public static final int ENOTEMPTY = 39;
   public static final int EILSEQ = 84;
   public static final int EBADMSG = 74;
-public static final int EOPNOTSUPP = 95;
+  public static final int EOPNOTSUPP = 95;
   public static final int ECONNABORTED = 103;
   public static final int ENOTCONN = 107;
   public static final int ESTALE = 116;

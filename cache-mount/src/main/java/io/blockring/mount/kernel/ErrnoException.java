@@ -37,7 +37,10 @@ public final class ErrnoException extends Exception {
 
   /** Whether the error belongs in the log: the cluster failed, and the program made no mistake. */
   public boolean isTrouble() {
-    return errno == Errno.EIO || errno == Errno.EACCES || errno == Errno.ENOSPC || errno == Errno.EBADMSG;
+    return errno == Errno.EIO
+        || errno == Errno.EACCES
+        || errno == Errno.ENOSPC
+        || errno == Errno.EBADMSG;
   }
 
   /** Something that may fail for a while. */

@@ -1,12 +1,12 @@
 package io.blockring.mount.serve;
 
-import io.blockring.mount.staging.StagedFile;
-import io.blockring.mount.staging.Patience;
 import io.blockring.client.flow.HostShare;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
+import io.blockring.mount.staging.Patience;
+import io.blockring.mount.staging.StagedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
   private static final int MAX_CONCURRENT = HostShare.scale(512, HostShare.current().processors());
   private static final long LOOK_AGAIN_MILLIS = 100;
-private static final long LAST_CLOSE_MILLIS = 3_000;
+  private static final long LAST_CLOSE_MILLIS = 3_000;
   private static final long SIGKILL_BIT = 1L << 8;
 
   private final FileSystem files;
@@ -105,16 +105,17 @@ private static final long LAST_CLOSE_MILLIS = 3_000;
       long unique = pending.request().header().unique();
       pending.keepBytes();
       waiting.put(unique, pending);
-if (pending.request() instanceof FuseRequest.Flush flush && StagedFile.isStaged(flush.header().inode())) {
-// A killed process closes its files as it exits, and the kernel sends no INTERRUPT then.
-Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
-}
+      if (pending.request() instanceof FuseRequest.Flush flush
+          && StagedFile.isStaged(flush.header().inode())) {
+        // A killed process closes its files as it exits, and the kernel sends no INTERRUPT then.
+        Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
+      }
       Thread.ofVirtual()
           .name("request-" + unique)
           .start(
               () -> {
                 Patience.beginCall(System.nanoTime());
-// The channel's thread must go on, or a killed program could not leave. The kernel
+                // The channel's thread must go on, or a killed program could not leave. The kernel
                 // bounds the waiting requests: one for each thread of a program, and its
                 // read-ahead.
                 permits.acquireUninterruptibly();
@@ -178,7 +179,9 @@ Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
   /**
    * The kernel reports only the first signal, so this keeps checking whether a fatal one follows.
    */
-  private void breakOff(PendingRequest target, long delayMillis) { try { Thread.sleep(delayMillis);
+  private void breakOff(PendingRequest target, long delayMillis) {
+    try {
+      Thread.sleep(delayMillis);
       while (!target.isAnswered()) {
         if (isDying.test(target.request().header().processId())) {
           target.refuse(Errno.EINTR);

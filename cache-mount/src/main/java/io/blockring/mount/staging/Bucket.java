@@ -1,7 +1,5 @@
 package io.blockring.mount.staging;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.Semaphore;
 import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.VolumeInfo;
@@ -13,20 +11,18 @@ import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bucket, as a mount reaches it through the nodes. A call is repeated while the mount has {@link Patience}, because a program cannot repeat a {@code close}. Safe for many threads.
+ * The bucket, as a mount reaches it through the nodes. A call is repeated while the mount has
+ * {@link Patience}, because a program cannot repeat a {@code close}. Safe for many threads.
  */
 public final class Bucket {
-/** The first check of a store takes many requests, and no program waits for it. */
-private static final Duration PROBE_TIME = Duration.ofSeconds(30);
-
-
-
-
+  /** The first check of a store takes many requests, and no program waits for it. */
+  private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
   /** Makes one attempt: see {@link WriteClient#send}. */
   @FunctionalInterface
@@ -37,12 +33,12 @@ private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
   private final Nodes nodes;
   private final Duration timeout;
-private final Patience patience;
+  private final Patience patience;
 
   public Bucket(Nodes nodes, Duration timeout) {
     this.nodes = nodes;
     this.timeout = timeout;
-this.patience = new Patience(timeout, System::nanoTime);
+    this.patience = new Patience(timeout, System::nanoTime);
   }
 
   /**
@@ -56,7 +52,8 @@ this.patience = new Patience(timeout, System::nanoTime);
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
-    new Bucket(nodes, timeout.plus(PROBE_TIME)).send(change(Change.Kind.CHECK_STORE, volume.id().toString(), prefix));
+    new Bucket(nodes, timeout.plus(PROBE_TIME))
+        .send(change(Change.Kind.CHECK_STORE, volume.id().toString(), prefix));
   }
 
   /** Writes the marker of a folder. Returns false when it was there already. */
@@ -98,73 +95,83 @@ this.patience = new Patience(timeout, System::nanoTime);
   WriteReply send(
       Change.Builder change, @Nullable Source bytes, long offset, BooleanSupplier mayRepeat)
       throws ErrnoException {
-Source source = bytes != null ? bytes : (_, _) -> {};
-long length = WriteClient.bodyLength(change.build());
-change.setTimeoutMillis(timeout.toMillis()).setCrc(source.crc(offset, length));
-WriteClient.Bytes body = (at, target) -> read(source, offset + at, target);
-WriteReply reply = repeat(change.build(), body, mayRepeat);
-return reply.getStatus() == WriteReply.Status.NEEDS_MD5
- ? repeat(change.setMd5(source.md5(offset, length)).build(), body, mayRepeat) : reply;
-}
+    Source source = bytes != null ? bytes : (_, _) -> {};
+    long length = WriteClient.bodyLength(change.build());
+    change.setTimeoutMillis(timeout.toMillis()).setCrc(source.crc(offset, length));
+    WriteClient.Bytes body = (at, target) -> read(source, offset + at, target);
+    WriteReply reply = repeat(change.build(), body, mayRepeat);
+    return reply.getStatus() == WriteReply.Status.NEEDS_MD5
+        ? repeat(change.setMd5(source.md5(offset, length)).build(), body, mayRepeat)
+        : reply;
+  }
 
-private WriteReply repeat(Change change, WriteClient.Bytes bytes, BooleanSupplier mayRepeat) throws ErrnoException {
-Retry retry = ErrnoException.pauses(ReadScope.forReader(timeout.toMillis()));
-try (Patience.Wait wait = patience.begin(change)) {
-while (true) {
-WriteReply reply = outcome(change, attempt(change, bytes, wait), wait);
-if (isDone(reply)) {
-wait.succeeded();
-}
-int errno =
- switch (reply.getStatus()) {
- case DONE, CONFLICT, UPLOAD_LOST, NEEDS_MD5 -> 0;
- case READ_ONLY -> Errno.EROFS;
- case DENIED -> Errno.EACCES;
- case REFUSED -> Errno.EINVAL;
- case TRY_AGAIN, UNRECOGNIZED -> Errno.EIO;
- };
-if (errno == 0) {
-return reply;
-}
-if (errno != Errno.EIO || (!mayRepeat.getAsBoolean() && wait.remainingNanos() > 0)) {
-throw new ErrnoException(errno, reply.getMessage());
-}
-if (!retry.until(wait.deadlineNanos()).pause(Duration.ZERO)) {
-throw wait.timedOut(reply.getMessage());
-}
-wait.repeat();
-}
-}
-}
+  private WriteReply repeat(Change change, WriteClient.Bytes bytes, BooleanSupplier mayRepeat)
+      throws ErrnoException {
+    Retry retry = ErrnoException.pauses(ReadScope.forReader(timeout.toMillis()));
+    try (Patience.Wait wait = patience.begin(change)) {
+      while (true) {
+        WriteReply reply = outcome(change, attempt(change, bytes, wait), wait);
+        if (isDone(reply)) {
+          wait.succeeded();
+        }
+        int errno =
+            switch (reply.getStatus()) {
+              case DONE, CONFLICT, UPLOAD_LOST, NEEDS_MD5 -> 0;
+              case READ_ONLY -> Errno.EROFS;
+              case DENIED -> Errno.EACCES;
+              case REFUSED -> Errno.EINVAL;
+              case TRY_AGAIN, UNRECOGNIZED -> Errno.EIO;
+            };
+        if (errno == 0) {
+          return reply;
+        }
+        if (errno != Errno.EIO || (!mayRepeat.getAsBoolean() && wait.remainingNanos() > 0)) {
+          throw new ErrnoException(errno, reply.getMessage());
+        }
+        if (!retry.until(wait.deadlineNanos()).pause(Duration.ZERO)) {
+          throw wait.timedOut(reply.getMessage());
+        }
+        wait.repeat();
+      }
+    }
+  }
 
-/** Looks up whether a commit without an answer has happened, as {@link #lookUp} does. */
-private WriteReply outcome(Change change, WriteReply reply, Patience.Wait wait) throws ErrnoException {
-boolean isCommit = change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
-// The look-up would delete a folder's marker, whose deletion has no condition.
-if (!reply.getIsWorking() || !isCommit || change.getKey().endsWith("/")) {
-return reply;
-}
-wait.repeat();
-Change lookUp = change(Change.Kind.DELETE, change.getVolumeId(), change.getKey()).setWriteId(change.getWriteId()).build();
-WriteReply found = attempt(lookUp, (_, _) -> {}, wait);
-return found.getWriteId().equals(change.getWriteId()) ? found.toBuilder().setStatus(WriteReply.Status.DONE).build() : reply;
-}
+  /** Looks up whether a commit without an answer has happened, as {@link #lookUp} does. */
+  private WriteReply outcome(Change change, WriteReply reply, Patience.Wait wait)
+      throws ErrnoException {
+    boolean isCommit =
+        change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
+    // The look-up would delete a folder's marker, whose deletion has no condition.
+    if (!reply.getIsWorking() || !isCommit || change.getKey().endsWith("/")) {
+      return reply;
+    }
+    wait.repeat();
+    Change lookUp =
+        change(Change.Kind.DELETE, change.getVolumeId(), change.getKey())
+            .setWriteId(change.getWriteId())
+            .build();
+    WriteReply found = attempt(lookUp, (_, _) -> {}, wait);
+    return found.getWriteId().equals(change.getWriteId())
+        ? found.toBuilder().setStatus(WriteReply.Status.DONE).build()
+        : reply;
+  }
 
-/** Takes one of the places that requests share. It waits while their holders make progress. */
-void acquire(Semaphore places) throws ErrnoException {
-try {
-while (!places.tryAcquire(patience.leftNanos(), TimeUnit.NANOSECONDS)) {
-// The next round throws if a holder has timed out.
-}
-} catch (InterruptedException e) {
-Thread.currentThread().interrupt();
-throw new ErrnoException(Errno.EIO, "a part was interrupted");
-}
-}
+  /** Takes one of the places that requests share. It waits while their holders make progress. */
+  void acquire(Semaphore places) throws ErrnoException {
+    try {
+      while (!places.tryAcquire(patience.leftNanos(), TimeUnit.NANOSECONDS)) {
+        // The next round throws if a holder has timed out.
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ErrnoException(Errno.EIO, "a part was interrupted");
+    }
+  }
 
-private WriteReply attempt(Change change, WriteClient.Bytes bytes, Patience.Wait wait) throws ErrnoException {
-try {
-return nodes.send(change, bytes, wait);
+  private WriteReply attempt(Change change, WriteClient.Bytes bytes, Patience.Wait wait)
+      throws ErrnoException {
+    try {
+      return nodes.send(change, bytes, wait);
     } catch (IOException e) {
       throw e.getCause() instanceof ErrnoException ofBytes
           ? ofBytes
@@ -175,13 +182,11 @@ return nodes.send(change, bytes, wait);
     }
   }
 
-  private static void read(Source bytes, long offset, ByteBuffer target)
-      throws IOException {
+  private static void read(Source bytes, long offset, ByteBuffer target) throws IOException {
     try {
       bytes.readFully(offset, target);
     } catch (ErrnoException e) {
       throw new IOException(e.getMessage(), e);
     }
-    
   }
 }

@@ -1,262 +1,278 @@
 package io.blockring.mount.staging;
 
-import java.nio.file.Path;
-import io.blockring.client.names.Crcs;
-import org.slf4j.LoggerFactory;
-import java.nio.channels.FileChannel;
-import io.blockring.mount.kernel.Errno;
-import java.nio.ByteBuffer;
-import java.io.IOException;
-import io.blockring.mount.kernel.ErrnoException;
 import static io.blockring.client.names.Blocks.CELL_BYTES;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.blockring.client.names.Crcs;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The bytes of a staged file, which cannot be read unverified. Safe for many threads.
  *
- * <p>{@code ID.sums} has a sum for each cell, which is computed from the program's own buffer. A sum
- * is the CRC32C of the cell, padded with zeros, XOR that of a cell of zeros. So a hole in the data
- * is a hole in the sums. A header names the range that is changing. If the daemon dies meanwhile,
- * the next one sums those cells anew. Without a header, it sums all cells.
+ * <p>{@code ID.sums} has a sum for each cell, which is computed from the program's own buffer. A
+ * sum is the CRC32C of the cell, padded with zeros, XOR that of a cell of zeros. So a hole in the
+ * data is a hole in the sums. A header names the range that is changing. If the daemon dies
+ * meanwhile, the next one sums those cells anew. Without a header, it sums all cells.
  */
 final class StagedBytes implements Source {
-private static final int HEADER_BYTES = 2 * Long.BYTES;
-private static final int OF_ZEROS = Crcs.of(ByteBuffer.allocate(CELL_BYTES));
+  private static final int HEADER_BYTES = 2 * Long.BYTES;
+  private static final int OF_ZEROS = Crcs.of(ByteBuffer.allocate(CELL_BYTES));
 
-private interface Work<T> {
-T on(Channels files) throws IOException;
-}
+  private interface Work<T> {
+    T on(Channels files) throws IOException;
+  }
 
-private final StagingDirectory directory;
-private final Path path;
-private final Path sumsPath;
-private final ReadWriteLock lock = new ReentrantReadWriteLock();
+  private final StagingDirectory directory;
+  private final Path path;
+  private final Path sumsPath;
+  private final ReadWriteLock lock = new ReentrantReadWriteLock();
 
-/** The monitor guards this field. It is taken after the lock. */
-private @Nullable Channels open;
+  /** The monitor guards this field. It is taken after the lock. */
+  private @Nullable Channels open;
 
-StagedBytes(StagingDirectory directory, String name) {
-this.directory = directory;
-this.path = directory.data(name);
-this.sumsPath = directory.sums(name);
-}
+  StagedBytes(StagingDirectory directory, String name) {
+    this.directory = directory;
+    this.path = directory.data(name);
+    this.sumsPath = directory.sums(name);
+  }
 
-/** Throws EBADMSG for damaged bytes, as ext4 does. */
-@Override
-public void read(long offset, ByteBuffer target) throws ErrnoException {
-long damaged = with(lock.readLock(), files -> files.read(offset, target));
-if (damaged >= 0) {
-throw new ErrnoException(Errno.EBADMSG, "the staging disk has damaged %s: the %d bytes at offset %d do not match their checksum".formatted(path, CELL_BYTES, damaged));
-}
-}
+  /** Throws EBADMSG for damaged bytes, as ext4 does. */
+  @Override
+  public void read(long offset, ByteBuffer target) throws ErrnoException {
+    long damaged = with(lock.readLock(), files -> files.read(offset, target));
+    if (damaged >= 0) {
+      throw new ErrnoException(
+          Errno.EBADMSG,
+          "the staging disk has damaged %s: the %d bytes at offset %d do not match their checksum"
+              .formatted(path, CELL_BYTES, damaged));
+    }
+  }
 
-/** Joins the sums of whole cells, so the bucket checks what the program's writes have computed. */
-@Override
-public int crc(long offset, long length) throws ErrnoException {
-int head = (int) Math.min(length, Math.floorMod(-offset, CELL_BYTES));
-int cells = (int) ((length - head) / CELL_BYTES);
-int tail = (int) ((length - head) % CELL_BYTES);
-int crc = Source.super.crc(offset, head);
-if (cells > 0) {
-ByteBuffer sums = with(lock.readLock(), files -> files.sumsAt(offset + head, cells));
-while (sums.hasRemaining()) {
-crc = Crcs.join(crc, sums.getInt() ^ OF_ZEROS, CELL_BYTES);
-}
-}
-return Crcs.join(crc, Source.super.crc(offset + length - tail, tail), tail);
-}
+  /**
+   * Joins the sums of whole cells, so the bucket checks what the program's writes have computed.
+   */
+  @Override
+  public int crc(long offset, long length) throws ErrnoException {
+    int head = (int) Math.min(length, Math.floorMod(-offset, CELL_BYTES));
+    int cells = (int) ((length - head) / CELL_BYTES);
+    int tail = (int) ((length - head) % CELL_BYTES);
+    int crc = Source.super.crc(offset, head);
+    if (cells > 0) {
+      ByteBuffer sums = with(lock.readLock(), files -> files.sumsAt(offset + head, cells));
+      while (sums.hasRemaining()) {
+        crc = Crcs.join(crc, sums.getInt() ^ OF_ZEROS, CELL_BYTES);
+      }
+    }
+    return Crcs.join(crc, Source.super.crc(offset + length - tail, tail), tail);
+  }
 
-void write(long offset, ByteBuffer bytes) throws ErrnoException {
-directory.requireRoom(bytes.remaining());
-change(offset, offset + bytes.remaining(), files -> {
-ByteBuffer sums = files.sumsAfter(offset, bytes);
-put(files.data, offset, bytes.slice());
-put(files.sums, place(offset), sums);
-return sums;
-});
-}
+  void write(long offset, ByteBuffer bytes) throws ErrnoException {
+    directory.requireRoom(bytes.remaining());
+    change(
+        offset,
+        offset + bytes.remaining(),
+        files -> {
+          ByteBuffer sums = files.sumsAfter(offset, bytes);
+          put(files.data, offset, bytes.slice());
+          put(files.sums, place(offset), sums);
+          return sums;
+        });
+  }
 
-/** Sets the length, and creates the file if need be. New bytes are zeros, and take no room. */
-void setLength(long length) throws ErrnoException {
-ByteBuffer padding = ByteBuffer.allocate(Math.floorMod(-length, CELL_BYTES));
-directory.onDisk(() -> path.toFile().createNewFile());
-change(length, length + padding.limit(), files -> {
-ByteBuffer last = files.sumsAfter(length, padding);
-try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-file.setLength(length);
-}
-put(files.sums, place(length), last);
-return files.sums.truncate(place(length + padding.limit()));
-});
-}
+  /** Sets the length, and creates the file if need be. New bytes are zeros, and take no room. */
+  void setLength(long length) throws ErrnoException {
+    ByteBuffer padding = ByteBuffer.allocate(Math.floorMod(-length, CELL_BYTES));
+    directory.onDisk(() -> path.toFile().createNewFile());
+    change(
+        length,
+        length + padding.limit(),
+        files -> {
+          ByteBuffer last = files.sumsAfter(length, padding);
+          try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.setLength(length);
+          }
+          put(files.sums, place(length), last);
+          return files.sums.truncate(place(length + padding.limit()));
+        });
+  }
 
-private void change(long from, long to, Work<?> work) throws ErrnoException {
-with(lock.writeLock(), files -> {
-long length = files.data.size();
-files.announce(from, to);
-try {
-work.on(files);
-files.announce(0, 0);
-return files;
-} catch (IOException e) {
-try {
-files.data.truncate(length);
-} finally {
-close(); // The next use mends the sums, as the next daemon would.
-}
-throw e;
-}
-});
-}
+  private void change(long from, long to, Work<?> work) throws ErrnoException {
+    with(
+        lock.writeLock(),
+        files -> {
+          long length = files.data.size();
+          files.announce(from, to);
+          try {
+            work.on(files);
+            files.announce(0, 0);
+            return files;
+          } catch (IOException e) {
+            try {
+              files.data.truncate(length);
+            } finally {
+              close(); // The next use mends the sums, as the next daemon would.
+            }
+            throw e;
+          }
+        });
+  }
 
-/** Makes the bytes and their sums survive a power loss. */
-void sync() throws ErrnoException {
-with(lock.readLock(), _ -> StagingDirectory.force(path) && StagingDirectory.force(sumsPath));
-}
+  /** Makes the bytes and their sums survive a power loss. */
+  void sync() throws ErrnoException {
+    with(lock.readLock(), _ -> StagingDirectory.force(path) && StagingDirectory.force(sumsPath));
+  }
 
-private <T> T with(Lock held, Work<T> work) throws ErrnoException {
-return directory.onDisk(() -> {
-held.lock();
-try {
-return work.on(channels());
-} finally {
-held.unlock();
-}
-});
-}
+  private <T> T with(Lock held, Work<T> work) throws ErrnoException {
+    return directory.onDisk(
+        () -> {
+          held.lock();
+          try {
+            return work.on(channels());
+          } finally {
+            held.unlock();
+          }
+        });
+  }
 
-private synchronized Channels channels() throws IOException {
-if (open != null) {
-return open;
-}
-FileChannel data = FileChannel.open(path, READ, WRITE);
-try {
-Channels files = new Channels(data, FileChannel.open(sumsPath, CREATE, READ, WRITE));
-open = files;
-files.mend();
-return files;
-} catch (IOException e) {
-close();
-data.close();
-throw e;
-}
-}
+  private synchronized Channels channels() throws IOException {
+    if (open != null) {
+      return open;
+    }
+    FileChannel data = FileChannel.open(path, READ, WRITE);
+    try {
+      Channels files = new Channels(data, FileChannel.open(sumsPath, CREATE, READ, WRITE));
+      open = files;
+      files.mend();
+      return files;
+    } catch (IOException e) {
+      close();
+      data.close();
+      throw e;
+    }
+  }
 
-/** Frees the descriptors. The next use opens the files again. */
-synchronized void close() {
-Channels files = open;
-open = null;
-if (files != null) {
-try (FileChannel _ = files.sums) {
-files.data.close();
-} catch (IOException e) {
-LoggerFactory.getLogger(StagedBytes.class).debug("{} did not close", path, e);
-}
-}
-}
+  /** Frees the descriptors. The next use opens the files again. */
+  synchronized void close() {
+    Channels files = open;
+    open = null;
+    if (files != null) {
+      try (FileChannel _ = files.sums) {
+        files.data.close();
+      } catch (IOException e) {
+        LoggerFactory.getLogger(StagedBytes.class).debug("{} did not close", path, e);
+      }
+    }
+  }
 
-private record Channels(FileChannel data, FileChannel sums) {
-/** Returns the offset of the first damaged cell; -1 when there is none. */
-long read(long offset, ByteBuffer target) throws IOException {
-long end = Math.min(data.size(), offset + target.remaining());
-for (long at = offset; at < end; ) {
-int skipped = (int) (at % CELL_BYTES);
-int left = (int) (end - at);
-boolean isWhole = skipped == 0 && left >= CELL_BYTES;
-int count = isWhole ? left - left % CELL_BYTES : Math.min(left, CELL_BYTES - skipped);
-ByteBuffer cells = isWhole ? fill(data, at, target.slice(target.position(), count)) : cellAt(at);
-ByteBuffer expected = sumsAt(at, cells.limit() / CELL_BYTES);
-for (int cell = 0; cell < cells.limit(); cell += CELL_BYTES) {
-if (sum(cells, cell) != expected.getInt()) {
-return at - skipped + cell;
-}
-}
-if (!isWhole) {
-target.put(target.position(), cells, skipped, count);
-}
-target.position(target.position() + count);
-at += count;
-}
-return -1;
-}
+  private record Channels(FileChannel data, FileChannel sums) {
+    /** Returns the offset of the first damaged cell; -1 when there is none. */
+    long read(long offset, ByteBuffer target) throws IOException {
+      long end = Math.min(data.size(), offset + target.remaining());
+      for (long at = offset; at < end; ) {
+        int skipped = (int) (at % CELL_BYTES);
+        int left = (int) (end - at);
+        boolean isWhole = skipped == 0 && left >= CELL_BYTES;
+        int count = isWhole ? left - left % CELL_BYTES : Math.min(left, CELL_BYTES - skipped);
+        ByteBuffer cells =
+            isWhole ? fill(data, at, target.slice(target.position(), count)) : cellAt(at);
+        ByteBuffer expected = sumsAt(at, cells.limit() / CELL_BYTES);
+        for (int cell = 0; cell < cells.limit(); cell += CELL_BYTES) {
+          if (sum(cells, cell) != expected.getInt()) {
+            return at - skipped + cell;
+          }
+        }
+        if (!isWhole) {
+          target.put(target.position(), cells, skipped, count);
+        }
+        target.position(target.position() + count);
+        at += count;
+      }
+      return -1;
+    }
 
-/** Returns the sums that a write will give its cells. */
-ByteBuffer sumsAfter(long offset, ByteBuffer bytes) throws IOException {
-ByteBuffer after = ByteBuffer.allocate((bytes.remaining() / CELL_BYTES + 2) * Integer.BYTES);
-for (int index = bytes.position(); index < bytes.limit(); ) {
-long at = offset + index - bytes.position();
-int skipped = (int) (at % CELL_BYTES);
-int count = Math.min(bytes.limit() - index, CELL_BYTES - skipped);
-if (count == CELL_BYTES) {
-after.putInt(sum(bytes, index));
-} else {
-// A cell that differs from its sum goes on differing.
-ByteBuffer cell = cellAt(at);
-int damage = sumsAt(at, 1).getInt() ^ sum(cell, 0);
-after.putInt(damage ^ sum(cell.put(skipped, bytes, index, count), 0));
-}
-index += count;
-}
-return after.flip();
-}
+    /** Returns the sums that a write will give its cells. */
+    ByteBuffer sumsAfter(long offset, ByteBuffer bytes) throws IOException {
+      ByteBuffer after = ByteBuffer.allocate((bytes.remaining() / CELL_BYTES + 2) * Integer.BYTES);
+      for (int index = bytes.position(); index < bytes.limit(); ) {
+        long at = offset + index - bytes.position();
+        int skipped = (int) (at % CELL_BYTES);
+        int count = Math.min(bytes.limit() - index, CELL_BYTES - skipped);
+        if (count == CELL_BYTES) {
+          after.putInt(sum(bytes, index));
+        } else {
+          // A cell that differs from its sum goes on differing.
+          ByteBuffer cell = cellAt(at);
+          int damage = sumsAt(at, 1).getInt() ^ sum(cell, 0);
+          after.putInt(damage ^ sum(cell.put(skipped, bytes, index, count), 0));
+        }
+        index += count;
+      }
+      return after.flip();
+    }
 
-void announce(long from, long to) throws IOException {
-put(sums, 0, ByteBuffer.allocate(HEADER_BYTES).putLong(from).putLong(to).flip());
-}
+    void announce(long from, long to) throws IOException {
+      put(sums, 0, ByteBuffer.allocate(HEADER_BYTES).putLong(from).putLong(to).flip());
+    }
 
-/** Sums the cells of a change that has not ended. */
-void mend() throws IOException {
-long length = data.size();
-if (sums.size() < HEADER_BYTES) {
-announce(0, length);
-}
-ByteBuffer header = fill(sums, 0, ByteBuffer.allocate(HEADER_BYTES));
-long from = Math.max(0, header.getLong());
-long to = Math.min(length, header.getLong());
-for (long at = from - from % CELL_BYTES; at < to; at += CELL_BYTES) {
-put(sums, place(at), ByteBuffer.allocate(Integer.BYTES).putInt(0, sum(cellAt(at), 0)));
-}
-sums.truncate(place(length + CELL_BYTES - 1));
-announce(0, 0);
-}
+    /** Sums the cells of a change that has not ended. */
+    void mend() throws IOException {
+      long length = data.size();
+      if (sums.size() < HEADER_BYTES) {
+        announce(0, length);
+      }
+      ByteBuffer header = fill(sums, 0, ByteBuffer.allocate(HEADER_BYTES));
+      long from = Math.max(0, header.getLong());
+      long to = Math.min(length, header.getLong());
+      for (long at = from - from % CELL_BYTES; at < to; at += CELL_BYTES) {
+        put(sums, place(at), ByteBuffer.allocate(Integer.BYTES).putInt(0, sum(cellAt(at), 0)));
+      }
+      sums.truncate(place(length + CELL_BYTES - 1));
+      announce(0, 0);
+    }
 
-ByteBuffer sumsAt(long offset, int cells) throws IOException {
-return fill(sums, place(offset), ByteBuffer.allocate(cells * Integer.BYTES));
-}
+    ByteBuffer sumsAt(long offset, int cells) throws IOException {
+      return fill(sums, place(offset), ByteBuffer.allocate(cells * Integer.BYTES));
+    }
 
-ByteBuffer cellAt(long offset) throws IOException {
-return fill(data, offset - offset % CELL_BYTES, ByteBuffer.allocate(CELL_BYTES));
-}
-}
+    ByteBuffer cellAt(long offset) throws IOException {
+      return fill(data, offset - offset % CELL_BYTES, ByteBuffer.allocate(CELL_BYTES));
+    }
+  }
 
-/** Returns where the sum of a byte's cell lies. */
-private static long place(long offset) {
-return HEADER_BYTES + offset / CELL_BYTES * Integer.BYTES;
-}
+  /** Returns where the sum of a byte's cell lies. */
+  private static long place(long offset) {
+    return HEADER_BYTES + offset / CELL_BYTES * Integer.BYTES;
+  }
 
-private static int sum(ByteBuffer cells, int index) {
-return Crcs.of(cells.slice(index, CELL_BYTES)) ^ OF_ZEROS;
-}
+  private static int sum(ByteBuffer cells, int index) {
+    return Crcs.of(cells.slice(index, CELL_BYTES)) ^ OF_ZEROS;
+  }
 
-/** Reads as much as the file has, and returns the whole buffer. */
-private static ByteBuffer fill(FileChannel file, long offset, ByteBuffer target) throws IOException {
-while (target.hasRemaining() && file.read(target, offset + target.position()) > 0) {
-// The buffer's position advances.
-}
-return target.rewind();
-}
+  /** Reads as much as the file has, and returns the whole buffer. */
+  private static ByteBuffer fill(FileChannel file, long offset, ByteBuffer target)
+      throws IOException {
+    while (target.hasRemaining() && file.read(target, offset + target.position()) > 0) {
+      // The buffer's position advances.
+    }
+    return target.rewind();
+  }
 
-private static void put(FileChannel file, long offset, ByteBuffer bytes) throws IOException {
-while (bytes.hasRemaining()) {
-file.write(bytes, offset + bytes.position());
-}
-}
+  private static void put(FileChannel file, long offset, ByteBuffer bytes) throws IOException {
+    while (bytes.hasRemaining()) {
+      file.write(bytes, offset + bytes.position());
+    }
+  }
 }

@@ -1,17 +1,11 @@
 package io.blockring.mount.staging;
 
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
-
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
-import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -153,8 +147,8 @@ public final class StagedFile {
   StagedFile(StagingDirectory directory, VolumeInfo volume, String key, String etag, long size) {
     this.directory = directory;
     this.name = HexFormat.of().toHexDigits(RANDOM.nextLong(), NAME_DIGITS);
-this.data = new StagedBytes(directory, name);
-this.volume = volume.name();
+    this.data = new StagedBytes(directory, name);
+    this.volume = volume.name();
     this.volumeId = volume.id().toString();
     this.key = key;
     this.baseEtag = etag;
@@ -167,7 +161,7 @@ this.volume = volume.name();
   StagedFile(StagingDirectory directory, String name, Properties saved) {
     this.directory = directory;
     this.name = name;
-this.data = new StagedBytes(directory, name);
+    this.data = new StagedBytes(directory, name);
     this.volume = saved.getProperty("volume");
     this.volumeId = saved.getProperty("volumeId");
     this.key = saved.getProperty("key");
@@ -188,11 +182,11 @@ this.data = new StagedBytes(directory, name);
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
-// Version 0.3 has kept no sums. A power loss may part a growing log from its sums.
-String boot = saved.getProperty("boot");
-if (boot == null || (!boot.equals(directory.boot) && !isSynced && changes.isLog())) {
-directory.delete(directory.sums(name));
-}
+    // Version 0.3 has kept no sums. A power loss may part a growing log from its sums.
+    String boot = saved.getProperty("boot");
+    if (boot == null || (!boot.equals(directory.boot) && !isSynced && changes.isLog())) {
+      directory.delete(directory.sums(name));
+    }
     if (hasBytes && state != State.SAVED && !Files.exists(path())) {
       hasBytes = false;
       writeErrno = Errno.EIO;
@@ -217,7 +211,7 @@ directory.delete(directory.sums(name));
     Properties saved = new Properties();
     Map.<String, Object>ofEntries(
             Map.entry("boot", directory.boot),
-Map.entry("volume", volume),
+            Map.entry("volume", volume),
             Map.entry("volumeId", volumeId),
             Map.entry("key", key),
             Map.entry("baseEtag", baseEtag),
@@ -386,18 +380,26 @@ Map.entry("volume", volume),
     return directory.data(name);
   }
 
-/** Reads staged bytes until the buffer is full or the file ends. */
-void read(long offset, ByteBuffer target) throws ErrnoException { data.read(offset, target); }
+  /** Reads staged bytes until the buffer is full or the file ends. */
+  void read(long offset, ByteBuffer target) throws ErrnoException {
+    data.read(offset, target);
+  }
 
-void write(long offset, ByteBuffer bytes) throws ErrnoException { data.write(offset, bytes); }
+  void write(long offset, ByteBuffer bytes) throws ErrnoException {
+    data.write(offset, bytes);
+  }
 
-void setLength(long length) throws ErrnoException { data.setLength(length); }
+  void setLength(long length) throws ErrnoException {
+    data.setLength(length);
+  }
 
-void sync() throws ErrnoException { data.sync(); }
+  void sync() throws ErrnoException {
+    data.sync();
+  }
 
-
-
-void closeData() { data.close(); }
+  void closeData() {
+    data.close();
+  }
 
   /** Gives the staged bytes up. The file is then equal to its base. */
   void releaseBytes() {

@@ -34,8 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory with three files for each staged file: {@code ID.data} has its bytes, {@code ID.sums} their checksums, and {@code
- * ID.state} what the next daemon must know. One process uses it at a time. Safe for many threads.
+ * The directory with three files for each staged file: {@code ID.data} has its bytes, {@code
+ * ID.sums} their checksums, and {@code ID.state} what the next daemon must know. One process uses
+ * it at a time. Safe for many threads.
  */
 public final class StagingDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StagingDirectory.class);
@@ -51,7 +52,7 @@ public final class StagingDirectory implements AutoCloseable {
   private static final int BLOCK_BYTES = 4096;
   private static final int MAX_WAITING = 8192;
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-private static final String RENAME = "rename-";
+  private static final String RENAME = "rename-";
   private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|sums|state|next)");
 
   /** Work that may block in the kernel. */
@@ -60,9 +61,9 @@ private static final String RENAME = "rename-";
   }
 
   /** The id of the running kernel. What was written under another id may have met a power loss. */
-final String boot;
+  final String boot;
 
-private final Path path;
+  private final Path path;
   private final FileChannel lock;
   private final WorkerPool disk =
       WorkerPool.onPlatformThreads("staging-", THREADS, MAX_WAITING)
@@ -75,7 +76,7 @@ private final Path path;
    */
   public StagingDirectory(Path path) throws IOException {
     this.boot = Files.isReadable(BOOT_ID) ? Files.readAllLines(BOOT_ID).getFirst() : "";
-this.path = SecretFile.createDirectories(path);
+    this.path = SecretFile.createDirectories(path);
     this.lock = FileChannel.open(path.resolve("lock"), CREATE, WRITE);
     Retry retry =
         new Retry(Backoff.exact(LOCK_PAUSE, LOCK_PAUSE))
@@ -88,9 +89,11 @@ this.path = SecretFile.createDirectories(path);
     }
   }
 
-  Path sums(String name) { return path.resolve(name + ".sums"); }
+  Path sums(String name) {
+    return path.resolve(name + ".sums");
+  }
 
-Path data(String name) {
+  Path data(String name) {
     return path.resolve(name + ".data");
   }
 
@@ -182,7 +185,7 @@ Path data(String name) {
 
   void deleteData(String name) {
     delete(data(name));
-delete(sums(name));
+    delete(sums(name));
   }
 
   void deleteState(String name) {

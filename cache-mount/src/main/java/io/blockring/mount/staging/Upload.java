@@ -1,12 +1,12 @@
 package io.blockring.mount.staging;
 
-import java.nio.ByteBuffer;
 import io.blockring.client.flow.HostShare;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.CopySource;
 import io.blockring.wire.v1.WriteReply;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -150,7 +150,7 @@ final class Upload {
         .start(
             () -> {
               Patience.beginCall(System.nanoTime());
-places.acquireUninterruptibly();
+              places.acquireUninterruptibly();
               try {
                 part.etag.complete(sendInTurn(part, index));
               } catch (ErrnoException | RuntimeException | Error e) {
@@ -168,45 +168,45 @@ places.acquireUninterruptibly();
   }
 
   private String sendInTurn(Part part, int index) throws ErrnoException {
-requireNoFailure();
-bucket.acquire(ALL_PARTS);
-try {
-return send(part, index);
-} catch (ErrnoException e) {
-if (part.isStale) {
-return "";
-}
-throw e;
-} finally {
-ALL_PARTS.release();
-}
-}
+    requireNoFailure();
+    bucket.acquire(ALL_PARTS);
+    try {
+      return send(part, index);
+    } catch (ErrnoException e) {
+      if (part.isStale) {
+        return "";
+      }
+      throw e;
+    } finally {
+      ALL_PARTS.release();
+    }
+  }
 
-private void requireNoFailure() throws ErrnoException {
-ErrnoException earlier = failure;
-if (earlier != null) {
-throw earlier;
-}
-}
+  private void requireNoFailure() throws ErrnoException {
+    ErrnoException earlier = failure;
+    if (earlier != null) {
+      throw earlier;
+    }
+  }
 
-/** Breaks a part off when a program changes it, because its checksum has left already. */
-private record Unchanged(Part part, Source bytes) implements Source {
-@Override
-public void read(long offset, ByteBuffer target) throws ErrnoException {
-bytes.read(offset, target);
-if (part.isStale) {
-throw new ErrnoException(Errno.EIO, "the part has changed");
-}
-}
+  /** Breaks a part off when a program changes it, because its checksum has left already. */
+  private record Unchanged(Part part, Source bytes) implements Source {
+    @Override
+    public void read(long offset, ByteBuffer target) throws ErrnoException {
+      bytes.read(offset, target);
+      if (part.isStale) {
+        throw new ErrnoException(Errno.EIO, "the part has changed");
+      }
+    }
 
-@Override
-public int crc(long offset, long length) throws ErrnoException {
-return bytes.crc(offset, length);
-}
-}
+    @Override
+    public int crc(long offset, long length) throws ErrnoException {
+      return bytes.crc(offset, length);
+    }
+  }
 
-private String send(Part part, int index) throws ErrnoException {
-requireNoFailure();
+  private String send(Part part, int index) throws ErrnoException {
+    requireNoFailure();
     if (isAbandoned || part.isStale) {
       return "";
     }
@@ -218,7 +218,9 @@ requireNoFailure();
     }
     WriteReply reply =
         bucket.send(
-            change, bytes == null ? null : new Unchanged(part, bytes), offset,
+            change,
+            bytes == null ? null : new Unchanged(part, bytes),
+            offset,
             () -> {
               part.hasLostAnswer = true;
               return !isAbandoned && !part.isStale;
@@ -233,8 +235,10 @@ requireNoFailure();
   /** Begins the upload at its first use. The state names it before the bucket can have it. */
   private synchronized String id() throws ErrnoException {
     String known = id;
-    if (known != null) { return known; }
-requireNoFailure();
+    if (known != null) {
+      return known;
+    }
+    requireNoFailure();
     StagedFile.OpenUpload unknown = new StagedFile.OpenUpload(key, "");
     AtomicBoolean hasLostAnswer = new AtomicBoolean(!file.openUploads.add(unknown));
     try {

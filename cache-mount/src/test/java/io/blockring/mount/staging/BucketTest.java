@@ -1,60 +1,70 @@
 package io.blockring.mount.staging;
 
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.ArrayList;
-import io.blockring.wire.v1.WriteReply;
-import java.util.List;
-import io.blockring.mount.kernel.ErrnoException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.Test;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 /** What a mount sends after an answer that settles nothing. */
 class BucketTest {
-private static final WriteReply.Builder UNANSWERED = WriteReply.newBuilder().setIsWorking(true);
+  private static final WriteReply.Builder UNANSWERED = WriteReply.newBuilder().setIsWorking(true);
 
-private final List<Change> sent = new ArrayList<>();
+  private final List<Change> sent = new ArrayList<>();
 
-@Test
-void a_store_that_checks_no_crc_gets_an_md5() throws Exception {
-put("file", reply(Status.NEEDS_MD5), reply(Status.DONE));
+  @Test
+  void a_store_that_checks_no_crc_gets_an_md5() throws Exception {
+    put("file", reply(Status.NEEDS_MD5), reply(Status.DONE));
 
-assertThat(sent.getFirst().getCrc()).isEqualTo(0xE3069283);
-assertThat(sent).extracting(Change::getMd5).containsExactly("", "JfnnlDI7RTiF9RgfG2JNCw==");
-}
+    assertThat(sent.getFirst().getCrc()).isEqualTo(0xE3069283);
+    assertThat(sent).extracting(Change::getMd5).containsExactly("", "JfnnlDI7RTiF9RgfG2JNCw==");
+  }
 
-@Test
-void a_commit_without_an_answer_is_looked_up_and_not_repeated() throws Exception {
-WriteReply reply = put("file", UNANSWERED, reply(Status.CONFLICT).setWriteId("ours"));
+  @Test
+  void a_commit_without_an_answer_is_looked_up_and_not_repeated() throws Exception {
+    WriteReply reply = put("file", UNANSWERED, reply(Status.CONFLICT).setWriteId("ours"));
 
-assertThat(reply.getStatus()).isEqualTo(Status.DONE);
-}
+    assertThat(reply.getStatus()).isEqualTo(Status.DONE);
+  }
 
-@Test
-void the_object_of_another_writer_is_no_success() {
-assertThatThrownBy(() -> put("file", UNANSWERED, reply(Status.CONFLICT).setWriteId("theirs"), reply(Status.DENIED))).isInstanceOf(ErrnoException.class);
-}
+  @Test
+  void the_object_of_another_writer_is_no_success() {
+    assertThatThrownBy(
+            () ->
+                put(
+                    "file",
+                    UNANSWERED,
+                    reply(Status.CONFLICT).setWriteId("theirs"),
+                    reply(Status.DENIED)))
+        .isInstanceOf(ErrnoException.class);
+  }
 
-@Test
-void no_look_up_deletes_the_marker_of_a_folder() throws Exception {
-put("folder/", UNANSWERED, reply(Status.DONE));
+  @Test
+  void no_look_up_deletes_the_marker_of_a_folder() throws Exception {
+    put("folder/", UNANSWERED, reply(Status.DONE));
 
-assertThat(sent).extracting(Change::getKind).containsOnly(Change.Kind.PUT);
-}
+    assertThat(sent).extracting(Change::getKind).containsOnly(Change.Kind.PUT);
+  }
 
-private static WriteReply.Builder reply(Status status) { return WriteReply.newBuilder().setStatus(status); }
+  private static WriteReply.Builder reply(Status status) {
+    return WriteReply.newBuilder().setStatus(status);
+  }
 
-private WriteReply put(String key, WriteReply.Builder... script) throws ErrnoException {
-Bucket.Nodes nodes = (change, _, _) -> {
-sent.add(change);
-return script[sent.size() - 1].build();
-};
-Change.Builder put = Bucket.change(Change.Kind.PUT, "", key).setWriteId("ours").setLength(9);
-Source bytes = (_, target) -> target.put(StandardCharsets.UTF_8.encode("123456789"));
-return new Bucket(nodes, Duration.ofMinutes(5)).send(put, bytes, 0, () -> true);
-}
+  private WriteReply put(String key, WriteReply.Builder... script) throws ErrnoException {
+    Bucket.Nodes nodes =
+        (change, _, _) -> {
+          sent.add(change);
+          return script[sent.size() - 1].build();
+        };
+    Change.Builder put = Bucket.change(Change.Kind.PUT, "", key).setWriteId("ours").setLength(9);
+    Source bytes = (_, target) -> target.put(StandardCharsets.UTF_8.encode("123456789"));
+    return new Bucket(nodes, Duration.ofMinutes(5)).send(put, bytes, 0, () -> true);
+  }
 }

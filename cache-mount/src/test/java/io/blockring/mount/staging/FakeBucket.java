@@ -56,8 +56,8 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
   }
 
   @Override
-  public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, WriteClient.Progress progress)
-      throws IOException {
+  public synchronized WriteReply send(
+      Change change, WriteClient.Bytes bytes, WriteClient.Progress progress) throws IOException {
     ByteBuffer body = ByteBuffer.allocate((int) change.getLength());
     boolean isPut = change.getKind() == Change.Kind.PUT;
     if (isPut) {

@@ -1,65 +1,67 @@
 package io.blockring.mount.staging;
 
-import java.time.Duration;
-import java.util.concurrent.FutureTask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.Test;
 import io.blockring.wire.v1.Change;
+import java.time.Duration;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
 
 /** A save waits while it advances, and for one timeout in all while it does not. */
 class PatienceTest {
-private static final long SECOND = 1_000_000_000;
-private static final Change PART = Change.newBuilder().setUploadId("one").setLength(1).build();
+  private static final long SECOND = 1_000_000_000;
+  private static final Change PART = Change.newBuilder().setUploadId("one").setLength(1).build();
 
-private long now;
-private final Patience patience = new Patience(Duration.ofSeconds(30), () -> now);
+  private long now;
+  private final Patience patience = new Patience(Duration.ofSeconds(30), () -> now);
 
-@Test
-void progress_renews_the_timeout_but_repeated_bytes_only_extend_their_attempt() throws Exception {
-Patience.Wait wait = patience.begin(PART);
-now = 20 * SECOND;
-wait.advanced();
-now = 40 * SECOND;
-wait.repeat();
-now = 49 * SECOND;
-wait.advanced();
+  @Test
+  void progress_renews_the_timeout_but_repeated_bytes_only_extend_their_attempt() throws Exception {
+    Patience.Wait wait = patience.begin(PART);
+    now = 20 * SECOND;
+    wait.advanced();
+    now = 40 * SECOND;
+    wait.repeat();
+    now = 49 * SECOND;
+    wait.advanced();
 
-assertThat(wait.remainingNanos()).isEqualTo(10 * SECOND);
-assertThat(wait.deadlineNanos()).isEqualTo(50 * SECOND);
-}
+    assertThat(wait.remainingNanos()).isEqualTo(10 * SECOND);
+    assertThat(wait.deadlineNanos()).isEqualTo(50 * SECOND);
+  }
 
-@Test
-void a_stored_part_is_progress_only_for_its_own_upload() throws Exception {
-Patience.Wait sibling = patience.begin(PART);
-Patience.Wait stranger = patience.begin(PART.toBuilder().setUploadId("other").build());
-now = 20 * SECOND;
-patience.begin(PART).succeeded();
+  @Test
+  void a_stored_part_is_progress_only_for_its_own_upload() throws Exception {
+    Patience.Wait sibling = patience.begin(PART);
+    Patience.Wait stranger = patience.begin(PART.toBuilder().setUploadId("other").build());
+    now = 20 * SECOND;
+    patience.begin(PART).succeeded();
 
-assertThat(sibling.remainingNanos()).isEqualTo(30 * SECOND);
-assertThat(stranger.remainingNanos()).isEqualTo(10 * SECOND);
-}
+    assertThat(sibling.remainingNanos()).isEqualTo(30 * SECOND);
+    assertThat(stranger.remainingNanos()).isEqualTo(10 * SECOND);
+  }
 
-@Test
-void a_call_behind_a_request_that_timed_out_gets_the_rest_of_its_time() throws Exception {
-Patience.Wait first = patience.begin(PART);
-now = 30 * SECOND;
-assertThat(leftOfCallAt(10)).isEqualTo(30);
-assertThat(first.timedOut("the bucket")).hasMessageContaining("--timeout of 30s");
+  @Test
+  void a_call_behind_a_request_that_timed_out_gets_the_rest_of_its_time() throws Exception {
+    Patience.Wait first = patience.begin(PART);
+    now = 30 * SECOND;
+    assertThat(leftOfCallAt(10)).isEqualTo(30);
+    assertThat(first.timedOut("the bucket")).hasMessageContaining("--timeout of 30s");
 
-assertThat(leftOfCallAt(10)).isEqualTo(10);
-now = 40 * SECOND;
-assertThatThrownBy(() -> leftOfCallAt(10)).hasMessageContaining("the bucket");
-assertThat(leftOfCallAt(35)).isEqualTo(30);
-}
+    assertThat(leftOfCallAt(10)).isEqualTo(10);
+    now = 40 * SECOND;
+    assertThatThrownBy(() -> leftOfCallAt(10)).hasMessageContaining("the bucket");
+    assertThat(leftOfCallAt(35)).isEqualTo(30);
+  }
 
-private long leftOfCallAt(int second) throws Exception {
-FutureTask<Long> call = new FutureTask<>(() -> {
-Patience.beginCall(second * SECOND);
-return patience.leftNanos() / SECOND;
-});
-Thread.startVirtualThread(call);
-return call.get();
-}
+  private long leftOfCallAt(int second) throws Exception {
+    FutureTask<Long> call =
+        new FutureTask<>(
+            () -> {
+              Patience.beginCall(second * SECOND);
+              return patience.leftNanos() / SECOND;
+            });
+    Thread.startVirtualThread(call);
+    return call.get();
+  }
 }

@@ -1,146 +1,148 @@
 package io.blockring.mount.staging;
 
-import java.nio.file.Files;
-import org.junit.jupiter.api.AfterEach;
-import io.blockring.client.names.Crcs;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.params.provider.ValueSource;
-import java.util.Arrays;
-import io.blockring.mount.kernel.ErrnoException;
-import java.util.Random;
-import java.util.stream.Stream;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import io.blockring.mount.kernel.Errno;
-import java.nio.file.Path;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.Crcs;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** No damage on the staging disk reaches the bucket, and no crash looks like damage. */
 class StagedBytesTest {
-private final FakeBucket bucket = new FakeBucket();
-private Path folder;
-private Host host;
+  private final FakeBucket bucket = new FakeBucket();
+  private Path folder;
+  private Host host;
 
-@BeforeEach
-void mount(@TempDir Path home) throws IOException {
-folder = home;
-host = new Host(home, bucket);
-}
+  @BeforeEach
+  void mount(@TempDir Path home) throws IOException {
+    folder = home;
+    host = new Host(home, bucket);
+  }
 
-@AfterEach
-void unmount() throws IOException { host.close(); }
+  @AfterEach
+  void unmount() throws IOException {
+    host.close();
+  }
 
-@Test
-void bytes_and_checksums_follow_any_writes_and_lengths(@TempDir Path other) throws Exception {
-Random random = new Random(55);
-byte[] model = new byte[0];
-try (StagingDirectory directory = new StagingDirectory(other)) {
-StagedBytes bytes = new StagedBytes(directory, "file");
-bytes.setLength(0);
-for (int step = 0; step < 500; step++) {
-int at = random.nextBoolean() ? random.nextInt(30_000) : 4096 * random.nextInt(7);
-if (random.nextInt(4) == 0) {
-bytes.setLength(at);
-model = Arrays.copyOf(model, at);
-bytes.close();
-} else {
-byte[] some = new byte[1 + random.nextInt(13_000)];
-random.nextBytes(some);
-bytes.write(at, ByteBuffer.wrap(some));
-model = Arrays.copyOf(model, Math.max(model.length, at + some.length));
-System.arraycopy(some, 0, model, at, some.length);
-}
-int from = random.nextInt(model.length + 1);
-ByteBuffer read = ByteBuffer.allocate(random.nextInt(40_000));
-int count = Math.min(read.limit(), model.length - from);
-bytes.read(from, read);
-assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(model, from, count));
-assertThat(bytes.crc(from, count)).isEqualTo(Crcs.of(read));
-}
-bytes.close();
-}
-}
+  @Test
+  void bytes_and_checksums_follow_any_writes_and_lengths(@TempDir Path other) throws Exception {
+    Random random = new Random(55);
+    byte[] model = new byte[0];
+    try (StagingDirectory directory = new StagingDirectory(other)) {
+      StagedBytes bytes = new StagedBytes(directory, "file");
+      bytes.setLength(0);
+      for (int step = 0; step < 500; step++) {
+        int at = random.nextBoolean() ? random.nextInt(30_000) : 4096 * random.nextInt(7);
+        if (random.nextInt(4) == 0) {
+          bytes.setLength(at);
+          model = Arrays.copyOf(model, at);
+          bytes.close();
+        } else {
+          byte[] some = new byte[1 + random.nextInt(13_000)];
+          random.nextBytes(some);
+          bytes.write(at, ByteBuffer.wrap(some));
+          model = Arrays.copyOf(model, Math.max(model.length, at + some.length));
+          System.arraycopy(some, 0, model, at, some.length);
+        }
+        int from = random.nextInt(model.length + 1);
+        ByteBuffer read = ByteBuffer.allocate(random.nextInt(40_000));
+        int count = Math.min(read.limit(), model.length - from);
+        bytes.read(from, read);
+        assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(model, from, count));
+        assertThat(bytes.crc(from, count)).isEqualTo(Crcs.of(read));
+      }
+      bytes.close();
+    }
+  }
 
-@ParameterizedTest
-@ValueSource(ints = {1, 5_000, 9_001})
-void a_flipped_bit_is_found_after_a_takeover_and_a_write_beside_it(int offset) throws Exception {
-Host.Handle open = host.open(1, "file", Host.Mode.TRUNCATE).write("head").write(9_000, "tail");
-flip(offset);
-host.restart(true);
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5_000, 9_001})
+  void a_flipped_bit_is_found_after_a_takeover_and_a_write_beside_it(int offset) throws Exception {
+    Host.Handle open = host.open(1, "file", Host.Mode.TRUNCATE).write("head").write(9_000, "tail");
+    flip(offset);
+    host.restart(true);
 
-assertThat(open.write("more").close()).isEqualTo(Errno.EBADMSG);
-assertThat(bucket.objects).isEmpty();
-assertThat(host.states()).containsExactly("set-aside");
-}
+    assertThat(open.write("more").close()).isEqualTo(Errno.EBADMSG);
+    assertThat(bucket.objects).isEmpty();
+    assertThat(host.states()).containsExactly("set-aside");
+  }
 
-@Test
-void a_flipped_bit_in_the_journal_is_found_after_a_reboot() throws Exception {
-failSave();
-flip(1);
-restartWith("boot=earlier");
+  @Test
+  void a_flipped_bit_in_the_journal_is_found_after_a_reboot() throws Exception {
+    failSave();
+    flip(1);
+    restartWith("boot=earlier");
 
-assertThatThrownBy(() -> host.journal.retry("/", "")).hasMessageContaining("staging disk");
-assertThat(bucket.objects).isEmpty();
-}
+    assertThatThrownBy(() -> host.journal.retry("/", "")).hasMessageContaining("staging disk");
+    assertThat(bucket.objects).isEmpty();
+  }
 
-@Test
-void a_journal_without_sums_is_saved() throws Exception {
-failSave();
-Files.delete(file(".sums"));
-restartWith("");
+  @Test
+  void a_journal_without_sums_is_saved() throws Exception {
+    failSave();
+    Files.delete(file(".sums"));
+    restartWith("");
 
-host.journal.retry("/", "");
-assertThat(bucket.text("file")).isEqualTo("one\n");
-}
+    host.journal.retry("/", "");
+    assertThat(bucket.text("file")).isEqualTo("one\n");
+  }
 
-@Test
-void a_log_that_is_ahead_of_its_sums_after_a_power_loss_is_saved() throws Exception {
-host.open(1, "file", Host.Mode.APPEND).write("one\n");
-Files.writeString(file(".data"), "one\ntwo\n");
-restartWith("boot=earlier");
+  @Test
+  void a_log_that_is_ahead_of_its_sums_after_a_power_loss_is_saved() throws Exception {
+    host.open(1, "file", Host.Mode.APPEND).write("one\n");
+    Files.writeString(file(".data"), "one\ntwo\n");
+    restartWith("boot=earlier");
 
-host.journal.retry("/", "");
-assertThat(bucket.text("file")).isEqualTo("one\ntwo\n");
-}
+    host.journal.retry("/", "");
+    assertThat(bucket.text("file")).isEqualTo("one\ntwo\n");
+  }
 
-@Test
-void the_next_daemon_repeats_a_write_that_lacks_its_sums() throws Exception {
-Host.Handle open = host.open(1, "file", Host.Mode.TRUNCATE).write("abcd");
-byte[] sums = Files.readAllBytes(file(".sums"));
-ByteBuffer.wrap(sums).putLong(1).putLong(3);
-Files.write(file(".sums"), sums);
-Files.writeString(file(".data"), "aXYd");
-host.restart(true);
+  @Test
+  void the_next_daemon_repeats_a_write_that_lacks_its_sums() throws Exception {
+    Host.Handle open = host.open(1, "file", Host.Mode.TRUNCATE).write("abcd");
+    byte[] sums = Files.readAllBytes(file(".sums"));
+    ByteBuffer.wrap(sums).putLong(1).putLong(3);
+    Files.write(file(".sums"), sums);
+    Files.writeString(file(".data"), "aXYd");
+    host.restart(true);
 
-assertThat(open.write(1, "XY").close()).isZero();
-assertThat(bucket.text("file")).isEqualTo("aXYd");
-}
+    assertThat(open.write(1, "XY").close()).isZero();
+    assertThat(bucket.text("file")).isEqualTo("aXYd");
+  }
 
-private void failSave() throws ErrnoException {
-bucket.fault = FakeBucket.Fault.DENIED;
-assertThat(host.open(1, "file", Host.Mode.TRUNCATE).write("one\n").close()).isNotZero();
-bucket.fault = FakeBucket.Fault.NONE;
-}
+  private void failSave() throws ErrnoException {
+    bucket.fault = FakeBucket.Fault.DENIED;
+    assertThat(host.open(1, "file", Host.Mode.TRUNCATE).write("one\n").close()).isNotZero();
+    bucket.fault = FakeBucket.Fault.NONE;
+  }
 
-private void restartWith(String boot) throws IOException {
-Files.writeString(file(".state"), Files.readString(file(".state")).replaceAll("boot=.*", boot));
-host.restart(false);
-}
+  private void restartWith(String boot) throws IOException {
+    Files.writeString(file(".state"), Files.readString(file(".state")).replaceAll("boot=.*", boot));
+    host.restart(false);
+  }
 
-private void flip(int offset) throws IOException {
-byte[] bytes = Files.readAllBytes(file(".data"));
-bytes[offset] ^= 1;
-Files.write(file(".data"), bytes);
-}
+  private void flip(int offset) throws IOException {
+    byte[] bytes = Files.readAllBytes(file(".data"));
+    bytes[offset] ^= 1;
+    Files.write(file(".data"), bytes);
+  }
 
-private Path file(String suffix) throws IOException {
-try (Stream<Path> all = Files.list(folder)) {
-return all.filter(one -> one.toString().endsWith(suffix)).findFirst().orElseThrow();
-}
-}
+  private Path file(String suffix) throws IOException {
+    try (Stream<Path> all = Files.list(folder)) {
+      return all.filter(one -> one.toString().endsWith(suffix)).findFirst().orElseThrow();
+    }
+  }
 }

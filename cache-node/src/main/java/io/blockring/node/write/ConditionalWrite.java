@@ -1,6 +1,5 @@
 package io.blockring.node.write;
 
-import io.blockring.origin.ObjectChecksum;
 import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ObjectName;
@@ -13,6 +12,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.Volume;
 import io.blockring.origin.IdentityMode;
+import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.OriginWriter.Conditional;
 import io.blockring.origin.OriginWriter.Operation;
@@ -50,14 +50,14 @@ public final class ConditionalWrite {
   private static final Duration REPLY_TIME = Duration.ofSeconds(10);
 
   /**
- * The id of an upload with CRCs begins like this for the mount. A node of version 0.3 cannot
- * continue such an upload. It finds none with this id, so the mount begins another.
- */
-private static final String WITH_CRCS = "crc32c-";
+   * The id of an upload with CRCs begins like this for the mount. A node of version 0.3 cannot
+   * continue such an upload. It finds none with this id, so the mount begins another.
+   */
+  private static final String WITH_CRCS = "crc32c-";
 
-private static final String OTHER_NODES = "the other nodes";
+  private static final String OTHER_NODES = "the other nodes";
 
-private static final List<Conditional> NEEDED =
+  private static final List<Conditional> NEEDED =
       List.of(
           new Conditional(Operation.PUT, false),
           new Conditional(Operation.PUT, true),
@@ -82,29 +82,32 @@ private static final List<Conditional> NEEDED =
   private final Change change;
   private final String key;
   private final long cachedByNanos;
-private final WriteProgress progress;
+  private final WriteProgress progress;
   private final OriginWriter.Upload upload;
 
   /**
    * @param volume is writable, and the caller may write the change's keys
    * @param timeout how long the caller waits for the reply
    */
-  public ConditionalWrite(Writes writes, Volume volume, Change change, Duration timeout, WriteProgress progress) {
-this.progress = progress;
+  public ConditionalWrite(
+      Writes writes, Volume volume, Change change, Duration timeout, WriteProgress progress) {
+    this.progress = progress;
     this.cachedByNanos = System.nanoTime() + timeout.minus(REPLY_TIME).toNanos();
     this.writes = writes;
     this.volume = volume;
     this.origin = Objects.requireNonNull(volume.origin().writer()).reporting(progress::advanced);
     this.change = change;
     this.key = change.getKey();
-    this.upload = upload(change); }
+    this.upload = upload(change);
+  }
 
-/** Returns a change's upload as the origin knows it. */
-public static OriginWriter.Upload upload(Change change) {
-String id = change.getUploadId();
-boolean hasCrcs = id.startsWith(WITH_CRCS);
-return new OriginWriter.Upload(change.getKey(), hasCrcs ? id.substring(WITH_CRCS.length()) : id, hasCrcs);
-}
+  /** Returns a change's upload as the origin knows it. */
+  public static OriginWriter.Upload upload(Change change) {
+    String id = change.getUploadId();
+    boolean hasCrcs = id.startsWith(WITH_CRCS);
+    return new OriginWriter.Upload(
+        change.getKey(), hasCrcs ? id.substring(WITH_CRCS.length()) : id, hasCrcs);
+  }
 
   public static WriteReply.Builder reply(Status status, @Nullable String message) {
     return WriteReply.newBuilder().setStatus(status).setMessage(String.valueOf(message));
@@ -114,7 +117,7 @@ return new OriginWriter.Upload(change.getKey(), hasCrcs ? id.substring(WITH_CRCS
   public WriteReply run(Pieces pieces) throws InterruptedException {
     try {
       awaitBucket();
-WriteReply.Builder refusal = ifIgnored(neededConditions());
+      WriteReply.Builder refusal = ifIgnored(neededConditions());
       return (refusal != null ? refusal : answer(pieces)).build();
     } catch (IOException e) {
       return reply(Status.TRY_AGAIN, e.getMessage()).setNodeIsCutOff(true).build();
@@ -141,19 +144,20 @@ WriteReply.Builder refusal = ifIgnored(neededConditions());
       throws IOException, OriginException, InterruptedException {
     return switch (change.getKind()) {
       case CHECK -> done();
-case CHECK_STORE -> {
-// The first save need not wait for these probes.
-BoundedThreads.forEach(2, List.of(Operation.PUT_WITH_CRC, Operation.PARTS_WITH_CRC), this::usesCrc);
-yield done();
-}
+      case CHECK_STORE -> {
+        // The first save need not wait for these probes.
+        BoundedThreads.forEach(
+            2, List.of(Operation.PUT_WITH_CRC, Operation.PARTS_WITH_CRC), this::usesCrc);
+        yield done();
+      }
       case PUT -> put(pieces);
       case DELETE -> delete();
       case BEGIN_UPLOAD -> {
         writes.requireOrigin(volume);
         // MinIO copies no part into an upload with checksums.
-boolean hasCrcs = !change.hasSource() && usesCrc(Operation.PARTS_WITH_CRC);
-String id = origin.begin(key, change.getWriteId(), headers(source()), hasCrcs).id();
-yield done().setUploadId(hasCrcs ? WITH_CRCS + id : id);
+        boolean hasCrcs = !change.hasSource() && usesCrc(Operation.PARTS_WITH_CRC);
+        String id = origin.begin(key, change.getWriteId(), headers(source()), hasCrcs).id();
+        yield done().setUploadId(hasCrcs ? WITH_CRCS + id : id);
       }
       case PUT_PART -> change.hasSource() ? done().setEtag(copyPart()) : putPart(pieces);
       case COMPLETE_UPLOAD -> complete();
@@ -163,29 +167,31 @@ yield done().setUploadId(hasCrcs ? WITH_CRCS + id : id);
   }
 
   private boolean usesCrc(Operation operation) throws OriginException {
-return change.hasCrc() && writes.honours(volume, new Conditional(operation, false), key);
-}
+    return change.hasCrc() && writes.honours(volume, new Conditional(operation, false), key);
+  }
 
-/** Returns the mount's checksum for the store; null if it has sent none of the kind. */
-private @Nullable ObjectChecksum checksum(boolean isCrc) {
-if (isCrc) {
-return ObjectChecksum.ofCrc32c(change.getCrc());
-}
-return change.getMd5().isEmpty() ? null : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, change.getMd5());
-}
+  /** Returns the mount's checksum for the store; null if it has sent none of the kind. */
+  private @Nullable ObjectChecksum checksum(boolean isCrc) {
+    if (isCrc) {
+      return ObjectChecksum.ofCrc32c(change.getCrc());
+    }
+    return change.getMd5().isEmpty()
+        ? null
+        : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, change.getMd5());
+  }
 
-private WriteMarks.Mark mark(boolean mayDelete) throws IOException {
-progress.awaits(OTHER_NODES);
-WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete);
-awaitBucket();
-return mark;
-}
+  private WriteMarks.Mark mark(boolean mayDelete) throws IOException {
+    progress.awaits(OTHER_NODES);
+    WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete);
+    awaitBucket();
+    return mark;
+  }
 
-private void awaitBucket() {
-progress.awaits("the bucket of volume " + volume.name());
-}
+  private void awaitBucket() {
+    progress.awaits("the bucket of volume " + volume.name());
+  }
 
-private static WriteReply.Builder done() {
+  private static WriteReply.Builder done() {
     return reply(Status.DONE, "");
   }
 
@@ -221,8 +227,10 @@ private static WriteReply.Builder done() {
 
   private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
     ObjectChecksum checksum = checksum(usesCrc(Operation.PUT_WITH_CRC));
-if (checksum == null && change.hasCrc()) { return reply(Status.NEEDS_MD5, ""); }
-WriteMarks.Mark mark = mark(false);
+    if (checksum == null && change.hasCrc()) {
+      return reply(Status.NEEDS_MD5, "");
+    }
+    WriteMarks.Mark mark = mark(false);
     Body body = new Body(pieces, mark);
     try {
       return commit(
@@ -230,7 +238,10 @@ WriteMarks.Mark mark = mark(false);
           () -> body.left == 0,
           () ->
               origin.put(
-                  key, change.getWriteId(), change.getExpectedEtag(), new OriginWriter.Bytes(body, change.getLength(), checksum)),
+                  key,
+                  change.getWriteId(),
+                  change.getExpectedEtag(),
+                  new OriginWriter.Bytes(body, change.getLength(), checksum)),
           stored -> cache(stored, List.of(body.take()), null));
     } finally {
       body.discard();
@@ -266,14 +277,21 @@ WriteMarks.Mark mark = mark(false);
   }
 
   private WriteReply.Builder putPart(Pieces pieces) throws OriginException, IOException {
-ObjectChecksum checksum = checksum(upload.hasCrcs());
-if (checksum == null && change.hasCrc()) { return reply(Status.NEEDS_MD5, ""); }
+    ObjectChecksum checksum = checksum(upload.hasCrcs());
+    if (checksum == null && change.hasCrc()) {
+      return reply(Status.NEEDS_MD5, "");
+    }
 
     writes.requireOrigin(volume);
     Body body = new Body(pieces, null);
     try {
-      String etag = origin.putPart(upload, change.getPartNumber(), new OriginWriter.Bytes(body, change.getLength(), checksum));
-      writes.spool().keep(spooledPart(change.getPartNumber(), etag), body.take()); return done().setEtag(etag);
+      String etag =
+          origin.putPart(
+              upload,
+              change.getPartNumber(),
+              new OriginWriter.Bytes(body, change.getLength(), checksum));
+      writes.spool().keep(spooledPart(change.getPartNumber(), etag), body.take());
+      return done().setEtag(etag);
     } finally {
       body.discard();
     }
@@ -387,7 +405,7 @@ if (checksum == null && change.hasCrc()) { return reply(Status.NEEDS_MD5, ""); }
       }
     }
     progress.awaits(OTHER_NODES);
-boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
+    boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
     writes.end(
         mark,
         volume,
@@ -404,7 +422,9 @@ boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
 
   /** Whether the key is as this change leaves it, because an earlier attempt has succeeded. */
   private boolean isDone(@Nullable Stored current) {
-    return current == null ? change.getKind() == Change.Kind.DELETE : !change.getWriteId().isEmpty() && current.writeId().equals(change.getWriteId());
+    return current == null
+        ? change.getKind() == Change.Kind.DELETE
+        : !change.getWriteId().isEmpty() && current.writeId().equals(change.getWriteId());
   }
 
   /** Some stores cut a connection off instead of saying that its condition has failed. */
@@ -444,12 +464,16 @@ boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
         new CacheOnWrite.Written(
             volume.info(), key, etag, stored.versionId(), identityId(), bodies, source);
     progress.awaits("the cache");
-// The object is saved, so the mount must not give up on it.
-Duration longest = change.getTimeoutMillis() > 0 ? Duration.ofMillis(Math.min(change.getTimeoutMillis() / 2, CACHE_WAIT.toMillis())) : CACHE_WAIT;
-writes.cache().keep(
+    // The object is saved, so the mount must not give up on it.
+    Duration longest =
+        change.getTimeoutMillis() > 0
+            ? Duration.ofMillis(Math.min(change.getTimeoutMillis() / 2, CACHE_WAIT.toMillis()))
+            : CACHE_WAIT;
+    writes
+        .cache()
+        .keep(
             written,
-            Duration.ofNanos(
-                Math.clamp(cachedByNanos - System.nanoTime(), 0, longest.toNanos())));
+            Duration.ofNanos(Math.clamp(cachedByNanos - System.nanoTime(), 0, longest.toNanos())));
   }
 
   private static Map<String, String> headers(@Nullable OpenObject source) {
@@ -516,7 +540,7 @@ writes.cache().keep(
     private void advance() throws IOException {
       next = WriteClient.room(next, left);
       pieces.next(next);
-progress.advanced();
+      progress.advanced();
       if (next.length == left && mark != null) {
         mark.renew();
       }

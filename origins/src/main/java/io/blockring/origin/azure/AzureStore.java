@@ -303,7 +303,7 @@ final class AzureStore implements CloudStore {
           new StoreRefusal(head, code + " (rehydrate the blob in its container)", Kind.ARCHIVED);
       case "BlobAlreadyExists" -> new StoreRefusal(head, code, Kind.CHANGED);
       case "Md5Mismatch" -> new StoreRefusal(head, code, Kind.THROTTLED);
-case "InvalidBlockList" -> new StoreRefusal(head, code, Kind.NOT_FOUND);
+      case "InvalidBlockList" -> new StoreRefusal(head, code, Kind.NOT_FOUND);
       // A private container does not admit to a stranger that it exists.
       case "AuthenticationFailed", "ResourceNotFound", "PublicAccessNotPermitted" ->
           StoreRefusal.ofCredentials(head, code);

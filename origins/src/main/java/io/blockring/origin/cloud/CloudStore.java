@@ -32,8 +32,10 @@ public interface CloudStore extends OriginCalls.Errors, AutoCloseable {
    */
   record Payload(Http.Content content, String md5, String crc32c) {}
 
-/** Returns whether the store verifies {@link Payload#crc32c}. */
-default boolean checksCrc() { return false; }
+  /** Returns whether the store verifies {@link Payload#crc32c}. */
+  default boolean checksCrc() {
+    return false;
+  }
 
   /**
    * What the headers of a HEAD or GET say.

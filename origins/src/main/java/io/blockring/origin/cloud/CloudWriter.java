@@ -1,16 +1,16 @@
 package io.blockring.origin.cloud;
 
-import io.blockring.origin.ObjectChecksum;
-import java.io.IOException;
-import java.io.FilterInputStream;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.cloud.CloudStore.Payload;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
+import java.io.FilterInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
@@ -20,7 +20,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** Writes to a {@link CloudStore}. The store learns of an upload only by its parts. */
-record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress) implements OriginWriter {
+record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
+    implements OriginWriter {
 
   static final String WRITE_ID = "x-amz-meta-blockring-write";
 
@@ -44,12 +45,12 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress) im
   }
 
   @Override
-  public Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs) { return new Upload(key, newId(), hasCrcs);
+  public Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs) {
+    return new Upload(key, newId(), hasCrcs);
   }
 
   @Override
-  public String putPart(Upload upload, int number, Bytes bytes)
-      throws OriginException {
+  public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
     requireIds(List.of(upload.id()));
     String part = newId();
     return send(
@@ -144,35 +145,39 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress) im
   /** Unlike S3, these protocols have one store each, which documents its conditions. */
   @Override
   public boolean honours(Conditional conditional, String probeKey) {
-    if (conditional.operation() == Operation.PUT_WITH_CRC || conditional.operation() == Operation.PARTS_WITH_CRC) { return store.checksCrc(); }
-return conditional.operation() != Operation.COPY;
+    if (conditional.operation() == Operation.PUT_WITH_CRC
+        || conditional.operation() == Operation.PARTS_WITH_CRC) {
+      return store.checksCrc();
+    }
+    return conditional.operation() != Operation.COPY;
   }
 
   private static String condition(String expectedEtag) throws OriginException {
     return expectedEtag.isEmpty() ? "" : CloudOrigin.tag(expectedEtag);
   }
 
-private static Payload payload(Bytes bytes) {
-ObjectChecksum sum = bytes.checksum();
-String value = sum == null ? "" : sum.value();
-boolean isMd5 = sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5;
-return new Payload(new Http.Content(bytes.stream(), bytes.length()), isMd5 ? value : "", isMd5 ? "" : value);
-}
+  private static Payload payload(Bytes bytes) {
+    ObjectChecksum sum = bytes.checksum();
+    String value = sum == null ? "" : sum.value();
+    boolean isMd5 = sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5;
+    return new Payload(
+        new Http.Content(bytes.stream(), bytes.length()), isMd5 ? value : "", isMd5 ? "" : value);
+  }
 
-@Override
-public OriginWriter reporting(Runnable listener) {
-return new CloudWriter(origin, store, listener);
-}
+  @Override
+  public OriginWriter reporting(Runnable listener) {
+    return new CloudWriter(origin, store, listener);
+  }
 
-private InputStream reported(InputStream bytes) {
-return new FilterInputStream(bytes) {
-@Override
-public int read(byte[] target, int offset, int length) throws IOException {
-onProgress.run();
-return super.read(target, offset, length);
-}
-};
-}
+  private InputStream reported(InputStream bytes) {
+    return new FilterInputStream(bytes) {
+      @Override
+      public int read(byte[] target, int offset, int length) throws IOException {
+        onProgress.run();
+        return super.read(target, offset, length);
+      }
+    };
+  }
 
   /** The ids come back from a mount, and become parts of names. */
   private static void requireIds(List<String> ids) throws OriginException {

@@ -204,8 +204,10 @@ final class GcsApi implements AutoCloseable {
     if (!bytes.md5().isEmpty()) {
       resource.put("md5Hash", bytes.md5());
     }
-    if (!bytes.crc32c().isEmpty()) { resource.put("crc32c", bytes.crc32c()); }
-String boundary = UUID.randomUUID().toString();
+    if (!bytes.crc32c().isEmpty()) {
+      resource.put("crc32c", bytes.crc32c());
+    }
+    String boundary = UUID.randomUUID().toString();
     byte[] before =
         ("--"
                 + boundary
@@ -306,9 +308,10 @@ String boundary = UUID.randomUUID().toString();
     }
     String text = document.path("error").path("message").asText();
     if (head.status() == 400 && text.contains("match calculated")) { // The bytes were damaged.
-throw new StoreRefusal(head, text, Kind.THROTTLED);
-}
-throw head.status() == 404 ? new StoreRefusal(head, text, missing)
+      throw new StoreRefusal(head, text, Kind.THROTTLED);
+    }
+    throw head.status() == 404
+        ? new StoreRefusal(head, text, missing)
         : StoreRefusal.of(head, text);
   }
 

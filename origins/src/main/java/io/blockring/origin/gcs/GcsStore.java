@@ -50,10 +50,12 @@ final class GcsStore implements CloudStore {
   }
 
   @Override
-  public boolean checksCrc() { return true; }
+  public boolean checksCrc() {
+    return true;
+  }
 
-@Override
-public String route() {
+  @Override
+  public String route() {
     return api.route();
   }
 

@@ -1,12 +1,10 @@
 package io.blockring.origin.s3;
 
 import io.blockring.client.names.Crcs;
-import java.util.Base64;
-import io.blockring.origin.ObjectChecksum;
-import java.nio.ByteBuffer;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.remote.OriginCalls.Question;
@@ -14,7 +12,9 @@ import io.blockring.origin.remote.ResponseHead;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,12 +28,13 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  * Writes to a bucket through its {@link S3Relay}. The SDK's own calls would read a body twice, or
  * hash it for the signature.
  */
-record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress) implements OriginWriter {
+record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress)
+    implements OriginWriter {
   /** The completion needs the checksum of each part, so that follows the part's ETag after this. */
-private static final String PART_CRC = ";crc32c=";
+  private static final String PART_CRC = ";crc32c=";
 
-private static final Set<String> DAMAGED = Set.of("BadDigest", "XAmzContentChecksumMismatch");
-private static final int NOT_FOUND = 404;
+  private static final Set<String> DAMAGED = Set.of("BadDigest", "XAmzContentChecksumMismatch");
+  private static final int NOT_FOUND = 404;
   private static final int CONFLICT = 409;
   private static final int PRECONDITION_FAILED = 412;
   private static final int NOT_IMPLEMENTED = 501;
@@ -70,17 +71,18 @@ private static final int NOT_FOUND = 404;
           }
         });
     if (hasCrcs) {
-call.header("x-amz-checksum-algorithm", "CRC32C").header("x-amz-checksum-type", "FULL_OBJECT");
-}
-return new Upload(key, call.header(S3Relay.WRITE_ID, writeId).send().required("UploadId"), hasCrcs);
+      call.header("x-amz-checksum-algorithm", "CRC32C")
+          .header("x-amz-checksum-type", "FULL_OBJECT");
+    }
+    return new Upload(
+        key, call.header(S3Relay.WRITE_ID, writeId).send().required("UploadId"), hasCrcs);
   }
 
   @Override
-  public String putPart(Upload upload, int number, Bytes bytes)
-      throws OriginException {
+  public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
     String etag = part(upload, number).send(bytes).stored().etag();
-ObjectChecksum sum = bytes.checksum();
-return upload.hasCrcs() && sum != null ? etag + PART_CRC + sum.value() : etag;
+    ObjectChecksum sum = bytes.checksum();
+    return upload.hasCrcs() && sum != null ? etag + PART_CRC + sum.value() : etag;
   }
 
   @Override
@@ -116,10 +118,12 @@ return upload.hasCrcs() && sum != null ? etag + PART_CRC + sum.value() : etag;
       throws OriginException {
     StringBuilder parts = new StringBuilder("<CompleteMultipartUpload>");
     for (int i = 0; i < partEtags.size(); i++) {
-      String[] part = partEtags.get(i).replace("&", "&amp;").replace("<", "&lt;").split(PART_CRC, 2);
-String crc = part.length == 1 ? "" : "<ChecksumCRC32C>" + part[1] + "</ChecksumCRC32C>";
+      String[] part =
+          partEtags.get(i).replace("&", "&amp;").replace("<", "&lt;").split(PART_CRC, 2);
+      String crc = part.length == 1 ? "" : "<ChecksumCRC32C>" + part[1] + "</ChecksumCRC32C>";
       parts.append(
-          "<Part><PartNumber>%s</PartNumber><ETag>%s</ETag>%s</Part>".formatted(i + 1, part[0], crc));
+          "<Part><PartNumber>%s</PartNumber><ETag>%s</ETag>%s</Part>"
+              .formatted(i + 1, part[0], crc));
     }
     return new Call("POST", upload.key())
         .query("uploadId", upload.id())
@@ -167,7 +171,9 @@ String crc = part.length == 1 ? "" : "<ChecksumCRC32C>" + part[1] + "</ChecksumC
     new Call("PUT", probeKey).send("probe");
     try {
       switch (conditional.operation()) {
-case PUT_WITH_CRC, PARTS_WITH_CRC -> { return checksCrc(probeKey, conditional.operation() == Operation.PARTS_WITH_CRC); }
+        case PUT_WITH_CRC, PARTS_WITH_CRC -> {
+          return checksCrc(probeKey, conditional.operation() == Operation.PARTS_WITH_CRC);
+        }
         case PUT ->
             new Call("PUT", probeKey).expect(failing).header("connection", "close").send("probe");
         case DELETE -> delete(probeKey, failing);
@@ -203,48 +209,52 @@ case PUT_WITH_CRC, PARTS_WITH_CRC -> { return checksCrc(probeKey, conditional.op
   }
 
   /** Returns whether the store refuses a wrong CRC32C, and takes the right one. */
-private boolean checksCrc(String key, boolean isInParts) throws OriginException {
-Stored old = current(key);
-String etag = old == null ? "" : old.etag();
-String id = S3Relay.newWriteId();
-if (!isInParts) {
-Sender whole = bytes -> put(key, id, etag, bytes);
-return !takesProbe(whole, false) && takesProbe(whole, true);
-}
-Upload upload = begin(key, id, Map.of(), true);
-try {
-return !takesProbe(bytes -> putPart(upload, 1, bytes), false) && takesProbe(bytes -> complete(upload, List.of(putPart(upload, 1, bytes)), etag, id, Map.of()), true);
-} finally {
-abort(upload);
-abortEarlierProbes(key);
-}
-}
+  private boolean checksCrc(String key, boolean isInParts) throws OriginException {
+    Stored old = current(key);
+    String etag = old == null ? "" : old.etag();
+    String id = S3Relay.newWriteId();
+    if (!isInParts) {
+      Sender whole = bytes -> put(key, id, etag, bytes);
+      return !takesProbe(whole, false) && takesProbe(whole, true);
+    }
+    Upload upload = begin(key, id, Map.of(), true);
+    try {
+      return !takesProbe(bytes -> putPart(upload, 1, bytes), false)
+          && takesProbe(
+              bytes -> complete(upload, List.of(putPart(upload, 1, bytes)), etag, id, Map.of()),
+              true);
+    } finally {
+      abort(upload);
+      abortEarlierProbes(key);
+    }
+  }
 
-private static boolean takesProbe(Sender sender, boolean isCrcRight) throws OriginException {
-byte[] probe = "probe".getBytes(StandardCharsets.UTF_8);
-ObjectChecksum crc = ObjectChecksum.ofCrc32c(isCrcRight ? Crcs.of(ByteBuffer.wrap(probe)) : 0);
-try {
-sender.send(new Bytes(new ByteArrayInputStream(probe), probe.length, crc));
-return true;
-} catch (OriginException e) {
-boolean isDamaged = e.getCause() instanceof S3Refusal refusal && DAMAGED.contains(refusal.code);
-if (isDamaged || e.kind() == Kind.CHANGED || e.kind() == Kind.NOT_FOUND) {
-return false;
-}
-throw e;
-}
-}
+  private static boolean takesProbe(Sender sender, boolean isCrcRight) throws OriginException {
+    byte[] probe = "probe".getBytes(StandardCharsets.UTF_8);
+    ObjectChecksum crc = ObjectChecksum.ofCrc32c(isCrcRight ? Crcs.of(ByteBuffer.wrap(probe)) : 0);
+    try {
+      sender.send(new Bytes(new ByteArrayInputStream(probe), probe.length, crc));
+      return true;
+    } catch (OriginException e) {
+      boolean isDamaged =
+          e.getCause() instanceof S3Refusal refusal && DAMAGED.contains(refusal.code);
+      if (isDamaged || e.kind() == Kind.CHANGED || e.kind() == Kind.NOT_FOUND) {
+        return false;
+      }
+      throw e;
+    }
+  }
 
-private interface Sender {
-void send(Bytes bytes) throws OriginException;
-}
+  private interface Sender {
+    void send(Bytes bytes) throws OriginException;
+  }
 
-@Override
-public OriginWriter reporting(Runnable listener) {
-return new S3Writer(relay, bucket, prefix, listener);
-}
+  @Override
+  public OriginWriter reporting(Runnable listener) {
+    return new S3Writer(relay, bucket, prefix, listener);
+  }
 
-/** A probe that lost an answer, or whose node died, has left its upload open. */
+  /** A probe that lost an answer, or whose node died, has left its upload open. */
   private void abortEarlierProbes(String key) throws OriginException {
     Matcher series = PROBE_SERIES.matcher(key);
     try {
@@ -313,19 +323,23 @@ return new S3Writer(relay, bucket, prefix, listener);
 
     Call send(String body) throws OriginException {
       byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-      if (method.equals("PUT") && bytes.length > 0) { // Object Lock demands a checksum of probes too.
-header("content-md5", Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(bytes)));
-}
-return send(new ByteArrayInputStream(bytes), bytes.length); }
+      if (method.equals("PUT")
+          && bytes.length > 0) { // Object Lock demands a checksum of probes too.
+        header(
+            "content-md5",
+            Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(bytes)));
+      }
+      return send(new ByteArrayInputStream(bytes), bytes.length);
+    }
 
-Call send(Bytes bytes) throws OriginException {
-ObjectChecksum sum = bytes.checksum();
-if (sum != null) {
-boolean isMd5 = sum.algorithm() == ObjectChecksum.Algorithm.MD5;
-header(isMd5 ? "content-md5" : sum.algorithm().header(), sum.value());
-}
-return send(bytes.stream(), bytes.length());
-}
+    Call send(Bytes bytes) throws OriginException {
+      ObjectChecksum sum = bytes.checksum();
+      if (sum != null) {
+        boolean isMd5 = sum.algorithm() == ObjectChecksum.Algorithm.MD5;
+        header(isMd5 ? "content-md5" : sum.algorithm().header(), sum.value());
+      }
+      return send(bytes.stream(), bytes.length());
+    }
 
     Call send(InputStream bytes, long length) throws OriginException {
       try {
@@ -358,9 +372,10 @@ return send(bytes.stream(), bytes.length());
         return new OriginException(Kind.CHANGED, text);
       }
       if (DAMAGED.contains(code)) {
-return new OriginException(Kind.THROTTLED, text + " (the bytes were damaged on their way to the bucket)", refusal);
-}
-if (UPLOAD_LOST.contains(code)) {
+        return new OriginException(
+            Kind.THROTTLED, text + " (the bytes were damaged on their way to the bucket)", refusal);
+      }
+      if (UPLOAD_LOST.contains(code)) {
         return new OriginException(Kind.NOT_FOUND, text);
       }
       if (status == NOT_IMPLEMENTED) {

@@ -228,13 +228,18 @@ public abstract class CloudContract extends OriginContract {
 
     assertFails(
         Kind.UNAVAILABLE,
-        () -> writer().put("a", WRITE, "", new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
+        () ->
+            writer()
+                .put("a", WRITE, "", new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
         "end here");
     assertFails(
         Kind.UNAVAILABLE,
         () ->
             writer()
-                .putPart(writer().begin("a", WRITE, Map.of(), false), 1, new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
+                .putPart(
+                    writer().begin("a", WRITE, Map.of(), false),
+                    1,
+                    new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
         "end here");
     assertThat(readers).containsExactly(Thread.currentThread());
   }
@@ -243,7 +248,9 @@ public abstract class CloudContract extends OriginContract {
   void a_body_that_ends_early_stores_nothing() throws Exception {
     InputStream bytes = new ByteArrayInputStream(CONTENT);
 
-    assertFails(Kind.UNAVAILABLE, () -> writer().put("short", WRITE, "", new OriginWriter.Bytes(bytes, SIZE + 1, null)));
+    assertFails(
+        Kind.UNAVAILABLE,
+        () -> writer().put("short", WRITE, "", new OriginWriter.Bytes(bytes, SIZE + 1, null)));
     assertThat(writer().current("short")).isNull();
   }
 
@@ -255,8 +262,18 @@ public abstract class CloudContract extends OriginContract {
     List<String> theirParts = new ArrayList<>();
     for (int i = 0; i < 40; i++) { // Google joins only 32 parts at once.
       ourParts.add(
-          writer().putPart(ours, i + 1, new OriginWriter.Bytes(new ByteArrayInputStream(CONTENT, i * 100, 100), 100, null)));
-      theirParts.add(writer().putPart(theirs, i + 1, new OriginWriter.Bytes(new ByteArrayInputStream(new byte[100]), 100, null)));
+          writer()
+              .putPart(
+                  ours,
+                  i + 1,
+                  new OriginWriter.Bytes(
+                      new ByteArrayInputStream(CONTENT, i * 100, 100), 100, null)));
+      theirParts.add(
+          writer()
+              .putPart(
+                  theirs,
+                  i + 1,
+                  new OriginWriter.Bytes(new ByteArrayInputStream(new byte[100]), 100, null)));
     }
     assertThat(origin.list("", "", null, 9, in(60_000)).entries()).hasSize(1);
 
@@ -332,10 +349,18 @@ public abstract class CloudContract extends OriginContract {
 
   private Stored put(String key, String expectedEtag, byte[] bytes) throws OriginException {
     var withCrc = new OriginWriter.Conditional(OriginWriter.Operation.PUT_WITH_CRC, false);
-ObjectChecksum.Algorithm algorithm = writer().honours(withCrc, "") ? ObjectChecksum.Algorithm.CRC32C : ObjectChecksum.Algorithm.MD5;
-ObjectChecksum.Sum sum = algorithm.begin();
-sum.add(ByteBuffer.wrap(bytes));
-var checksum = new ObjectChecksum(algorithm, sum.value());
-return writer().put(key, WRITE, expectedEtag, new OriginWriter.Bytes(new ByteArrayInputStream(bytes), bytes.length, checksum));
+    ObjectChecksum.Algorithm algorithm =
+        writer().honours(withCrc, "")
+            ? ObjectChecksum.Algorithm.CRC32C
+            : ObjectChecksum.Algorithm.MD5;
+    ObjectChecksum.Sum sum = algorithm.begin();
+    sum.add(ByteBuffer.wrap(bytes));
+    var checksum = new ObjectChecksum(algorithm, sum.value());
+    return writer()
+        .put(
+            key,
+            WRITE,
+            expectedEtag,
+            new OriginWriter.Bytes(new ByteArrayInputStream(bytes), bytes.length, checksum));
   }
 }

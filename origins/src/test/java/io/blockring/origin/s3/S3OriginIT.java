@@ -1,25 +1,25 @@
 package io.blockring.origin.s3;
 
-import io.blockring.origin.OriginWriter;
-import java.util.Map;
-import java.util.Objects;
-import io.blockring.origin.ObjectChecksum;
-import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContract;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.OriginWriter;
 import io.blockring.origin.Origins;
 import java.io.ByteArrayInputStream;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.gaul.s3proxy.S3Proxy;
 import org.gaul.s3proxy.auth.AuthenticationType;
@@ -191,22 +191,28 @@ class S3OriginIT extends OriginContract {
         .noneMatch(name -> name.contains("other"));
   }
 
-@Test
-void an_upload_passes_with_the_checksum_that_the_probes_choose() throws Exception {
-OriginWriter writer = Objects.requireNonNull(origin.writer());
-for (var operation : List.of(OriginWriter.Operation.PUT_WITH_CRC, OriginWriter.Operation.PARTS_WITH_CRC)) {
-boolean isCrc = writer.honours(new OriginWriter.Conditional(operation, false), "probe");
-var sum = isCrc ? ObjectChecksum.ofCrc32c(0xE3069283) : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, "JfnnlDI7RTiF9RgfG2JNCw==");
-var bytes = new OriginWriter.Bytes(new ByteArrayInputStream("123456789".getBytes(StandardCharsets.UTF_8)), 9, sum);
-String key = operation.name();
-if (operation == OriginWriter.Operation.PUT_WITH_CRC) {
-writer.put(key, "id", "", bytes);
-} else {
-OriginWriter.Upload upload = writer.begin(key, "id", Map.of(), isCrc);
-writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", "id", Map.of());
-}
-assertThat(writer.current(key)).isNotNull();
-writer.delete(key, null);
-}
-}
+  @Test
+  void an_upload_passes_with_the_checksum_that_the_probes_choose() throws Exception {
+    OriginWriter writer = Objects.requireNonNull(origin.writer());
+    for (var operation :
+        List.of(OriginWriter.Operation.PUT_WITH_CRC, OriginWriter.Operation.PARTS_WITH_CRC)) {
+      boolean isCrc = writer.honours(new OriginWriter.Conditional(operation, false), "probe");
+      var sum =
+          isCrc
+              ? ObjectChecksum.ofCrc32c(0xE3069283)
+              : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, "JfnnlDI7RTiF9RgfG2JNCw==");
+      var bytes =
+          new OriginWriter.Bytes(
+              new ByteArrayInputStream("123456789".getBytes(StandardCharsets.UTF_8)), 9, sum);
+      String key = operation.name();
+      if (operation == OriginWriter.Operation.PUT_WITH_CRC) {
+        writer.put(key, "id", "", bytes);
+      } else {
+        OriginWriter.Upload upload = writer.begin(key, "id", Map.of(), isCrc);
+        writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", "id", Map.of());
+      }
+      assertThat(writer.current(key)).isNotNull();
+      writer.delete(key, null);
+    }
+  }
 }

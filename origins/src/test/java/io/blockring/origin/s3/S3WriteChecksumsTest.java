@@ -1,52 +1,69 @@
 package io.blockring.origin.s3;
 
-import java.util.Objects;
-import io.blockring.origin.ObjectChecksum;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.blockring.origin.OriginWriter;
-import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.io.ByteArrayInputStream;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Test;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ObjectChecksum;
+import io.blockring.origin.OriginWriter;
+import java.io.ByteArrayInputStream;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A write has a checksum that its store checks. */
 class S3WriteChecksumsTest extends ScriptedBucketTests {
-private static final ScriptedBucket.Reply STORED = ScriptedBucket.answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]);
+  private static final ScriptedBucket.Reply STORED =
+      ScriptedBucket.answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]);
 
-@ParameterizedTest
-@CsvSource({"400, BadDigest, true", "200, '', false", "501, NotImplemented, false", "400, InvalidArgument, false"})
-void only_a_store_that_finds_a_wrong_crc_is_trusted_with_one(int status, String code, boolean isTrusted) throws Exception {
-ScriptedBucket.Reply toWrong = status == 200 ? STORED : ScriptedBucket.error(status, code, Map.of());
-bucket.then((request, out) -> (request.header("x-amz-checksum-crc32c").equals("AAAAAA==") ? toWrong : STORED).write(request, out));
-var withCrc = new OriginWriter.Conditional(OriginWriter.Operation.PUT_WITH_CRC, false);
+  @ParameterizedTest
+  @CsvSource({
+    "400, BadDigest, true",
+    "200, '', false",
+    "501, NotImplemented, false",
+    "400, InvalidArgument, false"
+  })
+  void only_a_store_that_finds_a_wrong_crc_is_trusted_with_one(
+      int status, String code, boolean isTrusted) throws Exception {
+    ScriptedBucket.Reply toWrong =
+        status == 200 ? STORED : ScriptedBucket.error(status, code, Map.of());
+    bucket.then(
+        (request, out) ->
+            (request.header("x-amz-checksum-crc32c").equals("AAAAAA==") ? toWrong : STORED)
+                .write(request, out));
+    var withCrc = new OriginWriter.Conditional(OriginWriter.Operation.PUT_WITH_CRC, false);
 
-assertThat(writer().honours(withCrc, "probe")).isEqualTo(isTrusted);
-assertThat(bucket.requests().getFirst().header("content-md5")).as("for Object Lock").isNotEmpty();
-}
+    assertThat(writer().honours(withCrc, "probe")).isEqualTo(isTrusted);
+    assertThat(bucket.requests().getFirst().header("content-md5"))
+        .as("for Object Lock")
+        .isNotEmpty();
+  }
 
-@Test
-void damaged_bytes_may_be_sent_again() {
-bucket.then(ScriptedBucket.error(400, "BadDigest", Map.of()));
-var md5 = new ObjectChecksum(ObjectChecksum.Algorithm.MD5, "sum");
-var bytes = new OriginWriter.Bytes(new ByteArrayInputStream(OBJECT), 9, md5);
+  @Test
+  void damaged_bytes_may_be_sent_again() {
+    bucket.then(ScriptedBucket.error(400, "BadDigest", Map.of()));
+    var md5 = new ObjectChecksum(ObjectChecksum.Algorithm.MD5, "sum");
+    var bytes = new OriginWriter.Bytes(new ByteArrayInputStream(OBJECT), 9, md5);
 
-assertFails(Kind.THROTTLED, () -> writer().put("key", "id", "", bytes), "damaged");
-assertThat(bucket.requests().getLast().header("content-md5")).isEqualTo("sum");
-}
+    assertFails(Kind.THROTTLED, () -> writer().put("key", "id", "", bytes), "damaged");
+    assertThat(bucket.requests().getLast().header("content-md5")).isEqualTo("sum");
+  }
 
-@Test
-void the_blanks_of_a_long_copy_are_progress() {
-bucket.then(ScriptedBucket.text(200, " "));
-AtomicInteger signs = new AtomicInteger();
-OriginWriter writer = writer().reporting(signs::incrementAndGet);
+  @Test
+  void the_blanks_of_a_long_copy_are_progress() {
+    bucket.then(ScriptedBucket.text(200, " "));
+    AtomicInteger signs = new AtomicInteger();
+    OriginWriter writer = writer().reporting(signs::incrementAndGet);
 
-assertFails(Kind.UNAVAILABLE, () -> writer.copyPart(new OriginWriter.Upload("key", "id"), 1, "old", ETAG, 0, 9));
-assertThat(signs).hasValue(1);
-}
+    assertFails(
+        Kind.UNAVAILABLE,
+        () -> writer.copyPart(new OriginWriter.Upload("key", "id"), 1, "old", ETAG, 0, 9));
+    assertThat(signs).hasValue(1);
+  }
 
-private OriginWriter writer() { return Objects.requireNonNull(origin.writer()); }
+  private OriginWriter writer() {
+    return Objects.requireNonNull(origin.writer());
+  }
 }

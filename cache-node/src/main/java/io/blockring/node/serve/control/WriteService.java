@@ -1,6 +1,5 @@
 package io.blockring.node.serve.control;
 
-import io.blockring.node.write.WriteProgress;
 import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.VolumeId;
@@ -9,6 +8,7 @@ import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.write.ConditionalWrite;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.Origin;
 import io.blockring.wire.v1.Change;
@@ -47,7 +47,7 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final Duration KEEP_ALIVE = Duration.ofMillis(250);
-private static final long MAX_BODY_BYTES = 5L << 30;
+  private static final long MAX_BODY_BYTES = 5L << 30;
   private static final Pattern WRITE_ID = Pattern.compile("([0-9a-f]{16})?");
   private static final Pattern HEADER = Pattern.compile("[ -~]{0,2048}");
 
@@ -78,8 +78,9 @@ private static final long MAX_BODY_BYTES = 5L << 30;
     } else {
       var holder = new Permits.Holder(writer.name(), CallCheck.HOLDER.get().address());
       call.replies.request(1);
-      Thread worker = Thread.ofVirtual().name("mount-write").start(() -> call.end(run(call, writer, holder)));
-Thread.startVirtualThread(() -> call.watch(worker));
+      Thread worker =
+          Thread.ofVirtual().name("mount-write").start(() -> call.end(run(call, writer, holder)));
+      Thread.startVirtualThread(() -> call.watch(worker));
     }
     return call;
   }
@@ -87,7 +88,7 @@ Thread.startVirtualThread(() -> call.watch(worker));
   private WriteReply run(Call call, ApiKey writer, Permits.Holder holder) {
     try {
       Change change = call.next().getChange();
-call.wantsKeepAlives = change.getTimeoutMillis() > 0;
+      call.wantsKeepAlives = change.getTimeoutMillis() > 0;
       Volume volume = volumes.byId(VolumeId.parse(change.getVolumeId()));
       if (volume == null) {
         return refusal(Status.TRY_AGAIN, "this node does not have the volume");
@@ -98,7 +99,8 @@ call.wantsKeepAlives = change.getTimeoutMillis() > 0;
       }
       try (Permits.Permit _ = writes.permits().acquire(holder, 1, TIMEOUT)) {
         call.replies.request(2);
-        return new ConditionalWrite(writes, volume, change, call.remaining(), call.progress).run(call::nextPiece);
+        return new ConditionalWrite(writes, volume, change, call.remaining(), call.progress)
+            .run(call::nextPiece);
       }
     } catch (IOException | TimeoutException | InterruptedException e) {
       return refusal(Status.TRY_AGAIN, String.valueOf(e.getMessage()));
@@ -145,7 +147,8 @@ call.wantsKeepAlives = change.getTimeoutMillis() > 0;
     return WRITE_ID.matcher(change.getWriteId()).matches()
         && !(needsId && change.getWriteId().isEmpty())
         && (upload.isEmpty() ? !needsUpload : !upload.isBlank() && !Writes.hasDotSegment(upload))
-        && Stream.of(upload, change.getMd5(), change.getExpectedEtag(), change.getSource().getEtag())
+        && Stream.of(
+                upload, change.getMd5(), change.getExpectedEtag(), change.getSource().getEtag())
             .allMatch(text -> HEADER.matcher(text).matches())
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
@@ -165,9 +168,9 @@ call.wantsKeepAlives = change.getTimeoutMillis() > 0;
     private final BlockingQueue<Optional<WriteRequest>> requests = new ArrayBlockingQueue<>(4);
 
     private final WriteProgress progress = new WriteProgress();
-private volatile boolean wantsKeepAlives;
+    private volatile boolean wantsKeepAlives;
 
-Call(ServerCallStreamObserver<WriteReply> replies) {
+    Call(ServerCallStreamObserver<WriteReply> replies) {
       this.replies = replies;
       replies.disableAutoRequest();
       replies.setOnCancelHandler(() -> {}); // Without a handler, a late reply would throw.
@@ -208,27 +211,27 @@ Call(ServerCallStreamObserver<WriteReply> replies) {
     }
 
     /** Sends keep-alives. A write whose caller has left gets some time to end its mark. */
-void watch(Thread worker) {
-try {
-while (!worker.join(KEEP_ALIVE) && !replies.isCancelled()) {
-keepAlive();
-}
-if (!worker.join(TIMEOUT)) {
-worker.interrupt();
-}
-} catch (InterruptedException e) {
-Thread.currentThread().interrupt();
-}
-}
+    void watch(Thread worker) {
+      try {
+        while (!worker.join(KEEP_ALIVE) && !replies.isCancelled()) {
+          keepAlive();
+        }
+        if (!worker.join(TIMEOUT)) {
+          worker.interrupt();
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
 
-private synchronized void keepAlive() {
-if (wantsKeepAlives && replies.isReady()) {
-replies.onNext(progress.keepAlive());
-}
-}
+    private synchronized void keepAlive() {
+      if (wantsKeepAlives && replies.isReady()) {
+        replies.onNext(progress.keepAlive());
+      }
+    }
 
-synchronized void end(WriteReply reply) {
-wantsKeepAlives = false;
+    synchronized void end(WriteReply reply) {
+      wantsKeepAlives = false;
       replies.onNext(reply);
       replies.onCompleted();
     }
