@@ -1,6 +1,7 @@
 package io.blockring.client.cluster;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Routes;
 import io.blockring.wire.v1.Change;
@@ -14,7 +15,6 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 
 /**
  * Sends changes to the nodes, one attempt for each call. All changes of a key go to the same node
@@ -39,6 +39,15 @@ public final class WriteClient {
     void read(long offset, ByteBuffer target) throws IOException;
   }
 
+  /** The clock of one attempt. */
+  public interface Progress {
+    /** Notes that the attempt has got further. */
+    void advanced();
+
+    /** Returns how much longer the attempt may stand still. */
+    long remainingNanos();
+  }
+
   private final ControlClient control;
   private final Routes routes;
   private final Supplier<String> token;
@@ -51,11 +60,12 @@ public final class WriteClient {
   }
 
   /**
-   * Returns the node's answer. When no node answers, the status is TRY_AGAIN.
+   * Returns the node's answer. When no node answers, the status is TRY_AGAIN, and {@code
+   * is_working} says that the change may still happen.
    *
    * @throws IOException what {@code bytes} throws; the change has not happened
    */
-  public WriteReply send(Change change, Bytes bytes, Duration deadline)
+  public WriteReply send(Change change, Bytes bytes, Progress progress)
       throws IOException, InterruptedException {
     long now = System.nanoTime();
     silentSinceNanos.values().removeIf(since -> now - since > AVOIDED.toNanos());
@@ -66,19 +76,14 @@ public final class WriteClient {
                     member -> silentSinceNanos.getOrDefault(member.id(), Long.MIN_VALUE)))
             .orElse(null);
     if (node == null) {
-      return WriteReply.newBuilder().setMessage("no member takes writes").build();
+      return WriteReply.newBuilder().setMessage("no node takes writes").build();
     }
-    try {
-      WriteReply reply =
-          control.write(ControlAddress.of(node), token.get(), change, bytes, deadline);
-      if (reply.getNodeIsCutOff()) {
-        silentSinceNanos.put(node.id(), System.nanoTime());
-      }
-      return reply;
-    } catch (ControlException e) {
+    WriteReply reply =
+        control.write(ControlAddress.of(node), token.get(), progress).send(change, bytes);
+    if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
       silentSinceNanos.put(node.id(), System.nanoTime());
-      return WriteReply.newBuilder().setMessage(String.valueOf(e.getMessage())).build();
     }
+    return reply;
   }
 
   /** Returns how many bytes follow a change in its stream. */
@@ -91,9 +96,7 @@ public final class WriteClient {
 
   /** Returns the checksum that travels with a piece. */
   public static int crc(byte[] piece) {
-    CRC32C crc = new CRC32C();
-    crc.update(piece);
-    return (int) crc.getValue();
+    return Crcs.of(ByteBuffer.wrap(piece));
   }
 
   /**

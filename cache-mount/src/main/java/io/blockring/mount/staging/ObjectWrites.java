@@ -116,7 +116,7 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
         file.state == State.SAVED && size > 0 && (isMerged || !(file.isInherited && file.hasBytes));
     long old = write.getReceipt().isEmpty() ? 0 : file.changes.objectSize(file.changes.savedEnd());
     long copiedEnd = isCopy ? size : old >= Upload.MIN_PART_BYTES ? old : 0;
-    Source staged = isMerged ? merged(file) : file::read;
+    Source staged = isMerged ? merged(file) : file.data;
     Source bytes = isCopy ? (offset, target) -> files.readBase(file, offset, target) : staged;
     try {
       if (copiedEnd == 0 && size <= Upload.PART_BYTES) {

@@ -470,7 +470,7 @@ public final class StagedFiles {
           || TEMPORARY.matcher(file.key).matches()) {
         return;
       }
-      upload = new Upload(bucket, file, file.newWrite(file.key).build(), file::read, file.size, 0);
+      upload = new Upload(bucket, file, file.newWrite(file.key).build(), file.data, file.size, 0);
       file.upload = upload;
     }
     upload.sendUpTo(file.writtenEnd);

@@ -34,8 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory with two files for each staged file: {@code ID.data} has its bytes, and {@code
- * ID.state} what the next daemon must know. One process uses it at a time. Safe for many threads.
+ * The directory with three files for each staged file: {@code ID.data} has its bytes, {@code
+ * ID.sums} their checksums, and {@code ID.state} what the next daemon must know. One process uses
+ * it at a time. Safe for many threads.
  */
 public final class StagingDirectory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StagingDirectory.class);
@@ -50,13 +51,17 @@ public final class StagingDirectory implements AutoCloseable {
   private static final int THREADS = HostShare.scale(8, HostShare.current().processors());
   private static final int BLOCK_BYTES = 4096;
   private static final int MAX_WAITING = 8192;
+  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
   private static final String RENAME = "rename-";
-  private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|state|next)");
+  private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|sums|state|next)");
 
   /** Work that may block in the kernel. */
   interface DiskWork<T> {
     T run() throws IOException;
   }
+
+  /** The id of the running kernel. What was written under another id may have met a power loss. */
+  final String boot;
 
   private final Path path;
   private final FileChannel lock;
@@ -70,6 +75,7 @@ public final class StagingDirectory implements AutoCloseable {
    * @throws IOException also when another mount uses the directory
    */
   public StagingDirectory(Path path) throws IOException {
+    this.boot = Files.isReadable(BOOT_ID) ? Files.readAllLines(BOOT_ID).getFirst() : "";
     this.path = SecretFile.createDirectories(path);
     this.lock = FileChannel.open(path.resolve("lock"), CREATE, WRITE);
     Retry retry =
@@ -81,6 +87,10 @@ public final class StagingDirectory implements AutoCloseable {
         throw new IOException("another mount uses it");
       }
     }
+  }
+
+  Path sums(String name) {
+    return path.resolve(name + ".sums");
   }
 
   Path data(String name) {
@@ -175,6 +185,7 @@ public final class StagingDirectory implements AutoCloseable {
 
   void deleteData(String name) {
     delete(data(name));
+    delete(sums(name));
   }
 
   void deleteState(String name) {

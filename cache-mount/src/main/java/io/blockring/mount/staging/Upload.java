@@ -6,6 +6,7 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.CopySource;
 import io.blockring.wire.v1.WriteReply;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -156,10 +157,10 @@ final class Upload {
         .name("upload-part")
         .start(
             () -> {
+              Patience.beginCall(System.nanoTime());
               places.acquireUninterruptibly();
-              ALL_PARTS.acquireUninterruptibly();
               try {
-                part.etag.complete(send(part, index));
+                part.etag.complete(sendInTurn(part, index));
               } catch (ErrnoException | RuntimeException | Error e) {
                 failure =
                     e instanceof ErrnoException known
@@ -167,7 +168,6 @@ final class Upload {
                         : new ErrnoException(Errno.EIO, e.toString());
                 part.etag.completeExceptionally(e);
               } finally {
-                ALL_PARTS.release();
                 places.release();
                 file.runningParts.decrementAndGet();
               }
@@ -175,7 +175,45 @@ final class Upload {
     return part;
   }
 
-  private String send(Part part, int index) throws ErrnoException {
+  private String sendInTurn(Part part, int index) throws ErrnoException {
+    requireNoFailure();
+    bucket.acquire(ALL_PARTS);
+    try {
+      return send(part, index);
+    } catch (ErrnoException e) {
+      if (part.isStale) {
+        return "";
+      }
+      throw e;
+    } finally {
+      ALL_PARTS.release();
+    }
+  }
+
+  private void requireNoFailure() throws ErrnoException {
+    ErrnoException earlier = failure;
+    if (earlier != null) {
+      throw earlier;
+    }
+  }
+
+  /** Breaks a part off when a program changes it, because its checksum has left already. */
+  private record Unchanged(Part part, Source bytes) implements Source {
+    @Override
+    public void read(long offset, ByteBuffer target) throws ErrnoException {
+      bytes.read(offset, target);
+      if (part.isStale) {
+        throw new ErrnoException(Errno.EIO, "the part has changed");
+      }
+    }
+
+    @Override
+    public int crc(long offset, long length) throws ErrnoException {
+      return bytes.crc(offset, length);
+    }
+  }
+
+    private String send(Part part, int index) throws ErrnoException {
     boolean isCopy = index * partBytes + part.length <= copiedEnd;
     try {
       return send(part, index, isCopy);
@@ -188,10 +226,8 @@ final class Upload {
   }
 
   private String send(Part part, int index, boolean isCopy) throws ErrnoException {
-    ErrnoException earlier = failure;
-    if (earlier != null) {
-      throw earlier;
-    }
+
+    requireNoFailure();
     if (isAbandoned || part.isStale) {
       return "";
     }
@@ -206,7 +242,7 @@ final class Upload {
     WriteReply reply =
         bucket.send(
             change,
-            bytes,
+            new Unchanged(part, bytes),
             offset,
             () -> {
               part.hasLostAnswer = true;
@@ -222,13 +258,10 @@ final class Upload {
   /** Begins the upload at its first use. The state names it before the bucket can have it. */
   private synchronized String id() throws ErrnoException {
     String known = id;
-    ErrnoException earlier = failure;
     if (known != null) {
       return known;
     }
-    if (earlier != null) {
-      throw earlier;
-    }
+    requireNoFailure();
     StagedFile.OpenUpload unknown = new StagedFile.OpenUpload(key, "");
     AtomicBoolean hasLostAnswer = new AtomicBoolean(!file.openUploads.add(unknown));
     try {

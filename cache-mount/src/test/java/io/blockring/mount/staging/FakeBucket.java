@@ -63,7 +63,7 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
   }
 
   @Override
-  public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, Duration deadline)
+  public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, WriteClient.Progress progress)
       throws IOException {
     sentBytes.addAndGet(WriteClient.bodyLength(change));
     return switch (change.getKind()) {

@@ -12,6 +12,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.Volume;
 import io.blockring.origin.IdentityMode;
+import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.OriginWriter.Conditional;
 import io.blockring.origin.OriginWriter.Operation;
@@ -48,6 +49,14 @@ public final class ConditionalWrite {
   /** The wait for the cache ends this long before the caller gives up. */
   private static final Duration REPLY_TIME = Duration.ofSeconds(10);
 
+  /**
+   * The id of an upload with CRCs begins like this for the mount. A node of version 0.3 cannot
+   * continue such an upload. It finds none with this id, so the mount begins another.
+   */
+  private static final String WITH_CRCS = "crc32c-";
+
+  private static final String OTHER_NODES = "the other nodes";
+
   private static final List<Conditional> NEEDED =
       List.of(
           new Conditional(Operation.PUT, false),
@@ -73,20 +82,31 @@ public final class ConditionalWrite {
   private final Change change;
   private final String key;
   private final long cachedByNanos;
+  private final WriteProgress progress;
   private final OriginWriter.Upload upload;
 
   /**
    * @param volume is writable, and the caller may write the change's keys
    * @param timeout how long the caller waits for the reply
    */
-  public ConditionalWrite(Writes writes, Volume volume, Change change, Duration timeout) {
+  public ConditionalWrite(
+      Writes writes, Volume volume, Change change, Duration timeout, WriteProgress progress) {
+    this.progress = progress;
     this.cachedByNanos = System.nanoTime() + timeout.minus(REPLY_TIME).toNanos();
     this.writes = writes;
     this.volume = volume;
-    this.origin = Objects.requireNonNull(volume.origin().writer());
+    this.origin = Objects.requireNonNull(volume.origin().writer()).reporting(progress::advanced);
     this.change = change;
     this.key = change.getKey();
-    this.upload = new OriginWriter.Upload(key, change.getUploadId());
+    this.upload = upload(change);
+  }
+
+  /** Returns a change's upload as the origin knows it. */
+  public static OriginWriter.Upload upload(Change change) {
+    String id = change.getUploadId();
+    boolean hasCrcs = id.startsWith(WITH_CRCS);
+    return new OriginWriter.Upload(
+        change.getKey(), hasCrcs ? id.substring(WITH_CRCS.length()) : id, hasCrcs);
   }
 
   public static WriteReply.Builder reply(Status status, @Nullable String message) {
@@ -96,6 +116,7 @@ public final class ConditionalWrite {
   /** Makes the change. Every failure is a reply. */
   public WriteReply run(Pieces pieces) throws InterruptedException {
     try {
+      awaitBucket();
       WriteReply.Builder refusal = ifIgnored(neededConditions());
       return (refusal != null ? refusal : answer(pieces)).build();
     } catch (IOException e) {
@@ -122,19 +143,53 @@ public final class ConditionalWrite {
   private WriteReply.Builder answer(Pieces pieces)
       throws IOException, OriginException, InterruptedException {
     return switch (change.getKind()) {
-      case CHECK, CHECK_STORE -> done();
+      case CHECK -> done();
+      case CHECK_STORE -> {
+        // The first save need not wait for these probes.
+        BoundedThreads.forEach(
+            2, List.of(Operation.PUT_WITH_CRC, Operation.PARTS_WITH_CRC), this::usesCrc);
+        yield done();
+      }
       case PUT -> put(pieces);
       case DELETE -> delete();
       case BEGIN_UPLOAD -> {
         writes.requireOrigin(volume);
         Map<String, String> headers = origin.takesHeadersLast() ? Map.of() : headers();
-        yield done().setUploadId(origin.begin(key, change.getWriteId(), headers).id());
+        // MinIO copies no part into an upload with checksums.
+        boolean hasCrcs = !change.hasSource() && usesCrc(Operation.PARTS_WITH_CRC);
+        String id = origin.begin(key, change.getWriteId(), headers, hasCrcs).id();
+        yield done().setUploadId(hasCrcs ? WITH_CRCS + id : id);
       }
-      case PUT_PART -> done().setEtag(change.hasSource() ? copyPart() : putPart(pieces));
+      case PUT_PART -> change.hasSource() ? done().setEtag(copyPart()) : putPart(pieces);
       case COMPLETE_UPLOAD -> complete();
       case ABORT_UPLOAD -> abort();
       case UNRECOGNIZED -> reply(Status.REFUSED, "this node does not know the kind of change");
     };
+  }
+
+  private boolean usesCrc(Operation operation) throws OriginException {
+    return change.hasCrc() && writes.honours(volume, new Conditional(operation, false), key);
+  }
+
+  /** Returns the mount's checksum for the store; null if it has sent none of the kind. */
+  private @Nullable ObjectChecksum checksum(boolean isCrc) {
+    if (isCrc) {
+      return ObjectChecksum.ofCrc32c(change.getCrc());
+    }
+    return change.getMd5().isEmpty()
+        ? null
+        : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, change.getMd5());
+  }
+
+  private WriteMarks.Mark mark(boolean mayDelete) throws IOException {
+    progress.awaits(OTHER_NODES);
+    WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete);
+    awaitBucket();
+    return mark;
+  }
+
+  private void awaitBucket() {
+    progress.awaits("the bucket of volume " + volume.name());
   }
 
   private static WriteReply.Builder done() {
@@ -174,9 +229,13 @@ public final class ConditionalWrite {
   }
 
   private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
-    writes.requireOrigin(volume);
+writes.requireOrigin(volume);
+    ObjectChecksum checksum = checksum(usesCrc(Operation.PUT_WITH_CRC));
+    if (checksum == null && change.hasCrc()) {
+      return reply(Status.NEEDS_MD5, "");
+    }
     Map<String, String> headers = headers();
-    WriteMarks.Mark mark = writes.begin(volume, List.of(key), false);
+WriteMarks.Mark mark = mark(false);
     Body body = new Body(pieces, mark);
     try {
       return commit(
@@ -185,11 +244,9 @@ public final class ConditionalWrite {
           () ->
               origin.put(
                   key,
-                  change.getWriteId(),
-                  headers,
+                  change.getWriteId(), headers,
                   change.getExpectedEtag(),
-                  body,
-                  change.getLength()),
+                  new OriginWriter.Bytes(body, change.getLength(), checksum)),
           stored -> cache(stored, List.of(body.take()), null));
     } finally {
       body.discard();
@@ -204,13 +261,13 @@ public final class ConditionalWrite {
             origin.delete(key, null);
             return null;
           };
-      return commit(writes.begin(volume, List.of(key), true), () -> true, delete, _ -> {});
+      return commit(mark(true), () -> true, delete, _ -> {});
     }
     String expected = change.getExpectedEtag();
     boolean isConditional =
         !expected.isEmpty() && writes.honours(volume, new Conditional(Operation.DELETE, true), key);
     return commit(
-        writes.begin(volume, List.of(key), true),
+        mark(true),
         () -> true,
         () -> {
           if (!isConditional && !expected.equals(etag(origin.current(key)))) {
@@ -224,13 +281,22 @@ public final class ConditionalWrite {
         _ -> {});
   }
 
-  private String putPart(Pieces pieces) throws OriginException, IOException {
+  private WriteReply.Builder putPart(Pieces pieces) throws OriginException, IOException {
+    ObjectChecksum checksum = checksum(upload.hasCrcs());
+    if (checksum == null && change.hasCrc()) {
+      return reply(Status.NEEDS_MD5, "");
+    }
+
     writes.requireOrigin(volume);
     Body body = new Body(pieces, null);
     try {
-      String etag = origin.putPart(upload, change.getPartNumber(), body, change.getLength());
+      String etag =
+          origin.putPart(
+              upload,
+              change.getPartNumber(),
+              new OriginWriter.Bytes(body, change.getLength(), checksum));
       writes.spool().keep(spooledPart(change.getPartNumber(), etag), body.take());
-      return etag;
+      return done().setEtag(etag);
     } finally {
       body.discard();
     }
@@ -283,7 +349,7 @@ public final class ConditionalWrite {
     OpenObject source = isAppend ? null : source();
     Map<String, String> headers = origin.takesHeadersLast() ? headers() : Map.of();
     return commit(
-        writes.begin(volume, List.of(key), false),
+        mark(false),
         () -> true,
         () ->
             origin.complete(upload, etags, change.getExpectedEtag(), change.getWriteId(), headers),
@@ -348,6 +414,7 @@ public final class ConditionalWrite {
         return conflict(stored, e);
       }
     }
+    progress.awaits(OTHER_NODES);
     boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
     writes.end(
         mark,
@@ -360,14 +427,14 @@ public final class ConditionalWrite {
     if (stored != null) {
       cache.accept(stored);
     }
-    return done().setEtag(etag(stored));
+    return done().setEtag(etag(stored)).setWriteId(stored == null ? "" : change.getWriteId());
   }
 
   /** Whether the key is as this change leaves it, because an earlier attempt has succeeded. */
   private boolean isDone(@Nullable Stored current) {
-    return change.getKind() == Change.Kind.DELETE
-        ? current == null
-        : current != null && current.writeId().equals(change.getWriteId());
+    return current == null
+        ? change.getKind() == Change.Kind.DELETE
+        : !change.getWriteId().isEmpty() && current.writeId().equals(change.getWriteId());
   }
 
   /** Some stores cut a connection off instead of saying that its condition has failed. */
@@ -408,12 +475,17 @@ public final class ConditionalWrite {
     var written =
         new CacheOnWrite.Written(
             volume.info(), key, etag, stored.versionId(), identityId(), bodies, source);
+    progress.awaits("the cache");
+    // The object is saved, so the mount must not give up on it.
+    Duration longest =
+        change.getTimeoutMillis() > 0
+            ? Duration.ofMillis(Math.min(change.getTimeoutMillis() / 2, CACHE_WAIT.toMillis()))
+            : CACHE_WAIT;
     writes
         .cache()
         .keep(
             written,
-            Duration.ofNanos(
-                Math.clamp(cachedByNanos - System.nanoTime(), 0, CACHE_WAIT.toNanos())));
+            Duration.ofNanos(Math.clamp(cachedByNanos - System.nanoTime(), 0, longest.toNanos())));
   }
 
   private Map<String, String> headers() throws OriginException {
@@ -481,6 +553,7 @@ public final class ConditionalWrite {
     private void advance() throws IOException {
       next = WriteClient.room(next, left);
       pieces.next(next);
+      progress.advanced();
       if (next.length == left && mark != null) {
         mark.renew();
       }

@@ -2,12 +2,15 @@ package io.blockring.origin.cloud;
 
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.cloud.CloudStore.Payload;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
+import java.io.FilterInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +20,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /** Writes to a {@link CloudStore}. The store learns of an upload only by its parts. */
-record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter {
+record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
+    implements OriginWriter {
 
   static final String WRITE_ID = "x-amz-meta-blockring-write";
 
@@ -48,23 +52,21 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
       String writeId,
       Map<String, String> headers,
       String expectedEtag,
-      InputStream bytes,
-      long length)
+      Bytes bytes)
       throws OriginException {
     String expected = condition(expectedEtag);
     Callable<String> put =
-        () -> store.put(key, withId(headers, writeId), expected, payload(bytes, length));
+        () -> store.put(key, withId(headers, writeId), expected, payload(bytes));
     return new Stored(CloudStore.etag(send("PUT", key, true, put)), "", writeId, "");
   }
 
   @Override
-  public Upload begin(String key, String writeId, Map<String, String> headers) {
-    return new Upload(key, newId());
+  public Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs) {
+    return new Upload(key, newId(), hasCrcs);
   }
 
   @Override
-  public String putPart(Upload upload, int number, InputStream bytes, long length)
-      throws OriginException {
+  public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
     requireIds(List.of(upload.id()));
     String part = newId();
     return send(
@@ -72,7 +74,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
         upload.key(),
         false,
         () -> {
-          store.putPart(upload, part, payload(bytes, length));
+          store.putPart(upload, part, payload(bytes));
           return "\"" + part + "\"";
         });
   }
@@ -93,7 +95,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
             Kind.CHANGED,
             origin.what("GET", sourceKey) + ": the answer is not " + range + " of " + sourceEtag);
       }
-      return putPart(upload, number, source.stream(), length);
+      return putPart(upload, number, new Bytes(reported(source.stream()), length, null));
     }
   }
 
@@ -170,6 +172,10 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
   /** Unlike S3, these protocols have one store each, which documents its conditions. */
   @Override
   public boolean honours(Conditional conditional, String probeKey) {
+    if (conditional.operation() == Operation.PUT_WITH_CRC
+        || conditional.operation() == Operation.PARTS_WITH_CRC) {
+      return store.checksCrc();
+    }
     return conditional.operation() != Operation.COPY;
   }
 
@@ -177,8 +183,27 @@ record CloudWriter(CloudOrigin origin, CloudStore store) implements OriginWriter
     return expectedEtag.isEmpty() ? "" : CloudOrigin.tag(expectedEtag);
   }
 
-  private static Payload payload(InputStream bytes, long length) {
-    return new Payload(new Http.Content(bytes, length), "");
+  private static Payload payload(Bytes bytes) {
+    ObjectChecksum sum = bytes.checksum();
+    String value = sum == null ? "" : sum.value();
+    boolean isMd5 = sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5;
+    return new Payload(
+        new Http.Content(bytes.stream(), bytes.length()), isMd5 ? value : "", isMd5 ? "" : value);
+  }
+
+  @Override
+  public OriginWriter reporting(Runnable listener) {
+    return new CloudWriter(origin, store, listener);
+  }
+
+  private InputStream reported(InputStream bytes) {
+    return new FilterInputStream(bytes) {
+      @Override
+      public int read(byte[] target, int offset, int length) throws IOException {
+        onProgress.run();
+        return super.read(target, offset, length);
+      }
+    };
   }
 
   /** The ids come back from a mount, and become parts of names. */

@@ -50,6 +50,11 @@ final class GcsStore implements CloudStore {
   }
 
   @Override
+  public boolean checksCrc() {
+    return true;
+  }
+
+  @Override
   public String route() {
     return api.route();
   }
