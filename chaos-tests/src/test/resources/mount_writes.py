@@ -3,12 +3,16 @@
 HERE and THERE are one folder in two mounts. A case ends with status 0 if it holds.
 """
 import errno
+import fcntl
 import mmap
 import os
 import random
+import signal
+import sqlite3
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 MIB = 1 << 20
@@ -19,8 +23,8 @@ def content(size, seed=0):
     return random.Random(seed).randbytes(size)
 
 
-def save(path, data):
-    with open(path, "wb") as file:
+def save(path, data, mode="wb"):
+    with open(path, mode) as file:
         file.write(data)
 
 
@@ -102,6 +106,93 @@ def a_reader_keeps_its_version():
         first = reader.read(10)
         save(f"{there}/file", b"new")
         assert first + reader.read() == content(3 * MIB)
+
+
+def a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced():
+    replacements = {
+        "truncated": lambda name: save(name, b"new"),
+        "renamed over": lambda name: (save("next", b"new"), os.rename("next", name)),
+        "replaced there": lambda name: save(f"{there}/{name}", b"new"),
+    }
+    for name, replace in replacements.items():
+        save(f"{there}/{name}", b"first")
+        with open(name, "rb", buffering=0) as reader, mmap.mmap(reader.fileno(), 0, prot=mmap.PROT_READ) as mapped:
+            assert reader.read() == mapped[:] == b"first"
+            for line in [b"1", b"2"]:
+                save(name, line, "ab")
+                assert reader.read() == line and name in os.listdir(".")
+            save(name, b"F", "r+b")
+            assert mapped[:] == b"First" and seen(name) == b"First12"
+            assert os.path.samestat(os.stat(name), os.fstat(reader.fileno()))
+            replace(name)
+            until(lambda: open(name, "rb").read() == b"new")
+            assert mapped[:] == b"First" and os.pread(reader.fileno(), 99, 0) == b"First12", name
+
+
+def is_free(call, name, mode, *span):
+    """Whether another process gets the exclusive lock."""
+    if (child := os.fork()) == 0:
+        try:
+            call(open(name, mode), fcntl.LOCK_EX | fcntl.LOCK_NB, *span)
+            os._exit(0)
+        except OSError as e:
+            os._exit(e.errno)
+    return {0: True, errno.EAGAIN: False}[os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])]
+
+
+def locks_meet_by_name():
+    for call in [fcntl.flock, fcntl.lockf]:
+        save(f"{there}/file", b"old")
+        with open("file", "rb") as reader:
+            call(reader, fcntl.LOCK_SH)
+            assert not any(is_free(call, "file", mode) for mode in ["r+b", "wb", "ab"])
+            os.rename("file", "moved")
+            assert is_free(call, "file", "ab") and not is_free(call, "moved", "ab")
+        until(lambda: is_free(call, "moved", "ab"))
+    with open("file", "r+b") as holder:
+        fcntl.lockf(holder, fcntl.LOCK_EX, 30)
+        fcntl.lockf(holder, fcntl.LOCK_UN, 10, 10)
+        assert [is_free(fcntl.lockf, "file", "r+b", 1, at) for at in [9, 10, 19, 20, 30]] == [False, True, True, False, True]
+        fcntl.flock(holder, fcntl.LOCK_EX)
+        waiter = subprocess.Popen(["flock", "file", "true"])
+        assert subprocess.run(["flock", "-w", "0.2", "file", "true"]).returncode == 1 and waiter.poll() is None
+    assert waiter.wait() == 0
+    one, other = (sqlite3.connect("db", timeout=0, isolation_level=None) for _ in range(2))
+    one.execute("create table t as select 7")
+    assert other.execute("select * from t").fetchall() == [(7,)]
+
+
+def readers_and_locks_outlive_the_daemon():
+    save(f"{there}/early", b"a")
+    save(f"{there}/late", b"a")
+    with open("early", "rb", buffering=0) as early, open("late", "rb", buffering=0) as late:
+        fcntl.flock(late, fcntl.LOCK_SH)
+        save("early", b"b", "ab")
+        os.kill(int(seen("daemon")), signal.SIGKILL)
+        assert not is_free(fcntl.flock, "late", "ab")
+        for name in ["late", "early", "late"]:
+            save(name, b"c", "ab")
+        assert (early.read(), late.read()) == (b"abc", b"acc")
+
+
+def open_files_follow_the_rename_of_their_folder():
+    os.makedirs("out/deep")
+    save(f"{there}/out/deep/read", b"old")
+    folder = os.open("out/deep", os.O_RDONLY)
+    assert os.listdir(folder) == ["read"]
+    names = [f"{number}" for number in range(8)]
+    job = threading.Thread(target=lambda: [os.close(os.open(name, os.O_CREAT | os.O_WRONLY, dir_fd=folder)) for name in names])
+    with open("out/deep/read", "rb") as reader, open("out/written", "wb", buffering=0) as writer:
+        writer.write(b"one")
+        job.start()
+        os.rename("out", "moved")
+        job.join()
+        writer.write(b"two")
+        save("moved/deep/read", b"er", "ab")
+        assert reader.read() == b"older"
+    assert os.listdir(there) == ["moved"] and seen("moved/written") == b"onetwo"
+    assert sorted(os.listdir(folder)) == names + ["read"]
+    subprocess.run(["sh", "-ec", 'mkdir again; cd again; rmdir "$0"; mkdir "$0"; echo > "$0/file"', f"{here}/again"], check=True)
 
 
 def a_rename_saves_an_open_file():

@@ -64,15 +64,16 @@ final class JournalCommand implements Callable<Integer> {
           MountFailure.USAGE, "name either --retry or --discard; --id needs one of them");
     }
     var attributes = Files.getFileAttributeView(directory, UserDefinedFileAttributeView.class);
-    List<Journal.Entry> entries = entries(attributes);
+    List<Journal.Entry> entries = entries(attributes, ATTRIBUTE);
     if (isRetry || isDiscard) {
       if (!id.isEmpty() && entries.stream().noneMatch(entry -> entry.id().equals(id))) {
         throw new MountFailure(
             MountFailure.NOT_FOUND, "no file below " + directory + " has the id " + id);
       }
       try {
-        attributes.write(
-            ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + id));
+        // The list may be cut or old, and no file is discarded without being named.
+for (String one : isDiscard && id.isEmpty() ? entries.stream().map(Journal.Entry::id).toList() : List.of(id)) {
+attributes.write(ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + one)); }
       } catch (FileSystemException e) {
         String reason = String.valueOf(e.getReason());
         System.err.println(
@@ -84,7 +85,7 @@ final class JournalCommand implements Callable<Integer> {
         throw new MountFailure(MountFailure.INTERNAL, e.toString(), e);
       }
       List<Journal.Entry> before = entries;
-      entries = entries(attributes);
+      entries = entries(attributes, ATTRIBUTE);
       if (isDiscard) {
         printDiscarded(before, entries);
       }
@@ -103,22 +104,24 @@ final class JournalCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the table of a mount's unsaved files; empty if it has none, or is not writable. */
+
+
+/** Returns the table of a mount's unsaved files; empty if it has none, or is not writable. */
   static String unsaved(Path mount) {
     JournalCommand command = new JournalCommand();
     try {
       List<Journal.Entry> entries =
-          command.entries(Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class));
+          command.entries(Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class), Journal.UNSAVED.substring("user.".length()));
       return entries.isEmpty() ? "" : command.table(entries);
     } catch (MountFailure e) {
       return "";
     }
   }
 
-  private List<Journal.Entry> entries(UserDefinedFileAttributeView attributes) throws MountFailure {
+  private List<Journal.Entry> entries(UserDefinedFileAttributeView attributes, String name) throws MountFailure {
     ByteBuffer lines = ByteBuffer.allocate(MAX_BYTES);
     try {
-      attributes.read(ATTRIBUTE, lines);
+      attributes.read(name, lines);
     } catch (IOException e) {
       throw new MountFailure(
           MountFailure.NOT_FOUND, directory + " is no directory of a writable mount", e);

@@ -55,7 +55,7 @@ final class UmountCommand implements Callable<Integer> {
                 state == MountPoint.State.STALE ? " (its process had died)" : ""));
     if (!unsaved.isEmpty()) {
       System.err.println(
-          "These files are not saved. They wait on this host for its next mount.\n" + unsaved);
+          "These files are not saved yet. This host keeps them until they are.\n" + unsaved);
     }
     return 0;
   }

@@ -57,8 +57,8 @@ record MountWrites(String place, MountedDirectory mount, Round round) {
       calls.make();
     } catch (IOException e) {
       detail = e.toString();
-      boolean isOvertaken =
-          e instanceof NoSuchFileException || detail.contains("Stale file handle");
+      // The last of two writers wins, so only a deletion can lose against another version.
+boolean isOvertaken = e instanceof NoSuchFileException || (!wanted.isPresent() && detail.contains("Stale file handle"));
       outcome = isOvertaken ? Outcome.OVERTAKEN : Outcome.UNKNOWN;
       discardJournal();
     }

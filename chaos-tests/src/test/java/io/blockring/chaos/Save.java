@@ -84,6 +84,8 @@ final class Save {
   private final List<String> closed = new ArrayList<>();
   private Map.@Nullable Entry<String, Content> failedClose;
   private int names;
+private volatile boolean hasEnded;
+private volatile boolean hasFailed;
 
   Save(Scene scene, String folder, RandomGenerator choices) {
     this.scene = scene;
@@ -93,6 +95,18 @@ final class Save {
 
   /** Returns whether every call succeeded. */
   boolean run() {
+hasFailed = !takeSteps();
+hasEnded = true;
+return !hasFailed;
+}
+
+boolean hasEnded() { return hasEnded; }
+
+boolean hasFailed() { return hasFailed; }
+
+String story() { return String.join("\n  ", story); }
+
+private boolean takeSteps() {
     try {
       Files.createDirectories(path(""));
       try {
@@ -182,9 +196,8 @@ final class Save {
       }
       copy(content, file);
       ask(name, content);
-      if (from > 0) {
-        file.force(true);
-      } // The close of a busy log does not wait for the bucket.
+      if (from > 0) { file.force(true); // The close of a busy log does not wait for the bucket.
+}
       isWritten = true;
     } catch (IOException e) {
       if (isWritten && !name.equals(MARKER) && from == 0) {
@@ -322,7 +335,7 @@ final class Save {
     if (!has(name, content)) {
       report("the journal has not saved " + name + ", whose close has failed");
     }
-    // The journal orders the commits of one folder only.
+    // A failed save holds back only the new files of its own folder.
     boolean isThere = name.contains("/");
     for (Commit commit : scene.bucket().log(folder)) {
       Sight state = commit.state();
@@ -357,6 +370,6 @@ final class Save {
   }
 
   void report(String problem) {
-    scene.problems().accept(folder + ": " + problem + "\n  " + String.join("\n  ", story));
+    scene.problems().accept(folder + ": " + problem + "\n  " + story());
   }
 }

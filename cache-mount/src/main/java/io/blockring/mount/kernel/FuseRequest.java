@@ -59,13 +59,22 @@ public sealed interface FuseRequest {
    */
   record GetXattr(Header header, @Nullable String name, int size) implements FuseRequest {}
 
-  record Open(Header header, int flags) implements FuseRequest {
+  /**
+ * Opens a file.
+ *
+ * @param hidesTruncation whether the flags lack any {@code O_TRUNC}, as in a mount that version 0.3 has begun
+ */
+record Open(Header header, int flags, boolean hidesTruncation) implements FuseRequest {
+public Open(Header header, int flags) { this(header, flags, false); }
+
+public boolean isTruncating() { return (flags & Libc.O_TRUNC) != 0; }
+
     public boolean isAppend() {
       return (flags & Libc.O_APPEND) != 0;
     }
 
     public boolean isForWriting() {
-      return (flags & Libc.O_ACCMODE) != Libc.O_RDONLY;
+      return (flags & Libc.O_ACCMODE) != Libc.O_RDONLY || isTruncating();
     }
   }
 
@@ -73,7 +82,10 @@ public sealed interface FuseRequest {
 
   record Release(Header header, long handle) implements FuseRequest {}
 
-  record OpenDirectory(Header header) implements FuseRequest {}
+  /** Tests, takes or ends a lock of {@code flock} or {@code fcntl}. */
+record Locking(Header header, FileLock lock, boolean isTest, boolean mayWait) implements FuseRequest {}
+
+record OpenDirectory(Header header) implements FuseRequest {}
 
   /**
    * Asks for the names in a directory.
@@ -142,7 +154,7 @@ public sealed interface FuseRequest {
   record Allocate(Header header, long size) implements Change {}
 
   /** A program closes one descriptor of a handle. {@link Release} follows the last one. */
-  record Flush(Header header, long handle) implements Change {}
+  record Flush(Header header, long handle, long lockOwner) implements Change {}
 
   record Sync(Header header) implements Change {}
 

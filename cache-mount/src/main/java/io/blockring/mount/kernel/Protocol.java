@@ -12,7 +12,10 @@ final class Protocol {
   static final int OLDEST_MINOR = 31;
 
   static final long ASYNC_READ = 1;
+  static final long POSIX_LOCKS = 1L << 1;
+  static final long ATOMIC_O_TRUNC = 1L << 3;
   static final long BIG_WRITES = 1L << 5;
+  static final long FLOCK_LOCKS = 1L << 10;
   static final long DO_READDIRPLUS = 1L << 13;
   static final long READDIRPLUS_AUTO = 1L << 14;
   static final long PARALLEL_DIROPS = 1L << 18;
@@ -35,12 +38,8 @@ final class Protocol {
           | INIT_EXT
           | PASSTHROUGH;
 
-  /**
-   * The further features of a writable mount. Without HANDLE_KILLPRIV_V2, the kernel would ask for
-   * an extended attribute before each write. We leave out WRITEBACK_CACHE, so that a write gets its
-   * own error.
-   */
-  static final long WANTED_FOR_WRITES = BIG_WRITES | HANDLE_KILLPRIV_V2;
+  /** The further features of a writable mount. It grants locks, because one name can have several inodes. Without HANDLE_KILLPRIV_V2, the kernel would ask for an extended attribute before each write. We leave out WRITEBACK_CACHE, so that a write gets its own error. */
+  static final long WANTED_FOR_WRITES = BIG_WRITES | HANDLE_KILLPRIV_V2 | ATOMIC_O_TRUNC | POSIX_LOCKS | FLOCK_LOCKS;
 
   /** The bytes of the largest write: 256 pages. */
   static final int MAX_WRITE_BYTES = 1 << 20;

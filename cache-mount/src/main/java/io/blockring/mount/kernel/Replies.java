@@ -1,5 +1,6 @@
 package io.blockring.mount.kernel;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -84,7 +85,16 @@ public record Replies(Ownership owner) {
     return buffer(16).putLong(handle).clear();
   }
 
-  /** Encodes the reply to WRITE. */
+  /** Encodes the reply to GETLK, with the lock that is in the way, if any. */
+public static ByteBuffer lock(@Nullable FileLock lock) {
+ByteBuffer out = buffer(24);
+if (lock == null) { return out.putInt(16, 2); // F_UNLCK
+}
+out.putLong(lock.first()).putLong(lock.last());
+return out.putInt(lock.type() == FileLock.Type.SHARED ? 0 : 1).putInt(lock.process()).flip();
+}
+
+/** Encodes the reply to WRITE. */
   public static ByteBuffer written(int bytes) {
     return buffer(8).putInt(0, bytes);
   }

@@ -60,7 +60,10 @@ final class DirectoryStream {
     this.rules = new Children(directory.prefix());
   }
 
-  static long cookieAfter(long position, String name) {
+  /** Returns false after a rename of the directory. */
+boolean lists(Inode.Directory current) { return directory.equals(current); }
+
+static long cookieAfter(long position, String name) {
     return (long) (Children.hash(name) >>> 1) << 32 | (position + 1);
   }
 

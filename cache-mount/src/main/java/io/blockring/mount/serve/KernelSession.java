@@ -91,7 +91,7 @@ public final class KernelSession {
   private void dispatch(PendingRequest pending) {
     if (pending.request() instanceof FuseRequest.Interrupt interrupt) {
       interrupt(interrupt, pending);
-    } else if (FileSystem.isQuick(pending.request())) {
+    } else if (files.isQuick(pending.request())) {
       run(files::handle, pending);
     } else {
       waits.began(pending.request());
@@ -155,7 +155,8 @@ public final class KernelSession {
 
   /** Handles INTERRUPT, which gets a reply only when the kernel should send it again. */
   private void interrupt(FuseRequest.Interrupt interrupt, PendingRequest itself) {
-    PendingRequest target = waiting.get(interrupt.target());
+    if (files.interruptLocking(interrupt.target())) { return; }
+PendingRequest target = waiting.get(interrupt.target());
     if (target == null) {
       try {
         itself.refuse(Errno.EAGAIN);

@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.mount.tree.Stamp;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
@@ -41,6 +42,7 @@ final class NameChanges {
   private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
+private final SharedInodes shared;
   private final StagedFiles files;
   private final Commits commits;
   private final Bucket bucket;
@@ -49,12 +51,12 @@ final class NameChanges {
       Namespace cluster,
       Folders folders,
       Lookups lookups,
-      InodeTable inodes,
-      FileSystem.Writing writing) {
+      SharedInodes shared, FileSystem.Writing writing) {
     this.cluster = cluster;
     this.folders = folders;
     this.lookups = lookups;
-    this.inodes = inodes;
+    this.inodes = shared.inodes();
+this.shared = shared;
     this.files = writing.files();
     this.commits = writing.commits();
     this.bucket = writing.bucket();
@@ -84,7 +86,12 @@ final class NameChanges {
       throws ErrnoException {
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
-    if (!bucket.putMarker(volume, prefix) && !asked.header().isResent()) {
+    boolean isNew;
+try { isNew = bucket.putMarker(volume, prefix); } catch (ErrnoException e) {
+commits.failed().addFolder(asked.header().userId(), volume.name(), prefix);
+throw e;
+}
+if (!isNew && !asked.header().isResent()) {
       throw new ErrnoException(Errno.EEXIST, prefix + " exists");
     }
   }
@@ -122,6 +129,7 @@ final class NameChanges {
     }
     keepFolder(volume, parent.prefix(), prefix, scope);
     bucket.delete(volume, prefix, entries.getFirst().etag());
+inodes.retireDirectory(volume.name(), prefix);
   }
 
   private void requireEmpty(VolumeInfo volume, String prefix, List<ListPage.Entry> entries)
@@ -188,7 +196,7 @@ final class NameChanges {
           volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
     }
     if (object != null) {
-      file = files.unnamed(volume, from, object.etag(), object.size());
+      file = shared.toMove(volume, from, Stamp.of(object));
     }
 
     try {
@@ -248,7 +256,7 @@ final class NameChanges {
     for (ListPage.Entry object : objects) {
       if (!moved.containsKey(object.name())) {
         moved.put(
-            object.name(), files.unnamed(volume, object.name(), object.etag(), object.size()));
+            object.name(), shared.toMove(volume, object.name(), Stamp.of(object)));
       }
     }
     Map<String, String> etags = new HashMap<>();

@@ -1,5 +1,7 @@
 package io.blockring.mount.staging;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
@@ -20,7 +22,13 @@ import org.jspecify.annotations.Nullable;
  * the mount's timeout for saves that are tried again, and then throws EIO. Safe for many threads.
  */
 public final class FailedSaves {
-  private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
+  /** A folder that was not made has no name to remove, so it holds deletions back only this long. */
+private static final Duration AFTER_FOLDER = Duration.ofMinutes(1);
+
+/** The last folder that each user has failed to make in each top-level folder. */
+private final Cache<String, String> folders = Caffeine.newBuilder().maximumSize(10_000).expireAfterWrite(AFTER_FOLDER).executor(Runnable::run).build();
+
+private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
   private final Supplier<ReadScope> scopes;
 
   FailedSaves(Supplier<ReadScope> scopes) {
@@ -31,7 +39,12 @@ public final class FailedSaves {
     files.add(file);
   }
 
-  void remove(StagedFile file) {
+  /** Notes a failed {@code mkdir}. A save into that folder fails before it has a file. */
+public void addFolder(int user, String volume, String prefix) { folders.put(user + near(volume, prefix, true), "/" + volume + "/" + prefix); }
+
+void removeFolder(int user, String volume, String savedKey) { folders.invalidate(user + near(volume, savedKey, true)); }
+
+void remove(StagedFile file) {
     files.remove(file);
   }
 
@@ -59,6 +72,10 @@ public final class FailedSaves {
       throws ErrnoException {
     if (of(volume, key).stream().noneMatch(file -> file.user == user)) {
       String near = near(volume, key, isRemoval);
+String folder = isRemoval && renamed == null ? folders.getIfPresent(user + near) : null;
+if (folder != null) {
+throw new ErrnoException(Errno.EIO, "this change is held back, because %s could not be made. Save a file in %s, or wait %d s".formatted(folder, near, AFTER_FOLDER.toSeconds()));
+}
       awaitNone(
           file ->
               file.user == user

@@ -30,7 +30,10 @@ public final class Journal {
   /** The extended attribute of a directory that lists its entries, and takes commands. */
   public static final String ATTRIBUTE = "user.blockring.journal";
 
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  /** This attribute also lists the files that have had no commit yet. */
+public static final String UNSAVED = "user.blockring.unsaved";
+
+private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final int CONCURRENT = 8;
   private static final Duration BUSY_LOG_DELAY = Duration.ofSeconds(5);
   private static final Duration OPEN_LOG_DELAY = Duration.ofSeconds(30);
@@ -84,8 +87,18 @@ public final class Journal {
 
   /** Returns the entries at any depth below a folder, the oldest first. */
   public List<Entry> entries(String folder) {
-    return below(folder, "").stream()
-        .map(
+    return entries(below(folder, "").stream());
+}
+
+/** Returns the entries, and then the files that wait for a commit, with the state "changed". */
+public List<Entry> unsaved(String folder) {
+return entries(Stream.concat(below(folder, "").stream(), files.all().stream().filter(file -> file.state == State.CHANGED && file.folder().startsWith(folder))));
+}
+
+
+
+private static List<Entry> entries(Stream<StagedFile> listed) {
+return listed.map(
             file ->
                 new Entry(
                     file.name,
@@ -93,8 +106,7 @@ public final class Journal {
                     file.size,
                     file.toString(),
                     file.hasBytes ? file.path().toString() : "",
-                    file.failure))
-        .toList();
+                    file.state.isFailed() ? file.failure : "it is saved when it is closed and the bucket answers")).toList();
   }
 
   private List<StagedFile> below(String folder, String id) {
@@ -131,7 +143,8 @@ public final class Journal {
 
   private static boolean isDue(StagedFile log) {
     Duration delay = log.journaledSize >= 0 || !log.hasWriters() ? BUSY_LOG_DELAY : OPEN_LOG_DELAY;
-    return System.nanoTime() - log.changedNanos >= delay.toNanos();
+    // Only its first write tells whether a new file is a log.
+return (log.size > 0 || log.journaledSize >= 0) && System.nanoTime() - log.changedNanos >= delay.toNanos();
   }
 
   private void retryIfPending(StagedFile file) {
@@ -141,7 +154,7 @@ public final class Journal {
     try {
       // A file that a program is writing anew waits for that program's next commit.
       if (file.state == State.PENDING
-          && (file.isSynced || !file.hasWriters() || file.changes.isAppend())) {
+          && (file.isSynced || !file.hasWriters() || file.changes.isLog())) {
         commitAndSettle(file);
         log.info("{} is {} now", file, file.state);
       }
@@ -272,8 +285,9 @@ public final class Journal {
   }
 
   private static boolean isUnused(StagedFile file) {
-    return file.state == State.SAVED
-        && file.handles.isEmpty()
+    // A program may be killed between the two halves of its truncating open.
+boolean wasNeverOpened = file.state == State.CHANGED && file.size == 0 && !file.changes.isAppend();
+return (file.state == State.SAVED || wasNeverOpened) && file.handles.isEmpty()
         && file.openUploads.isEmpty()
         && file.runningParts.get() == 0
         && System.nanoTime() - file.usedNanos > StagedFiles.LINGER.toNanos();

@@ -1,5 +1,6 @@
 package io.blockring.mount.staging;
 
+import java.util.function.BooleanSupplier;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -40,6 +41,10 @@ public final class StagedFile {
 
   private static final int NAME_DIGITS = 12;
   private static final int MAX_WRITERS = 64;
+
+/** This handle stands for all that had opened the inode before this file took it over. */
+private static final long EARLIER_READERS = -1;
+
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final AtomicLong LAST_FAILED_AT = new AtomicLong();
 
@@ -87,7 +92,12 @@ public final class StagedFile {
   /** The parts that are on their way, also those of an upload that was given up. */
   final AtomicInteger runningParts = new AtomicInteger();
 
-  volatile String key;
+  /** The id and the number of the object's inode, if this file has taken it over; else 0. */
+volatile long sharedInode;
+
+private volatile long sharedNumber;
+
+volatile String key;
 
   /** The ETag of the base; empty when the key had no object. */
   volatile String baseEtag;
@@ -136,7 +146,10 @@ public final class StagedFile {
   /** When a request that begins an upload last ended, or else when this daemon met the file. */
   volatile long beganNanos = System.nanoTime();
 
-  volatile boolean isDropped;
+  /** The path and ETag by which look-ups find this saved file while it has readers; else empty. */
+volatile String readAs = "";
+
+volatile boolean isDropped;
   volatile @Nullable OpenObject base;
   volatile @Nullable Upload upload;
 
@@ -185,6 +198,8 @@ public final class StagedFile {
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
+this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
+this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
     if (hasBytes && state != State.SAVED && !Files.exists(path())) {
       hasBytes = false;
@@ -211,7 +226,7 @@ public final class StagedFile {
     Map.<String, Object>ofEntries(
             Map.entry("volume", volume),
             Map.entry("volumeId", volumeId),
-            Map.entry("key", key),
+            Map.entry("key", key), Map.entry("sharedInode", sharedInode), Map.entry("sharedNumber", sharedNumber),
             Map.entry("baseEtag", baseEtag),
             Map.entry("state", state),
             Map.entry("hasBytes", hasBytes),
@@ -325,12 +340,36 @@ public final class StagedFile {
   }
 
   /** Returns the id by which the kernel knows this file. */
+public long inode() { return sharedInode == 0 ? id() : sharedInode; }
+
+/** Gives this file the inode of its base. The kernel must not know the file yet. */
+public void showAs(long inode, Attributes attributes) {
+sharedInode = inode;
+sharedNumber = attributes.inode();
+showTime(attributes.modifiedEpochMillis());
+}
+
+public void showTime(long epochMillis) { modifiedMillis = epochMillis; }
+
+/** Notes whether the inode still has handles from the time before {@link #showAs}. */
+public synchronized void noteEarlierReaders(BooleanSupplier hasAny) {
+usedNanos = System.nanoTime();
+if (hasAny.getAsBoolean() ? handles.put(EARLIER_READERS, false) == null : handles.remove(EARLIER_READERS) != null) { saveIfPossible(); }
+}
+
+public boolean hasHandle(long handle) { return handles.containsKey(handle); }
+
+public boolean isNamed() { return isNamed; }
+
+public boolean isDeleted() { return isDeleted; }
+
+/** Returns an id that no inode of the table has. */
   public long id() {
     return ID_BIT | HexFormat.fromHexDigitsToLong(name);
   }
 
   public Attributes attributes() {
-    return new Attributes(id() & ~ID_BIT, false, size, modifiedMillis);
+    return new Attributes(sharedInode == 0 ? id() & ~ID_BIT : sharedNumber, false, size, modifiedMillis);
   }
 
   /** Returns a new id for a write. Its first digits name this file. */

@@ -1,5 +1,6 @@
 package io.blockring.mount.staging;
 
+import java.util.Objects;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.KeyOrder;
@@ -56,6 +57,8 @@ public final class StagedFiles {
   private final Bucket bucket;
   private final Duration timeout;
   private final Map<Long, StagedFile> byId = new ConcurrentHashMap<>();
+private final Map<Long, StagedFile> bySharedInode = new ConcurrentHashMap<>();
+private final Map<String, StagedFile> byReadAs = new ConcurrentHashMap<>();
   private final ConcurrentNavigableMap<String, StagedFile> byPath =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
 
@@ -87,7 +90,9 @@ public final class StagedFiles {
         endHandles(file);
       }
       byId.put(file.id(), file);
-      if (file.isNamed) {
+addInode(file);
+keepForReaders(file);
+if (file.isNamed) {
         byPath.put(file.toString(), file);
       }
     }
@@ -97,6 +102,7 @@ public final class StagedFiles {
   private static void endHandles(StagedFile file) {
     boolean wasOpen = file.hasWriters();
     file.handles.clear();
+file.sharedInode = 0;
     if (file.state == State.CHANGED || (file.state == State.PENDING && !file.isSynced)) {
       boolean isLog = file.changes.isLog();
       file.state = isLog ? State.PENDING : State.SET_ASIDE;
@@ -115,8 +121,29 @@ public final class StagedFiles {
 
   /** Returns null when no staged file has this id any more. */
   public @Nullable StagedFile get(long id) {
-    return byId.get(id);
-  }
+    return (StagedFile.isStaged(id) ? byId : bySharedInode).get(id); }
+
+/** Lets {@link #get} find a file by the inode that it has taken over. */
+public void addInode(StagedFile file) {
+if (file.sharedInode != 0) { bySharedInode.put(file.sharedInode, file); }
+}
+
+/** Returns the saved file that is equal to this object, if programs still have it open. The next writer must get that file, so that they see its changes. */
+public @Nullable StagedFile stillRead(String volume, String key, String etag, long size) {
+StagedFile file = byReadAs.isEmpty() ? null : byReadAs.get("/" + volume + "/" + key + etag);
+return file != null && isStillRead(file) && file.size == size && file.baseEtag.equals(etag) ? file : null;
+}
+
+private static boolean isStillRead(StagedFile file) {
+return file.state == State.SAVED && !file.isDeleted && !file.handles.isEmpty();
+}
+
+/** Lets {@link #stillRead} find a file by its present key and base. */
+public void keepForReaders(StagedFile file) {
+byReadAs.remove(file.readAs, file);
+file.readAs = isStillRead(file) ? file + file.baseEtag : "";
+if (!file.readAs.isEmpty()) { byReadAs.put(file.readAs, file); }
+}
 
   /** Returns the staged file that a look-up of this key finds; null when there is none. */
   public @Nullable StagedFile named(String volume, String key) {
@@ -156,8 +183,15 @@ public final class StagedFiles {
    *
    * @param base the key's object; null to create the file
    */
-  public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base)
-      throws ErrnoException {
+  public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base) throws ErrnoException {
+return stage(volume, key, base, _ -> {});
+}
+
+/** What happens to a new staged file before a look-up can find it. */
+public interface Preparation { void apply(StagedFile file) throws ErrnoException; }
+
+/** Gives a key a staged file that is prepared in this way, unless it has one. */
+public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base, Preparation preparation) throws ErrnoException {
     StagedFile file =
         base == null ? unnamed(volume, key, "", 0) : unnamed(volume, key, base.etag(), base.size());
     try {
@@ -170,7 +204,8 @@ public final class StagedFiles {
         file.modifiedMillis = base.lastModifiedEpochMillis();
       }
       file.isNamed = true;
-      file.save();
+preparation.apply(file);
+file.save();
       StagedFile first = byPath.putIfAbsent(file.toString(), file);
       if (first != null) {
         first.usedNanos = System.nanoTime();
@@ -193,7 +228,22 @@ public final class StagedFiles {
     return file;
   }
 
-  /** Returns a file that stands for an object, and that no look-up finds. */
+  /** Truncates a file. */
+public void empty(StagedFile file) throws ErrnoException { resize(file, 0, true); }
+
+/** Gives a file's name to an empty file. The caller holds the lock. */
+void replaceWithEmpty(StagedFile file) throws ErrnoException {
+VolumeInfo volume = cluster.volume(file.volume);
+if (volume == null) { throw new ErrnoException(Errno.ESTALE, "/" + file.volume + " is no volume any more"); }
+stage(volume, file.key, current(file), fresh -> {
+empty(fresh);
+unname(file);
+byReadAs.remove(file.readAs, file);
+file.saveIfPossible();
+});
+}
+
+/** Returns a file that stands for an object, and that no look-up finds. */
   public StagedFile unnamed(VolumeInfo volume, String key, String etag, long size)
       throws ErrnoException {
     if (byId.size() >= MAX_FILES) {
@@ -214,14 +264,12 @@ public final class StagedFiles {
     file.lock.acquireUninterruptibly();
     try {
       // A program can still reach a deleted file through /proc/self/fd.
-      boolean isReopened = file.isDeleted && !file.handles.isEmpty();
+      boolean isReopened = (file.isDeleted && !file.handles.isEmpty()) || (!mayWrite && !file.readAs.isEmpty());
       if (file.isDropped || (!file.isNamed && !isReopened && !regainsName(file, mayWrite))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
-      file.handles.put(handle, mayWrite);
-      if (mayWrite && file.state == State.SAVED) {
-        file.changes.reopened();
-      }
+      if (mayWrite && file.state == State.SAVED) { file.changes.reopened(file.hasWriters()); }
+file.handles.put(handle, mayWrite);
       if (mayWrite && !file.holdsBack) {
         file.user = user;
       }
@@ -253,7 +301,8 @@ public final class StagedFiles {
     file.usedNanos = System.nanoTime();
 
     if (file.isDeleted || (!file.hasWriters() && !file.needsName())) {
-      unname(file);
+if (file.isNamed) { keepForReaders(file); }
+unname(file);
     }
     boolean needsBytes = file.state != State.SAVED && file.state != State.LOST;
     if (file.handles.isEmpty() && !needsBytes && file.hasBytes) {
@@ -280,15 +329,28 @@ public final class StagedFiles {
       byPath.put(file.toString(), file);
     }
     byPath.remove(old, file);
+keepForReaders(file);
+try {
+if (!file.hasBytes && !file.handles.isEmpty()) { base(file); // Its readers keep this version, also if it is replaced before their next read.
+}
+} catch (ErrnoException e) { log.debug("the next read of {} looks its object up", file, e); }
   }
 
   void drop(StagedFile file) {
     unname(file);
     byId.remove(file.id());
+bySharedInode.remove(file.sharedInode, file);
+byReadAs.remove(file.readAs, file);
     file.drop();
   }
 
-  /** Returns the bytes of a range; null if that would block and the caller cannot wait. */
+  /** Reads again after a failure, when a rename or a commit that has removed the base has ended. */
+public ByteBuffer readAgain(StagedFile file, long offset, int size) throws ErrnoException {
+file.lock.acquireUninterruptibly();
+try { return Objects.requireNonNull(read(file, offset, size, true)); } finally { file.lock.release(); }
+}
+
+/** Returns the bytes of a range; null if that would block and the caller cannot wait. */
   public @Nullable ByteBuffer read(StagedFile file, long offset, int size, boolean mayBlock)
       throws ErrnoException {
     boolean hasBytes = file.hasBytes;
@@ -392,8 +454,7 @@ public final class StagedFiles {
     requireSize(size);
     file.lock.acquireUninterruptibly();
     try {
-      if (file.handles.isEmpty()
-          && (file.isDropped || (!file.isNamed && !regainsName(file, true)))) {
+      if ((file.handles.isEmpty() || !file.isDeleted) && (file.isDropped || (!file.isNamed && !regainsName(file, true)))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
       if (size == 0 && mayShrink && file.writeErrno != 0 && !file.isDeleted) {

@@ -49,7 +49,10 @@ public final class InodeTable {
   private static final int UNBOUND = 0;
   private static final int BOUND_TO_ETAG = -1;
 
-  private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0, 0);
+  /** The bits of LOOKUPS from this one on count the open handles in a writable mount. */
+private static final long HANDLE = 1L << 43;
+
+private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0, 0);
 
   private final Inode.Directory root;
 
@@ -177,8 +180,8 @@ public final class InodeTable {
     if (record == null) {
       return false;
     }
-    record.putLong(LOOKUPS, record.getLong(LOOKUPS) - lookups);
-    if (record.getLong(LOOKUPS) > 0) {
+    if (record.getLong(LOOKUPS) % HANDLE > lookups) {
+record.putLong(LOOKUPS, record.getLong(LOOKUPS) - lookups);
       return false;
     }
     unlink((int) id);
@@ -280,7 +283,44 @@ public final class InodeTable {
         : text(record, TEXT);
   }
 
-  /** Whether the kernel knows a directory with this prefix. */
+  /** Gives the next directory with this prefix a new inode: the kernel's is dead after a removal. */
+public synchronized void retireDirectory(String volume, String prefix) {
+int address = find(newRecord(volume, prefix, OF_DIRECTORY));
+if (address != 0) { records.get(address).put(IS_RETIRED, (byte) 1); }
+}
+
+/** Counts one more look-up of an inode, if this table has it. */
+public void addLookup(long id) { count(id, 1); }
+
+/** Counts handles that were opened, or with a negative number released. */
+public void addHandles(long id, int more) { count(id, more * HANDLE); }
+
+private synchronized void count(long id, long more) {
+ByteBuffer record = record(id);
+// Version 0.3 has not counted the handles that it has opened.
+if (record != null && record.getLong(LOOKUPS) + more > 0) { record.putLong(LOOKUPS, record.getLong(LOOKUPS) + more); }
+}
+
+public synchronized boolean isOpen(long id) {
+ByteBuffer record = record(id);
+return record != null && record.getLong(LOOKUPS) >= HANDLE;
+}
+
+/** Returns the inode of a version; null unless it has handles. */
+public synchronized Inode.@Nullable File findOpen(String volume, String key, Stamp stamp) {
+int address = find(newRecord(volume, key, stamp));
+long id = address == 0 ? 0 : (long) records.get(address).getInt(SERIAL) << 32 | address;
+return isOpen(id) && get(id) instanceof Inode.File file ? file : null;
+}
+
+/** Returns "/volume/key/" for files and directories alike; empty for an unknown id. */
+public String pathOf(long id) {
+Inode inode = get(id);
+if (inode instanceof Inode.File file) { return "/" + file.volume() + "/" + file.key() + "/"; }
+return inode instanceof Inode.Directory directory ? "/" + folder(directory) : "";
+}
+
+/** Whether the kernel knows a directory with this prefix. */
   public synchronized boolean hasDirectory(String volume, String prefix) {
     return find(newRecord(volume, prefix, OF_DIRECTORY)) != 0;
   }
@@ -426,7 +466,7 @@ public final class InodeTable {
 
   @GuardedBy("this")
   private @Nullable ByteBuffer record(long id) {
-    ByteBuffer record = id >>> 32 != 0 && records.isUsed((int) id) ? records.get((int) id) : null;
+    ByteBuffer record = id >> 32 > 0 && records.isUsed((int) id) ? records.get((int) id) : null;
     return record != null && record.getInt(SERIAL) == id >>> 32 ? record : null;
   }
 

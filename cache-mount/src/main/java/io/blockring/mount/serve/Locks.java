@@ -1,0 +1,186 @@
+package io.blockring.mount.serve;
+
+import java.util.stream.Collectors;
+import java.nio.file.Files;
+import java.util.LinkedHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.Executor;
+import java.nio.file.StandardCopyOption;
+import java.net.URLEncoder;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FuseRequest;
+import org.slf4j.LoggerFactory;
+import java.util.concurrent.TimeUnit;
+import io.blockring.mount.kernel.Replies;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.util.List;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.FileLock;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
+
+/**
+ * The locks of {@code flock} and {@code fcntl} in a writable mount. They meet by name, while those of the kernel would meet only within one version of a file. The next daemon finds them again. No method waits for a lock. Safe for many threads.
+ */
+final class Locks {
+  private static final int MAX_LOCKS = 10_000;
+
+  /** The kernel reports a handle's end after its close has returned, so a refusal waits for that. */
+  private static final Executor AFTER_LATE_RELEASE = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
+
+  /** A lock and its file. The path ends with a slash, and is empty when the file has lost its name. */
+  private record Claim(long inode, String path, FileLock lock) {
+    boolean isOn(long otherInode, String otherPath) {
+      return inode == otherInode || (!path.isEmpty() && path.equals(otherPath));
+    }
+
+    Claim renamed(String from, String to) {
+      return path.startsWith(from) ? new Claim(inode, to.isEmpty() ? "" : to + path.substring(from.length()), lock) : this;
+    }
+
+    String line() {
+      return Stream.of(inode, URLEncoder.encode(path, StandardCharsets.UTF_8), lock.handle(), lock.owner(), lock.first(), lock.last(), lock.type(), lock.process(), lock.isFlock())
+          .map(Object::toString).collect(Collectors.joining(" "));
+    }
+
+    static Claim parse(String line) {
+      String[] words = line.split(" ", -1);
+      return new Claim(Long.parseLong(words[0]), URLDecoder.decode(words[1], StandardCharsets.UTF_8),
+          new FileLock(Long.parseLong(words[2]), Long.parseLong(words[3]), Long.parseLong(words[4]), Long.parseLong(words[5]), FileLock.Type.valueOf(words[6]), Integer.parseInt(words[7]), Boolean.parseBoolean(words[8])));
+    }
+  }
+
+  private final @Nullable Path saved;
+  private final List<Claim> held = new ArrayList<>();
+
+  /** The kernel bounds these: each thread of a program has at most one. */
+  private final Map<PendingRequest, Claim> waiting = new LinkedHashMap<>();
+
+  /**
+   * Takes over the locks of the previous daemon.
+   *
+   * @param saved null when no other daemon will take over
+   */
+  Locks(@Nullable Path saved) {
+    this.saved = saved;
+    try {
+      if (saved != null && Files.exists(saved)) {
+        Files.readAllLines(saved).forEach(line -> held.add(Claim.parse(line)));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(saved + " cannot be read", e);
+    }
+  }
+
+  /** Answers now, or when the lock is free. */
+  synchronized void handle(FuseRequest.Locking asked, String path, PendingRequest pending) throws ErrnoException, IOException {
+    FileLock lock = asked.lock();
+    Claim wanted = new Claim(asked.header().inode(), path, lock);
+    if (asked.isTest()) {
+      pending.answer(Replies.lock(obstacle(wanted)));
+      return;
+    }
+    if (held.size() >= MAX_LOCKS && lock.type() != FileLock.Type.NONE) {
+      throw new ErrnoException(Errno.ENOLCK, path + ": the mount has " + MAX_LOCKS + " locks, which is its limit");
+    }
+    FileLock obstacle = obstacle(wanted);
+    if (obstacle != null && lock.isFlock()) {
+      cut(wanted); // Two holders of a shared lock may both ask for the exclusive one.
+    }
+    if (obstacle != null && !asked.mayWait()) {
+      // A writer's lock of fcntl ends before its close returns.
+      if (!lock.isFlock() && obstacle.type() == FileLock.Type.EXCLUSIVE) {
+        throw new ErrnoException(Errno.EAGAIN, path + " is locked");
+      }
+      AFTER_LATE_RELEASE.execute(() -> refuse(asked.header().unique(), Errno.EAGAIN));
+    }
+    waiting.put(pending, wanted);
+    grant();
+  }
+
+  /** Ends the wait of a request. Returns false when it does not wait here. */
+  synchronized boolean refuse(long unique, int errno) {
+    for (PendingRequest pending : List.copyOf(waiting.keySet())) {
+      if (pending.request().header().unique() == unique) {
+        waiting.remove(pending);
+        try {
+          pending.refuse(errno);
+        } catch (IOException e) {
+          LoggerFactory.getLogger(Locks.class).error("no answer could be given to {}", pending.request(), e);
+        }
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Ends the locks that a process has on a file, because it closes a descriptor of that file. */
+  synchronized void close(FuseRequest.Flush asked, String path) throws IOException {
+    if (held.removeIf(one -> one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) { grant(); }
+  }
+
+  synchronized void release(long handle) throws IOException {
+    if (held.removeIf(one -> one.lock.handle() == handle)) { grant(); }
+  }
+
+  /**
+   * Moves the locks at a path and below it.
+   *
+   * @param to empty when the file has lost its name, so that the next file of that name is free
+   */
+  synchronized void rename(String from, String to) throws IOException {
+    if (held.stream().anyMatch(one -> one.path.startsWith(from))) {
+      held.replaceAll(one -> one.renamed(from, to));
+      waiting.replaceAll((_, one) -> one.renamed(from, to));
+      grant();
+    }
+  }
+
+  private @Nullable FileLock obstacle(Claim wanted) {
+    return held.stream().filter(one -> one.isOn(wanted.inode, wanted.path) && one.lock.excludes(wanted.lock)).map(Claim::lock).findFirst().orElse(null);
+  }
+
+  /** Takes a range out of its owner's locks. */
+  private void cut(Claim range) {
+    for (Claim one : List.copyOf(held)) {
+      if (one.isOn(range.inode, range.path) && one.lock.owner() == range.lock.owner() && one.lock.overlaps(range.lock)) {
+        held.remove(one);
+        one.lock.without(range.lock).forEach(rest -> held.add(new Claim(one.inode, one.path, rest)));
+      }
+    }
+  }
+
+  /** Grants what is free. Each grant may free a range for a request that came before it. */
+  private void grant() throws IOException {
+    List<PendingRequest> granted = new ArrayList<>();
+    do {
+      waiting.forEach((pending, wanted) -> {
+        if (obstacle(wanted) == null) {
+          cut(wanted);
+          if (wanted.lock.type() != FileLock.Type.NONE) { held.add(wanted); }
+          granted.add(pending);
+        }
+      });
+    } while (waiting.keySet().removeAll(granted));
+    save();
+    for (PendingRequest pending : granted) { pending.answer(); }
+  }
+
+  private void save() {
+    try {
+      if (saved != null) {
+        Path next = Files.write(Path.of(saved + ".next"), held.stream().map(Claim::line).toList());
+        Files.move(next, saved, StandardCopyOption.ATOMIC_MOVE);
+      }
+    } catch (IOException e) {
+      LoggerFactory.getLogger(Locks.class).warn("the locks will not outlive this daemon: {}", e.toString());
+    }
+  }
+}
