@@ -266,7 +266,7 @@ check("readers_and_locks_outlive_the_daemon", "killed");
 @Test
 void a_refused_folder_holds_deletions_back_until_the_next_save() throws Exception {
 Path good = Files.writeString(here.path("last-good"), "good");
-stage.bucket().proxy().breakWith(request -> request.method().equals("PUT") ? new OriginFault.Refuse(403) : OriginFault.NONE);
+stage.bucket().proxy().breakWith(request -> request.method().equals("PUT") ? new OriginFault.Refuse(403, "AccessDenied") : OriginFault.NONE);
 try {
 assertThatThrownBy(() -> Files.createDirectory(here.path("next-step"))).isInstanceOf(IOException.class);
 } finally { stage.bucket().proxy().heal(); }

@@ -113,9 +113,10 @@ String key = inode.key();
 if (!isAppend(asked)) { commits.admit(asked.header().userId(), volume.name(), key, false, null); }
 writing.bucket().check(volume, key);
 OpenObject current = files.current(volume, key);
-if (current == null) { throw new ErrnoException(Errno.ESTALE, key + " was deleted"); }
-if (asked instanceof FuseRequest.Open open && open.isTruncating() && current.size() > 0) {
+
+if (asked instanceof FuseRequest.Open open && open.isTruncating() && (current == null || current.size() > 0)) {
 commits.leaveToReaders(files.stage(volume, key, current, files::empty));
+} else if (current == null) { throw new ErrnoException(Errno.ESTALE, key + " was deleted");
 } else if (asked instanceof FuseRequest.Open open && open.hidesTruncation() && !open.isAppend()) {
 files.stage(volume, key, current);
 } else if (shared.stage(inode, current).inode() == inode.id()) {
