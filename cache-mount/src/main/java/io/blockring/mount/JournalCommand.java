@@ -72,8 +72,13 @@ final class JournalCommand implements Callable<Integer> {
       }
       try {
         // The list may be cut or old, and no file is discarded without being named.
-for (String one : isDiscard && id.isEmpty() ? entries.stream().map(Journal.Entry::id).toList() : List.of(id)) {
-attributes.write(ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + one)); }
+        for (String one :
+            isDiscard && id.isEmpty()
+                ? entries.stream().map(Journal.Entry::id).toList()
+                : List.of(id)) {
+          attributes.write(
+              ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + one));
+        }
       } catch (FileSystemException e) {
         String reason = String.valueOf(e.getReason());
         System.err.println(
@@ -104,21 +109,22 @@ attributes.write(ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : 
     }
   }
 
-
-
-/** Returns the table of a mount's unsaved files; empty if it has none, or is not writable. */
+  /** Returns the table of a mount's unsaved files; empty if it has none, or is not writable. */
   static String unsaved(Path mount) {
     JournalCommand command = new JournalCommand();
     try {
       List<Journal.Entry> entries =
-          command.entries(Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class), Journal.UNSAVED.substring("user.".length()));
+          command.entries(
+              Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class),
+              Journal.UNSAVED.substring("user.".length()));
       return entries.isEmpty() ? "" : command.table(entries);
     } catch (MountFailure e) {
       return "";
     }
   }
 
-  private List<Journal.Entry> entries(UserDefinedFileAttributeView attributes, String name) throws MountFailure {
+  private List<Journal.Entry> entries(UserDefinedFileAttributeView attributes, String name)
+      throws MountFailure {
     ByteBuffer lines = ByteBuffer.allocate(MAX_BYTES);
     try {
       attributes.read(name, lines);

@@ -58,7 +58,9 @@ record MountWrites(String place, MountedDirectory mount, Round round) {
     } catch (IOException e) {
       detail = e.toString();
       // The last of two writers wins, so only a deletion can lose against another version.
-boolean isOvertaken = e instanceof NoSuchFileException || (!wanted.isPresent() && detail.contains("Stale file handle"));
+      boolean isOvertaken =
+          e instanceof NoSuchFileException
+              || (!wanted.isPresent() && detail.contains("Stale file handle"));
       outcome = isOvertaken ? Outcome.OVERTAKEN : Outcome.UNKNOWN;
       discardJournal();
     }

@@ -126,9 +126,9 @@ class MountWritesIT {
         "a_memory_map_is_saved",
         "a_redirection_keeps_the_old_object_until_its_command_ends",
         "a_reader_keeps_its_version",
-"a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced",
-"locks_meet_by_name",
-"open_files_follow_the_rename_of_their_folder",
+        "a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced",
+        "locks_meet_by_name",
+        "open_files_follow_the_rename_of_their_folder",
         "a_rename_saves_an_open_file",
         "files_and_folders_are_renamed",
         "names_are_removed",
@@ -256,26 +256,38 @@ class MountWritesIT {
     assertLarge(there.path("written-by-a-job"));
   }
 
-  @Test @Tag("long")
-void readers_and_locks_outlive_the_daemon() throws Exception {
-assumeTrue(here.outlivesDaemon(), "a restart of the daemon needs Linux 6.9");
-Files.writeString(Files.createDirectory(here.path("killed")).resolve("daemon"), "" + here.daemon().pid());
-check("readers_and_locks_outlive_the_daemon", "killed");
-}
+  @Test
+  @Tag("long")
+  void readers_and_locks_outlive_the_daemon() throws Exception {
+    assumeTrue(here.outlivesDaemon(), "a restart of the daemon needs Linux 6.9");
+    Files.writeString(
+        Files.createDirectory(here.path("killed")).resolve("daemon"), "" + here.daemon().pid());
+    check("readers_and_locks_outlive_the_daemon", "killed");
+  }
 
-@Test
-void a_refused_folder_holds_deletions_back_until_the_next_save() throws Exception {
-Path good = Files.writeString(here.path("last-good"), "good");
-stage.bucket().proxy().breakWith(request -> request.method().equals("PUT") ? new OriginFault.Refuse(403, "AccessDenied") : OriginFault.NONE);
-try {
-assertThatThrownBy(() -> Files.createDirectory(here.path("next-step"))).isInstanceOf(IOException.class);
-} finally { stage.bucket().proxy().heal(); }
-assertThatThrownBy(() -> Files.delete(good)).hasMessageContaining("Input/output error");
-Files.writeString(here.path("next-good"), "good");
-Files.delete(good);
-}
+  @Test
+  void a_refused_folder_holds_deletions_back_until_the_next_save() throws Exception {
+    Path good = Files.writeString(here.path("last-good"), "good");
+    stage
+        .bucket()
+        .proxy()
+        .breakWith(
+            request ->
+                request.method().equals("PUT")
+                    ? new OriginFault.Refuse(403, "AccessDenied")
+                    : OriginFault.NONE);
+    try {
+      assertThatThrownBy(() -> Files.createDirectory(here.path("next-step")))
+          .isInstanceOf(IOException.class);
+    } finally {
+      stage.bucket().proxy().heal();
+    }
+    assertThatThrownBy(() -> Files.delete(good)).hasMessageContaining("Input/output error");
+    Files.writeString(here.path("next-good"), "good");
+    Files.delete(good);
+  }
 
-private static OriginFault count(OriginRequest request, AtomicInteger parts) {
+  private static OriginFault count(OriginRequest request, AtomicInteger parts) {
     parts.addAndGet(request.target().contains("partNumber=") ? 1 : 0);
     return OriginFault.NONE;
   }

@@ -84,8 +84,8 @@ final class Save {
   private final List<String> closed = new ArrayList<>();
   private Map.@Nullable Entry<String, Content> failedClose;
   private int names;
-private volatile boolean hasEnded;
-private volatile boolean hasFailed;
+  private volatile boolean hasEnded;
+  private volatile boolean hasFailed;
 
   Save(Scene scene, String folder, RandomGenerator choices) {
     this.scene = scene;
@@ -95,18 +95,24 @@ private volatile boolean hasFailed;
 
   /** Returns whether every call succeeded. */
   boolean run() {
-hasFailed = !takeSteps();
-hasEnded = true;
-return !hasFailed;
-}
+    hasFailed = !takeSteps();
+    hasEnded = true;
+    return !hasFailed;
+  }
 
-boolean hasEnded() { return hasEnded; }
+  boolean hasEnded() {
+    return hasEnded;
+  }
 
-boolean hasFailed() { return hasFailed; }
+  boolean hasFailed() {
+    return hasFailed;
+  }
 
-String story() { return String.join("\n  ", story); }
+  String story() {
+    return String.join("\n  ", story);
+  }
 
-private boolean takeSteps() {
+  private boolean takeSteps() {
     try {
       Files.createDirectories(path(""));
       try {
@@ -196,8 +202,9 @@ private boolean takeSteps() {
       }
       copy(content, file);
       ask(name, content);
-      if (from > 0) { file.force(true); // The close of a busy log does not wait for the bucket.
-}
+      if (from > 0) {
+        file.force(true); // The close of a busy log does not wait for the bucket.
+      }
       isWritten = true;
     } catch (IOException e) {
       if (isWritten && !name.equals(MARKER) && from == 0) {

@@ -50,9 +50,12 @@ import org.junit.jupiter.api.io.TempDir;
  * Whatever is killed, cut, failing or full, every acknowledged file is whole in the bucket, no
  * marker precedes a file whose close has failed, and no upload stays open.
  *
- * <p>{@code chaos-tests/run SaveFaultsIT --count 200} plays so many faults, two at a time. It also makes so many saves while one node after the other is killed, frozen or restarted, and none may fail.
+ * <p>{@code chaos-tests/run SaveFaultsIT --count 200} plays so many faults, two at a time. It also
+ * makes so many saves while one node after the other is killed, frozen or restarted, and none may
+ * fail.
  */
 @Tag("long")
+@SuppressWarnings("NullAway.Init") // Each test mounts with options of its own.
 class SaveFaultsIT {
   private static final int FAULTS = Integer.getInteger("blockring.chaos.count", 40);
   private static final int FAULTS_AT_ONCE = 2;
@@ -99,12 +102,12 @@ class SaveFaultsIT {
   private LoggedBucket bucket;
   private LocalCluster cluster;
   private Path home;
-private SmallDisk disk;
+  private SmallDisk disk;
   private MountedDirectory mount;
 
   @BeforeEach
   void start(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
-home = directory;
+    home = directory;
     MountedDirectory.assumePermitted();
     System.out.println("SaveFaultsIT: the logs are in " + home);
     bucket = new LoggedBucket(seed);
@@ -122,10 +125,10 @@ home = directory;
     firewall.forwardTo(cluster.nodes());
     cluster.awaitReady(Workload.TIMEOUT);
     ClusterStatus.awaitOneRing(cluster, Workload.TIMEOUT);
-    }
+  }
 
-private void mount(String diskSize, String timeout) throws Exception {
-disk = SmallDisk.at(home.resolve("disk"), diskSize);
+  private void mount(String diskSize, String timeout) throws Exception {
+    disk = SmallDisk.at(home.resolve("disk"), diskSize);
     parts.push(disk);
     mount =
         MountedDirectory.mount(
@@ -133,7 +136,8 @@ disk = SmallDisk.at(home.resolve("disk"), diskSize);
             Files.createDirectory(home.resolve("mount")),
             cluster.node(1),
             "--writable",
-            "--staging-dir=" + disk.path().resolve("staging"), timeout);
+            "--staging-dir=" + disk.path().resolve("staging"),
+            timeout);
     parts.push(mount);
     assumeTrue(mount.outlivesDaemon(), "a restart of the daemon needs Linux 6.9");
   }
@@ -145,38 +149,49 @@ disk = SmallDisk.at(home.resolve("disk"), diskSize);
   }
 
   @Test
-void no_save_fails_while_one_of_three_nodes_is_killed_frozen_or_restarted() throws Exception {
-mount("512m", "--timeout=30s");
-Random choices = new Random(seed.value());
-List<Future<?>> writers = startWriters(threads());
-for (int round = 0; round < 3 || saves.size() < FAULTS; round++) {
-LocalNode node = BucketScript.any(cluster.nodes(), choices);
-switch (round % 3) {
-case 0 -> node.kill();
-case 1 -> node.pause();
-default -> node.terminate(Workload.TIMEOUT);
-}
-count("node faults");
-awaitSaves();
-if (node.isRunning()) { node.resume(); } else { node.start(); }
-cluster.awaitReady(Workload.TIMEOUT);
-ClusterStatus.awaitOneRing(cluster, Workload.TIMEOUT);
-}
-stopWriters(writers);
-checkSaves();
-assertThat(saves.stream().filter(Save::hasFailed).map(Save::story)).isEmpty();
-assertThat(mount.journal("")).isEmpty();
-}
+  void no_save_fails_while_one_of_three_nodes_is_killed_frozen_or_restarted() throws Exception {
+    mount("512m", "--timeout=30s");
+    Random choices = new Random(seed.value());
+    List<Future<?>> writers = startWriters(threads());
+    for (int round = 0; round < 3 || saves.size() < FAULTS; round++) {
+      LocalNode node = BucketScript.any(cluster.nodes(), choices);
+      switch (round % 3) {
+        case 0 -> node.kill();
+        case 1 -> node.pause();
+        default -> node.terminate(Workload.TIMEOUT);
+      }
+      count("node faults");
+      awaitSaves();
+      if (node.isRunning()) {
+        node.resume();
+      } else {
+        node.start();
+      }
+      cluster.awaitReady(Workload.TIMEOUT);
+      ClusterStatus.awaitOneRing(cluster, Workload.TIMEOUT);
+    }
+    stopWriters(writers);
+    checkSaves();
+    assertThat(saves.stream().filter(Save::hasFailed).map(Save::story)).isEmpty();
+    assertThat(mount.journal("")).isEmpty();
+  }
 
-/** Waits for the saves that run now, so that none is rescued by the end of a fault. */
-private void awaitSaves() throws InterruptedException {
-Await.until("a save runs", Workload.TIMEOUT, () -> saves.stream().allMatch(Save::hasEnded) ? "none does" : null);
-List<Save> begun = List.copyOf(saves);
-Await.until("the running saves end", Workload.TIMEOUT, () -> begun.stream().allMatch(Save::hasEnded) ? null : "" + counts);
-}
+  /** Waits for the saves that run now, so that none is rescued by the end of a fault. */
+  private void awaitSaves() throws InterruptedException {
+    Await.until(
+        "a save runs",
+        Workload.TIMEOUT,
+        () -> saves.stream().allMatch(Save::hasEnded) ? "none does" : null);
+    List<Save> begun = List.copyOf(saves);
+    Await.until(
+        "the running saves end",
+        Workload.TIMEOUT,
+        () -> begun.stream().allMatch(Save::hasEnded) ? null : "" + counts);
+  }
 
-@Test void every_acknowledged_file_is_whole_in_the_bucket() throws Exception {
-mount("96m", TIMEOUT);
+  @Test
+  void every_acknowledged_file_is_whole_in_the_bucket() throws Exception {
+    mount("96m", TIMEOUT);
     Random choices = new Random(seed.value());
     // The start of a process costs much CPU, so the other faults come more often.
     List<Kind> mix = new ArrayList<>(List.of(Kind.values()));
@@ -195,13 +210,13 @@ mount("96m", TIMEOUT);
     }
     Collections.shuffle(deck, choices);
     ExecutorService threads = threads();
-List<Future<?>> writers = startWriters(threads);
-Callable<Void> faults = () -> playFaults(choices);
+    List<Future<?>> writers = startWriters(threads);
+    Callable<Void> faults = () -> playFaults(choices);
     for (Future<?> played : threads.invokeAll(Collections.nCopies(FAULTS_AT_ONCE, faults))) {
       played.get();
     }
     stopWriters(writers);
-Assertions.assertAll(
+    Assertions.assertAll(
         () ->
             awaitNone(
                 "pending commits",
@@ -218,28 +233,29 @@ Assertions.assertAll(
   }
 
   private ExecutorService threads() {
-// These are platform threads, because a call into a mount blocks its carrier.
+    // These are platform threads, because a call into a mount blocks its carrier.
     ExecutorService threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
     parts.push(threads::shutdownNow);
-    return threads;}
+    return threads;
+  }
 
-private List<Future<?>> startWriters(ExecutorService threads) {
-List<Future<?>> writers = new ArrayList<>();
+  private List<Future<?>> startWriters(ExecutorService threads) {
+    List<Future<?>> writers = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {
       int writer = i;
       writers.add(threads.submit(() -> saveAgainAndAgain(writer)));
     }
-    return writers;}
+    return writers;
+  }
 
-private void stopWriters(List<Future<?>> writers) throws Exception {
-isOver = true;
+  private void stopWriters(List<Future<?>> writers) throws Exception {
+    isOver = true;
     for (Future<?> writer : writers) {
       writer.get(Workload.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
+  }
 
-    }
-
-private void checkSaves() throws IOException {
+  private void checkSaves() throws IOException {
     System.out.printf("SaveFaultsIT: %d saves, %s%n", saves.size(), counts);
     List<Journal.Entry> left = mount.journal("");
     for (Save save : saves) {
@@ -273,13 +289,14 @@ private void checkSaves() throws IOException {
     RandomGenerator choices = seed.choices(writer);
     Save.Scene scene = new Save.Scene(mount, bucket, this::count, counts::containsKey, this::note);
     // The kernel locks a folder during a mkdir, so each writer has its own. A lost file holds the
-// deletions in its top-level folder back, so the writer moves on after a failure.
-int run = 0;
-for (int i = 0; !isOver; i++) { Save save = new Save(scene, "writer-" + writer + "-" + run + "/" + i + "/", choices);
+    // deletions in its top-level folder back, so the writer moves on after a failure.
+    int run = 0;
+    for (int i = 0; !isOver; i++) {
+      Save save = new Save(scene, "writer-" + writer + "-" + run + "/" + i + "/", choices);
       saves.add(save);
       count(save.run() ? "whole saves" : "broken saves");
       run += save.hasFailed() ? 1 : 0;
-save.compact();
+      save.compact();
       Thread.sleep(choices.nextInt(MAX_REST_MILLIS));
     }
     return null;

@@ -163,16 +163,16 @@ public final class FuseDevice implements KernelChannel, Passthrough {
         Libc.read(fd, request);
         FuseRequest next = RequestReader.read(request);
         FuseRequest.Header header = next.header();
-if (next instanceof FuseRequest.Open open && (agreed & Protocol.ATOMIC_O_TRUNC) == 0) {
-next = new FuseRequest.Open(header, open.flags(), true);
-}
+        if (next instanceof FuseRequest.Open open && (agreed & Protocol.ATOMIC_O_TRUNC) == 0) {
+          next = new FuseRequest.Open(header, open.flags(), true);
+        }
         if (!header.isResent()
             || next instanceof FuseRequest.Interrupt
             // No program hears of the refusal of these two, so a staged file would lose bytes.
             || next instanceof FuseRequest.Write
             || next instanceof FuseRequest.Release
-// A wait for a lock may outlast many daemons.
-|| next instanceof FuseRequest.Locking
+            // A wait for a lock may outlast many daemons.
+            || next instanceof FuseRequest.Locking
             || resends.mayRetry(header.id())) {
           return next;
         }

@@ -60,14 +60,19 @@ public sealed interface FuseRequest {
   record GetXattr(Header header, @Nullable String name, int size) implements FuseRequest {}
 
   /**
- * Opens a file.
- *
- * @param hidesTruncation whether the flags lack any {@code O_TRUNC}, as in a mount that version 0.3 has begun
- */
-record Open(Header header, int flags, boolean hidesTruncation) implements FuseRequest {
-public Open(Header header, int flags) { this(header, flags, false); }
+   * Opens a file.
+   *
+   * @param hidesTruncation whether the flags lack any {@code O_TRUNC}, as in a mount that version
+   *     0.3 has begun
+   */
+  record Open(Header header, int flags, boolean hidesTruncation) implements FuseRequest {
+    public Open(Header header, int flags) {
+      this(header, flags, false);
+    }
 
-public boolean isTruncating() { return (flags & Libc.O_TRUNC) != 0; }
+    public boolean isTruncating() {
+      return (flags & Libc.O_TRUNC) != 0;
+    }
 
     public boolean isAppend() {
       return (flags & Libc.O_APPEND) != 0;
@@ -83,9 +88,10 @@ public boolean isTruncating() { return (flags & Libc.O_TRUNC) != 0; }
   record Release(Header header, long handle) implements FuseRequest {}
 
   /** Tests, takes or ends a lock of {@code flock} or {@code fcntl}. */
-record Locking(Header header, FileLock lock, boolean isTest, boolean mayWait) implements FuseRequest {}
+  record Locking(Header header, FileLock lock, boolean isTest, boolean mayWait)
+      implements FuseRequest {}
 
-record OpenDirectory(Header header) implements FuseRequest {}
+  record OpenDirectory(Header header) implements FuseRequest {}
 
   /**
    * Asks for the names in a directory.

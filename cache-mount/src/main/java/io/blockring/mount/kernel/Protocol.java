@@ -38,8 +38,13 @@ final class Protocol {
           | INIT_EXT
           | PASSTHROUGH;
 
-  /** The further features of a writable mount. It grants locks, because one name can have several inodes. Without HANDLE_KILLPRIV_V2, the kernel would ask for an extended attribute before each write. We leave out WRITEBACK_CACHE, so that a write gets its own error. */
-  static final long WANTED_FOR_WRITES = BIG_WRITES | HANDLE_KILLPRIV_V2 | ATOMIC_O_TRUNC | POSIX_LOCKS | FLOCK_LOCKS;
+  /**
+   * The further features of a writable mount. It grants locks, because one name can have several
+   * inodes. Without HANDLE_KILLPRIV_V2, the kernel would ask for an extended attribute before each
+   * write. We leave out WRITEBACK_CACHE, so that a write gets its own error.
+   */
+  static final long WANTED_FOR_WRITES =
+      BIG_WRITES | HANDLE_KILLPRIV_V2 | ATOMIC_O_TRUNC | POSIX_LOCKS | FLOCK_LOCKS;
 
   /** The bytes of the largest write: 256 pages. */
   static final int MAX_WRITE_BYTES = 1 << 20;

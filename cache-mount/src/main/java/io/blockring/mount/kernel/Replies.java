@@ -1,10 +1,10 @@
 package io.blockring.mount.kernel;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** Encodes the bodies of replies to the kernel. {@link FuseDevice} adds the header. */
 public record Replies(Ownership owner) {
@@ -86,15 +86,16 @@ public record Replies(Ownership owner) {
   }
 
   /** Encodes the reply to GETLK, with the lock that is in the way, if any. */
-public static ByteBuffer lock(@Nullable FileLock lock) {
-ByteBuffer out = buffer(24);
-if (lock == null) { return out.putInt(16, 2); // F_UNLCK
-}
-out.putLong(lock.first()).putLong(lock.last());
-return out.putInt(lock.type() == FileLock.Type.SHARED ? 0 : 1).putInt(lock.process()).flip();
-}
+  public static ByteBuffer lock(@Nullable FileLock lock) {
+    ByteBuffer out = buffer(24);
+    if (lock == null) {
+      return out.putInt(16, 2); // F_UNLCK
+    }
+    out.putLong(lock.first()).putLong(lock.last());
+    return out.putInt(lock.type() == FileLock.Type.SHARED ? 0 : 1).putInt(lock.process()).flip();
+  }
 
-/** Encodes the reply to WRITE. */
+  /** Encodes the reply to WRITE. */
   public static ByteBuffer written(int bytes) {
     return buffer(8).putInt(0, bytes);
   }

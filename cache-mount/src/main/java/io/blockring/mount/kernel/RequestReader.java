@@ -48,16 +48,16 @@ final class RequestReader {
   static final int SETXATTR = 21;
   static final int FLUSH = 25;
   static final int GETLK = 31;
-static final int SETLK = 32;
-static final int SETLKW = 33;
-static final int CREATE = 35;
+  static final int SETLK = 32;
+  static final int SETLKW = 33;
+  static final int CREATE = 35;
   static final int FALLOCATE = 43;
   static final int RENAME2 = 45;
 
   private static final int FATTR_SIZE = 1 << 3;
   private static final int FALLOC_KEEP_SIZE = 1;
   private static final int RENAME_NOREPLACE = 1;
-private static final int LK_FLOCK = 1;
+  private static final int LK_FLOCK = 1;
 
   private RequestReader() {}
 
@@ -137,7 +137,9 @@ private static final int LK_FLOCK = 1;
             default -> new FuseRequest.Unsupported(header, Errno.EOPNOTSUPP);
           };
       case FLUSH -> new FuseRequest.Flush(header, body.getLong(0), body.getLong(16));
-case GETLK, SETLK, SETLKW -> new FuseRequest.Locking(header, lock(body), header.opcode() == GETLK, header.opcode() == SETLKW);
+      case GETLK, SETLK, SETLKW ->
+          new FuseRequest.Locking(
+              header, lock(body), header.opcode() == GETLK, header.opcode() == SETLKW);
       case FSYNC -> new FuseRequest.Sync(header);
       case MKDIR -> new FuseRequest.MakeDirectory(header, name(from(body, 8)));
       case UNLINK -> new FuseRequest.Unlink(header, name(body));
@@ -155,11 +157,23 @@ case GETLK, SETLK, SETLKW -> new FuseRequest.Locking(header, lock(body), header.
   }
 
   private static FileLock lock(ByteBuffer body) {
-FileLock.Type type = switch (body.getInt(32)) { case 0 -> FileLock.Type.SHARED; case 1 -> FileLock.Type.EXCLUSIVE; default -> FileLock.Type.NONE; };
-return new FileLock(body.getLong(0), body.getLong(8), body.getLong(16), body.getLong(24), type, body.getInt(36), (body.getInt(40) & LK_FLOCK) != 0);
-}
+    FileLock.Type type =
+        switch (body.getInt(32)) {
+          case 0 -> FileLock.Type.SHARED;
+          case 1 -> FileLock.Type.EXCLUSIVE;
+          default -> FileLock.Type.NONE;
+        };
+    return new FileLock(
+        body.getLong(0),
+        body.getLong(8),
+        body.getLong(16),
+        body.getLong(24),
+        type,
+        body.getInt(36),
+        (body.getInt(40) & LK_FLOCK) != 0);
+  }
 
-private static FuseRequest rename(
+  private static FuseRequest rename(
       FuseRequest.Header header, long newDirectory, int flags, ByteBuffer names) {
     if ((flags & ~RENAME_NOREPLACE) != 0) {
       return new FuseRequest.Unsupported(header, Errno.EINVAL);

@@ -54,9 +54,9 @@ public final class BackingFiles implements AutoCloseable {
   private final Map<Long, OpenInode> inodes = new HashMap<>();
 
   /** Inodes that staged files have just taken over. An open may still be on its way here. */
-private final Cache<Long, Boolean> changing = Caffeine.newBuilder().maximumSize(4096).build();
+  private final Cache<Long, Boolean> changing = Caffeine.newBuilder().maximumSize(4096).build();
 
-/** Inodes that were read through the page cache. */
+  /** Inodes that were read through the page cache. */
   private final Cache<Digest, Long> cached = Caffeine.newBuilder().maximumSize(4096).build();
 
   /**
@@ -117,7 +117,13 @@ private final Cache<Long, Boolean> changing = Caffeine.newBuilder().maximumSize(
   private synchronized int register(
       long inode, long handle, Digest version, @Nullable Path complete)
       throws IOException, ErrnoException {
-    OpenInode open = inodes.computeIfAbsent(inode, _ -> hold(version, changing.getIfPresent(inode) == null ? backingId(complete) : NO_BACKING));
+    OpenInode open =
+        inodes.computeIfAbsent(
+            inode,
+            _ ->
+                hold(
+                    version,
+                    changing.getIfPresent(inode) == null ? backingId(complete) : NO_BACKING));
     if (open.backingId() != NO_BACKING && complete == null) {
       throw new ErrnoException(
           Errno.ESTALE, "the cached file " + version + " is damaged, or its disk hangs");
@@ -133,13 +139,13 @@ private final Cache<Long, Boolean> changing = Caffeine.newBuilder().maximumSize(
   }
 
   /** Prepares an inode for a staged file. Returns false when the kernel reads it by passthrough. */
-synchronized boolean forbidPassthrough(long inode) {
-changing.put(inode, true);
-OpenInode open = inodes.get(inode);
-return open == null || open.backingId() == NO_BACKING;
-}
+  synchronized boolean forbidPassthrough(long inode) {
+    changing.put(inode, true);
+    OpenInode open = inodes.get(inode);
+    return open == null || open.backingId() == NO_BACKING;
+  }
 
-/** Forgets a handle, if it is known. */
+  /** Forgets a handle, if it is known. */
   synchronized void release(long inode, long handle) {
     OpenInode open = inodes.get(inode);
     if (open == null || !open.handles().remove(handle)) {

@@ -174,7 +174,12 @@ final class Directories {
   /** A stream begins with its first read, so the handles of an earlier daemon work too. */
   private DirectoryStream stream(Inode.Directory directory, long handle) {
     DirectoryStream.Source source = (startAfter, scope) -> list(directory, startAfter, scope);
-    return streams.compute(handle, (_, open) -> open != null && open.lists(directory) ? open : new DirectoryStream(directory, source, kept, times, nanoTime));
+    return streams.compute(
+        handle,
+        (_, open) ->
+            open != null && open.lists(directory)
+                ? open
+                : new DirectoryStream(directory, source, kept, times, nanoTime));
   }
 
   /** Returns the next part of a directory, and has what probably follows listed ahead. */

@@ -61,9 +61,11 @@ final class DirectoryStream {
   }
 
   /** Returns false after a rename of the directory. */
-boolean lists(Inode.Directory current) { return directory.equals(current); }
+  boolean lists(Inode.Directory current) {
+    return directory.equals(current);
+  }
 
-static long cookieAfter(long position, String name) {
+  static long cookieAfter(long position, String name) {
     return (long) (Children.hash(name) >>> 1) << 32 | (position + 1);
   }
 

@@ -49,10 +49,10 @@ public final class FileSystem {
   private final @Nullable BackingFiles backing;
 
   private final Locks locks;
-private final RenameTurns turns;
+  private final RenameTurns turns;
 
-// These are null for a mount that is not writable.
-private final @Nullable SharedInodes shared;
+  // These are null for a mount that is not writable.
+  private final @Nullable SharedInodes shared;
   private final @Nullable FileWrites writes;
   private final @Nullable NameChanges names;
 
@@ -81,11 +81,16 @@ private final @Nullable SharedInodes shared;
     StagedFiles staged = writing == null ? null : writing.files();
     this.lookups = new Lookups(cluster, folders, inodes, staged, settings.freshness());
     this.locks = new Locks(settings.stateFile("locks"));
-this.turns = new RenameTurns(inodes);
-this.shared = staged == null ? null : new SharedInodes(inodes, staged, backing);
-this.writes = writing == null ? null : new FileWrites(writing, Objects.requireNonNull(shared), settings.owner());
+    this.turns = new RenameTurns(inodes);
+    this.shared = staged == null ? null : new SharedInodes(inodes, staged, backing);
+    this.writes =
+        writing == null
+            ? null
+            : new FileWrites(writing, Objects.requireNonNull(shared), settings.owner());
     this.names =
-        writing == null ? null : new NameChanges(cluster, folders, lookups, Objects.requireNonNull(shared), writing);
+        writing == null
+            ? null
+            : new NameChanges(cluster, folders, lookups, Objects.requireNonNull(shared), writing);
     this.directories =
         new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
     long largestSmall = backing == null ? SmallFiles.LARGEST_BYTES : FileCache.MIN_FILE_BYTES - 1;
@@ -100,7 +105,7 @@ this.writes = writing == null ? null : new FileWrites(writing, Objects.requireNo
     return switch (request) {
       case FuseRequest.GetXattr asked -> !BackingFiles.ATTRIBUTE.equals(asked.name());
       case FuseRequest.Release _ -> !isAboutStagedFile(request);
-case FuseRequest.Locking _ -> true;
+      case FuseRequest.Locking _ -> true;
       case FuseRequest.Change _,
           FuseRequest.Lookup _,
           FuseRequest.GetAttributes _,
@@ -127,27 +132,38 @@ case FuseRequest.Locking _ -> true;
    */
   void handle(PendingRequest pending) throws ErrnoException, IOException {
     if (writes != null && isAboutStagedFile(pending.request())) {
-      writes.handle(pending, true); return; }
-Runnable endTurn = turns.await(pending.request());
-try { handleInTurn(pending); } finally { endTurn.run(); }
-}
+      writes.handle(pending, true);
+      return;
+    }
+    Runnable endTurn = turns.await(pending.request());
+    try {
+      handleInTurn(pending);
+    } finally {
+      endTurn.run();
+    }
+  }
 
-/** Ends a request's wait for a lock, because of a signal. Returns false for any other request. */
-boolean interruptLocking(long unique) { return locks.refuse(unique, Errno.EINTR); }
+  /** Ends a request's wait for a lock, because of a signal. Returns false for any other request. */
+  boolean interruptLocking(long unique) {
+    return locks.refuse(unique, Errno.EINTR);
+  }
 
-private void handleInTurn(PendingRequest pending) throws ErrnoException, IOException {
-switch (pending.request()) {
-case FuseRequest.Locking asked -> locks.handle(asked, lockPath(asked), pending);
+  private void handleInTurn(PendingRequest pending) throws ErrnoException, IOException {
+    switch (pending.request()) {
+      case FuseRequest.Locking asked -> locks.handle(asked, lockPath(asked), pending);
       case FuseRequest.Change asked -> change(asked, pending);
       case FuseRequest.Lookup asked -> {
         Inode.Directory parent = directory(asked);
-if (writes != null && writes.lookUp(parent, asked.name(), pending)) { return; }
-ReadScope scope = scope();
+        if (writes != null && writes.lookUp(parent, asked.name(), pending)) {
+          return;
+        }
+        ReadScope scope = scope();
         Lookups.Found found = lookups.find(parent, asked.name(), scope);
-        if (writes == null || !writes.lookUp(parent, found, pending)) {directories.answer(parent, asked.name(), found, pending, scope);}
+        if (writes == null || !writes.lookUp(parent, found, pending)) {
+          directories.answer(parent, asked.name(), found, pending, scope);
+        }
       }
-      case FuseRequest.Forget forgotten ->
-          forgotten.inodes().forEach(this::forget);
+      case FuseRequest.Forget forgotten -> forgotten.inodes().forEach(this::forget);
       case FuseRequest.GetAttributes asked ->
           directories.answerAttributes(inode(asked), pending, scope());
       case FuseRequest.GetXattr asked -> pending.answer(xattr(asked));
@@ -155,9 +171,9 @@ ReadScope scope = scope();
       case FuseRequest.Read asked -> read(asked, pending);
       case FuseRequest.Release asked -> {
         locks.release(asked.handle());
-release(asked.header().inode(), asked.handle());
-// In doubt, a handle counts until the kernel forgets its inode.
-countHandles(asked.header().inode(), asked.header().isResent() ? 0 : -1);
+        release(asked.header().inode(), asked.handle());
+        // In doubt, a handle counts until the kernel forgets its inode.
+        countHandles(asked.header().inode(), asked.header().isResent() ? 0 : -1);
         pending.answer();
       }
       case FuseRequest.OpenDirectory asked ->
@@ -175,32 +191,44 @@ countHandles(asked.header().inode(), asked.header().isResent() ? 0 : -1);
     }
   }
 
-private boolean isAboutStagedFile(FuseRequest request) {
-StagedFile file = staged(request);
-boolean hasOwnInode = StagedFile.isStaged(request.header().inode());
-return switch (request) {
-case FuseRequest.Forget _, FuseRequest.StatFs _, FuseRequest.Unsupported _, FuseRequest.Locking _ -> false;
-case FuseRequest.Release asked -> hasOwnInode || (file != null && (file.hasHandle(asked.handle()) || asked.header().isResent()));
-default -> hasOwnInode || file != null;
-};
-}
+  private boolean isAboutStagedFile(FuseRequest request) {
+    StagedFile file = staged(request);
+    boolean hasOwnInode = StagedFile.isStaged(request.header().inode());
+    return switch (request) {
+      case FuseRequest.Forget _,
+          FuseRequest.StatFs _,
+          FuseRequest.Unsupported _,
+          FuseRequest.Locking _ ->
+          false;
+      case FuseRequest.Release asked ->
+          hasOwnInode
+              || (file != null && (file.hasHandle(asked.handle()) || asked.header().isResent()));
+      default -> hasOwnInode || file != null;
+    };
+  }
 
-private @Nullable StagedFile staged(FuseRequest request) {
-return shared == null ? null : shared.files().get(request.header().inode());
-}
+  private @Nullable StagedFile staged(FuseRequest request) {
+    return shared == null ? null : shared.files().get(request.header().inode());
+  }
 
-private String lockPath(FuseRequest request) {
-StagedFile file = staged(request);
-return file == null ? inodes.pathOf(request.header().inode()) : file.isDeleted() ? "" : file + "/";
-}
+  private String lockPath(FuseRequest request) {
+    StagedFile file = staged(request);
+    return file == null
+        ? inodes.pathOf(request.header().inode())
+        : file.isDeleted() ? "" : file + "/";
+  }
 
-private void forget(FuseRequest.Forgotten forgotten) {
-if (inodes.forget(forgotten.inode(), forgotten.lookups())) { countHandles(forgotten.inode(), 0); }
-}
+  private void forget(FuseRequest.Forgotten forgotten) {
+    if (inodes.forget(forgotten.inode(), forgotten.lookups())) {
+      countHandles(forgotten.inode(), 0);
+    }
+  }
 
-private void countHandles(long inode, int more) {
-if (shared != null) { shared.count(inode, more); }
-}
+  private void countHandles(long inode, int more) {
+    if (shared != null) {
+      shared.count(inode, more);
+    }
+  }
 
   /** Answers a change of a directory, or of a file that is not staged. */
   private void change(FuseRequest.Change request, PendingRequest pending)
@@ -219,7 +247,8 @@ if (shared != null) { shared.count(inode, more); }
       }
       case FuseRequest.SetAttributes asked -> {
         if (asked.size() >= 0 && inode(asked) instanceof Inode.File file) {
-          writes.stage(lookups.volume(file.volume()), file, pending); return;
+          writes.stage(lookups.volume(file.volume()), file, pending);
+          return;
         }
         directories.answerAttributes(inode(asked), pending, scope());
       }
@@ -233,16 +262,19 @@ if (shared != null) { shared.count(inode, more); }
             pending,
             scope());
       }
-      case FuseRequest.Unlink asked ->
-          { names.unlink(changing(asked.header().inode()), asked, this::scope);
-locks.rename(lockPath(asked) + asked.name() + "/", ""); }
+      case FuseRequest.Unlink asked -> {
+        names.unlink(changing(asked.header().inode()), asked, this::scope);
+        locks.rename(lockPath(asked) + asked.name() + "/", "");
+      }
       case FuseRequest.RemoveDirectory asked ->
           names.removeDirectory(changing(asked.header().inode()), asked, scope());
-      case FuseRequest.Rename asked ->
-          { names.rename( changing(asked.header().inode()), changing(asked.newDirectory()), asked, scope());
-String to = inodes.pathOf(asked.newDirectory()) + asked.newName() + "/";
-locks.rename(to, "");
-locks.rename(lockPath(asked) + asked.name() + "/", to); }
+      case FuseRequest.Rename asked -> {
+        names.rename(
+            changing(asked.header().inode()), changing(asked.newDirectory()), asked, scope());
+        String to = inodes.pathOf(asked.newDirectory()) + asked.newName() + "/";
+        locks.rename(to, "");
+        locks.rename(lockPath(asked) + asked.name() + "/", to);
+      }
       case FuseRequest.SetXattr asked when Journal.ATTRIBUTE.equals(asked.name()) ->
           writes.command(directory(asked), asked.value());
       case FuseRequest.SetXattr _, FuseRequest.Write _, FuseRequest.Allocate _ ->
@@ -263,15 +295,22 @@ locks.rename(lockPath(asked) + asked.name() + "/", to); }
   void handleCached(PendingRequest pending) throws ErrnoException, IOException {
     FuseRequest request = pending.request();
     if (writes != null && isAboutStagedFile(request)) {
-      if (request instanceof FuseRequest.Flush asked) { locks.close(asked, lockPath(asked)); }
-else if (request instanceof FuseRequest.Release asked) { locks.release(asked.handle()); }
-writes.handle(pending, false); } else if (turns.isMoving(request)) { return; } else if (request instanceof FuseRequest.Lookup asked) {
+      if (request instanceof FuseRequest.Flush asked) {
+        locks.close(asked, lockPath(asked));
+      } else if (request instanceof FuseRequest.Release asked) {
+        locks.release(asked.handle());
+      }
+      writes.handle(pending, false);
+    } else if (turns.isMoving(request)) {
+      return;
+    } else if (request instanceof FuseRequest.Lookup asked) {
       Inode.Directory parent = directory(asked);
       if (writes != null && writes.lookUp(parent, asked.name(), pending)) {
         return;
       }
       Lookups.Found found = lookups.cached(parent, asked.name());
-      if (found != null && (writes == null || !writes.lookUp(parent, found, pending))) { directories.answer(parent, asked.name(), found, pending, null);
+      if (found != null && (writes == null || !writes.lookUp(parent, found, pending))) {
+        directories.answer(parent, asked.name(), found, pending, null);
       }
     } else if (request instanceof FuseRequest.GetAttributes asked) {
       directories.answerAttributes(inode(asked), pending, null);
@@ -301,8 +340,11 @@ writes.handle(pending, false); } else if (turns.isMoving(request)) { return; } e
       throw new ErrnoException(Errno.EISDIR, "a directory is no file");
     }
     if (asked.isForWriting()) {
-      if (writes == null) { throw new ErrnoException(Errno.EROFS, "the mount is read-only"); }
-writes.stage(lookups.volume(file.volume()), file, pending); return;
+      if (writes == null) {
+        throw new ErrnoException(Errno.EROFS, "the mount is read-only");
+      }
+      writes.stage(lookups.volume(file.volume()), file, pending);
+      return;
     }
     try {
       open(file, current(lookups.volume(file.volume()), file, scope()), pending);
@@ -330,9 +372,9 @@ writes.stage(lookups.volume(file.volume()), file, pending); return;
       throw e.errno() == Errno.ESTALE ? stale(file) : e;
     }
     files.put(handle, current);
-countHandles(file.id(), 1);
-if (!pending.answer(Replies.opened(handle, backingId))) {
-countHandles(file.id(), -1);
+    countHandles(file.id(), 1);
+    if (!pending.answer(Replies.opened(handle, backingId))) {
+      countHandles(file.id(), -1);
       release(file.id(), handle);
     }
   }
@@ -349,7 +391,8 @@ countHandles(file.id(), -1);
       throw new ErrnoException(Errno.ENOSYS, "the kernel need not ask again");
     }
     if (writes != null
-        && (Journal.ATTRIBUTE.equals(asked.name()) || Journal.UNSAVED.equals(asked.name())) && inode(asked) instanceof Inode.Directory directory) {
+        && (Journal.ATTRIBUTE.equals(asked.name()) || Journal.UNSAVED.equals(asked.name()))
+        && inode(asked) instanceof Inode.Directory directory) {
       ByteBuffer entries = writes.journal(directory, Journal.UNSAVED.equals(asked.name()));
       return xattr(asked, entries, entries.limit());
     }

@@ -1,7 +1,5 @@
 package io.blockring.mount.serve;
 
-import io.blockring.mount.tree.Stamp;
-import io.blockring.mount.tree.Children;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.Attributes;
@@ -15,7 +13,9 @@ import io.blockring.mount.staging.Commits;
 import io.blockring.mount.staging.Journal;
 import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.staging.StagedFiles;
+import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
+import io.blockring.mount.tree.Stamp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Answers the kernel's requests about staged files, and about their journal. Safe for many threads.
  *
- * <p>An open for appends or changes in place keeps the file's inode, so its readers see them. A truncating open gets a new inode, so the readers of the old version keep their pages. It gets ESTALE from here. The kernel then looks the name up again by itself, once, and finds the new file.
+ * <p>An open for appends or changes in place keeps the file's inode, so its readers see them. A
+ * truncating open gets a new inode, so the readers of the old version keep their pages. It gets
+ * ESTALE from here. The kernel then looks the name up again by itself, once, and finds the new
+ * file.
  */
 final class FileWrites {
   /** The kernel takes no longer value of an extended attribute. */
@@ -43,14 +46,14 @@ final class FileWrites {
   private final FileSystem.Writing writing;
   private final StagedFiles files;
   private final Commits commits;
-private final SharedInodes shared;
+  private final SharedInodes shared;
   private final Replies replies;
 
   /** The threads of each handle whose processes are noted already. */
   private final Map<Long, Set<Integer>> writingThreads = new ConcurrentHashMap<>();
 
   FileWrites(FileSystem.Writing writing, SharedInodes shared, Ownership owner) {
-this.shared = shared;
+    this.shared = shared;
     this.writing = writing;
     this.files = writing.files();
     this.commits = writing.commits();
@@ -67,21 +70,28 @@ this.shared = shared;
     return file != null;
   }
 
-  /** Answers a look-up that has found an object whose readers still have it open as a staged file. */
-boolean lookUp(Inode.Directory parent, Lookups.Found found, PendingRequest pending) throws IOException {
-Children.Child child = found.child();
-Stamp stamp = child == null ? null : child.stamp();
-if (child == null || stamp == null) { return false; }
-StagedFile file = files.stillRead(parent.volume(), parent.prefix() + child.name(), stamp.etag(), stamp.size());
-if (file != null) {
-file.showTime(stamp.modifiedEpochMillis());
-pending.answer(entry(file, pending));
-}
-return file != null;
-}
+  /**
+   * Answers a look-up that has found an object whose readers still have it open as a staged file.
+   */
+  boolean lookUp(Inode.Directory parent, Lookups.Found found, PendingRequest pending)
+      throws IOException {
+    Children.Child child = found.child();
+    Stamp stamp = child == null ? null : child.stamp();
+    if (child == null || stamp == null) {
+      return false;
+    }
+    StagedFile file =
+        files.stillRead(
+            parent.volume(), parent.prefix() + child.name(), stamp.etag(), stamp.size());
+    if (file != null) {
+      file.showTime(stamp.modifiedEpochMillis());
+      pending.answer(entry(file, pending));
+    }
+    return file != null;
+  }
 
-private ByteBuffer entry(StagedFile file, PendingRequest pending) {
-shared.inodes().addLookup(file.inode());
+  private ByteBuffer entry(StagedFile file, PendingRequest pending) {
+    shared.inodes().addLookup(file.inode());
     return replies
         .to(pending.request())
         .entry(new Attributes.Entry(file.inode(), file.attributes(), Duration.ZERO, Duration.ZERO));
@@ -106,40 +116,53 @@ shared.inodes().addLookup(file.inode());
     }
   }
 
-/** Answers an open for writing, or a new size, of an object. */
-void stage(VolumeInfo volume, Inode.File inode, PendingRequest pending) throws ErrnoException, IOException {
-FuseRequest asked = pending.request();
-String key = inode.key();
-if (!isAppend(asked)) { commits.admit(asked.header().userId(), volume.name(), key, false, null); }
-writing.bucket().check(volume, key);
-OpenObject current = files.current(volume, key);
+  /** Answers an open for writing, or a new size, of an object. */
+  void stage(VolumeInfo volume, Inode.File inode, PendingRequest pending)
+      throws ErrnoException, IOException {
+    FuseRequest asked = pending.request();
+    String key = inode.key();
+    if (!isAppend(asked)) {
+      commits.admit(asked.header().userId(), volume.name(), key, false, null);
+    }
+    writing.bucket().check(volume, key);
+    OpenObject current = files.current(volume, key);
 
-if (asked instanceof FuseRequest.Open open && open.isTruncating() && (current == null || current.size() > 0)) {
-commits.leaveToReaders(files.stage(volume, key, current, files::empty));
-} else if (current == null) { throw new ErrnoException(Errno.ESTALE, key + " was deleted");
-} else if (asked instanceof FuseRequest.Open open && open.hidesTruncation() && !open.isAppend()) {
-files.stage(volume, key, current);
-} else if (shared.stage(inode, current).inode() == inode.id()) {
-handle(pending, true);
-return;
-}
-throw new ErrnoException(Errno.ESTALE, key + " has a new inode");
-}
+    if (asked instanceof FuseRequest.Open open
+        && open.isTruncating()
+        && (current == null || current.size() > 0)) {
+      commits.leaveToReaders(files.stage(volume, key, current, files::empty));
+    } else if (current == null) {
+      throw new ErrnoException(Errno.ESTALE, key + " was deleted");
+    } else if (asked instanceof FuseRequest.Open open
+        && open.hidesTruncation()
+        && !open.isAppend()) {
+      files.stage(volume, key, current);
+    } else if (shared.stage(inode, current).inode() == inode.id()) {
+      handle(pending, true);
+      return;
+    }
+    throw new ErrnoException(Errno.ESTALE, key + " has a new inode");
+  }
 
-private static boolean isAppend(FuseRequest asked) {
-return asked instanceof FuseRequest.Open open && open.isAppend() && !open.isTruncating();
-}
+  private static boolean isAppend(FuseRequest asked) {
+    return asked instanceof FuseRequest.Open open && open.isAppend() && !open.isTruncating();
+  }
 
-private void open(StagedFile file, FuseRequest.Open asked, PendingRequest pending) throws ErrnoException, IOException {
-long handle = asked.header().id();
-if (!asked.isForWriting()) {
-open(file, false, pending, Replies.opened(handle, 0));
-return;
-}
-if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) { commits.admit(asked.header().userId(), file); }
-if (asked.isTruncating() && commits.leaveToReaders(file)) { throw new ErrnoException(Errno.ESTALE, file + " has a new inode"); }
-open(file, true, pending, Replies.openedStaged(handle));
-}
+  private void open(StagedFile file, FuseRequest.Open asked, PendingRequest pending)
+      throws ErrnoException, IOException {
+    long handle = asked.header().id();
+    if (!asked.isForWriting()) {
+      open(file, false, pending, Replies.opened(handle, 0));
+      return;
+    }
+    if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {
+      commits.admit(asked.header().userId(), file);
+    }
+    if (asked.isTruncating() && commits.leaveToReaders(file)) {
+      throw new ErrnoException(Errno.ESTALE, file + " has a new inode");
+    }
+    open(file, true, pending, Replies.openedStaged(handle));
+  }
 
   private void open(StagedFile file, boolean mayWrite, PendingRequest pending, ByteBuffer... reply)
       throws ErrnoException, IOException {
@@ -149,10 +172,19 @@ open(file, true, pending, Replies.openedStaged(handle));
       noteWriter(file, header.id(), header.processId());
     }
     boolean isOpen = false;
-try {
-if ((pending.request() instanceof FuseRequest.Open open && open.isTruncating()) || (pending.request() instanceof FuseRequest.Create create && create.isTruncating() && file.attributes().size() > 0)) { files.resize(file, 0, true); }
-isOpen = pending.answer(reply);
-} finally { if (!isOpen) { release(file, header.id()); } }
+    try {
+      if ((pending.request() instanceof FuseRequest.Open open && open.isTruncating())
+          || (pending.request() instanceof FuseRequest.Create create
+              && create.isTruncating()
+              && file.attributes().size() > 0)) {
+        files.resize(file, 0, true);
+      }
+      isOpen = pending.answer(reply);
+    } finally {
+      if (!isOpen) {
+        release(file, header.id());
+      }
+    }
   }
 
   private void release(StagedFile file, long handle) throws ErrnoException {
@@ -199,18 +231,22 @@ isOpen = pending.answer(reply);
     }
   }
 
-  private @Nullable ByteBuffer read(StagedFile file, FuseRequest.Read asked, boolean mayBlock) throws ErrnoException {
-try { return files.read(file, asked.offset(), asked.size(), mayBlock); } catch (ErrnoException e) {
-if (!mayBlock || (e.errno() != Errno.ESTALE && e.errno() != Errno.ENOENT)) { throw e; }
-return files.readAgain(file, asked.offset(), asked.size());
-}
-}
+  private @Nullable ByteBuffer read(StagedFile file, FuseRequest.Read asked, boolean mayBlock)
+      throws ErrnoException {
+    try {
+      return files.read(file, asked.offset(), asked.size(), mayBlock);
+    } catch (ErrnoException e) {
+      if (!mayBlock || (e.errno() != Errno.ESTALE && e.errno() != Errno.ENOENT)) {
+        throw e;
+      }
+      return files.readAgain(file, asked.offset(), asked.size());
+    }
+  }
 
-private void handleBlocking(StagedFile file, PendingRequest pending)
+  private void handleBlocking(StagedFile file, PendingRequest pending)
       throws ErrnoException, IOException {
     switch (pending.request()) {
-      case FuseRequest.Open asked ->
-          open(file, asked, pending);
+      case FuseRequest.Open asked -> open(file, asked, pending);
       case FuseRequest.SetAttributes asked -> {
         if (asked.size() >= 0) {
           files.resize(file, asked.size(), true);
@@ -273,7 +309,10 @@ private void handleBlocking(StagedFile file, PendingRequest pending)
   /** Returns the journal's entries below a directory, one in a line, as many as fit. */
   ByteBuffer journal(Inode.Directory directory, boolean isWithOpenFiles) {
     ByteBuffer lines = ByteBuffer.allocate(MAX_ATTRIBUTE_BYTES);
-    for (Journal.Entry entry : isWithOpenFiles ? writing.journal().unsaved(path(directory)) : writing.journal().entries(path(directory))) {
+    for (Journal.Entry entry :
+        isWithOpenFiles
+            ? writing.journal().unsaved(path(directory))
+            : writing.journal().entries(path(directory))) {
       byte[] line = (entry.line() + "\n").getBytes(StandardCharsets.US_ASCII);
       if (line.length > lines.remaining()) {
         break;
@@ -283,14 +322,14 @@ private void handleBlocking(StagedFile file, PendingRequest pending)
     return lines.flip();
   }
 
-  /** Carries out  {@code retry} or {@code discard}, which the id of one entry may follow. */
+  /** Carries out {@code retry} or {@code discard}, which the id of one entry may follow. */
   void command(Inode.Directory directory, String command) throws ErrnoException {
     String[] words = (command.strip() + " ").split(" ", 2);
     switch (words[0]) {
       case "retry" -> writing.journal().retry(path(directory), words[1].strip());
       case "discard" -> writing.journal().discard(path(directory), words[1].strip());
-      
-default -> throw new ErrnoException(Errno.EINVAL, "a command is retry or discard");
+
+      default -> throw new ErrnoException(Errno.EINVAL, "a command is retry or discard");
     }
   }
 

@@ -155,8 +155,10 @@ public final class KernelSession {
 
   /** Handles INTERRUPT, which gets a reply only when the kernel should send it again. */
   private void interrupt(FuseRequest.Interrupt interrupt, PendingRequest itself) {
-    if (files.interruptLocking(interrupt.target())) { return; }
-PendingRequest target = waiting.get(interrupt.target());
+    if (files.interruptLocking(interrupt.target())) {
+      return;
+    }
+    PendingRequest target = waiting.get(interrupt.target());
     if (target == null) {
       try {
         itself.refuse(Errno.EAGAIN);

@@ -1,59 +1,87 @@
 package io.blockring.mount.serve;
 
-import java.util.stream.Collectors;
-import java.nio.file.Files;
-import java.util.LinkedHashMap;
-import java.util.concurrent.CompletableFuture;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.Executor;
-import java.nio.file.StandardCopyOption;
-import java.net.URLEncoder;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FileLock;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.kernel.Replies;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import io.blockring.mount.kernel.ErrnoException;
-import io.blockring.mount.kernel.FuseRequest;
 import org.slf4j.LoggerFactory;
-import java.util.concurrent.TimeUnit;
-import io.blockring.mount.kernel.Replies;
-import java.io.IOException;
-import java.net.URLDecoder;
-import java.util.List;
-import io.blockring.mount.kernel.Errno;
-import io.blockring.mount.kernel.FileLock;
-import io.blockring.mount.serve.KernelSession.PendingRequest;
 
 /**
- * The locks of {@code flock} and {@code fcntl} in a writable mount. They meet by name, while those of the kernel would meet only within one version of a file. The next daemon finds them again. No method waits for a lock. Safe for many threads.
+ * The locks of {@code flock} and {@code fcntl} in a writable mount. They meet by name, while those
+ * of the kernel would meet only within one version of a file. The next daemon finds them again. No
+ * method waits for a lock. Safe for many threads.
  */
 final class Locks {
   private static final int MAX_LOCKS = 10_000;
 
-  /** The kernel reports a handle's end after its close has returned, so a refusal waits for that. */
-  private static final Executor AFTER_LATE_RELEASE = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
+  /**
+   * The kernel reports a handle's end after its close has returned, so a refusal waits for that.
+   */
+  private static final Executor AFTER_LATE_RELEASE =
+      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
-  /** A lock and its file. The path ends with a slash, and is empty when the file has lost its name. */
+  /**
+   * A lock and its file. The path ends with a slash, and is empty when the file has lost its name.
+   */
   private record Claim(long inode, String path, FileLock lock) {
     boolean isOn(long otherInode, String otherPath) {
       return inode == otherInode || (!path.isEmpty() && path.equals(otherPath));
     }
 
     Claim renamed(String from, String to) {
-      return path.startsWith(from) ? new Claim(inode, to.isEmpty() ? "" : to + path.substring(from.length()), lock) : this;
+      return path.startsWith(from)
+          ? new Claim(inode, to.isEmpty() ? "" : to + path.substring(from.length()), lock)
+          : this;
     }
 
     String line() {
-      return Stream.of(inode, URLEncoder.encode(path, StandardCharsets.UTF_8), lock.handle(), lock.owner(), lock.first(), lock.last(), lock.type(), lock.process(), lock.isFlock())
-          .map(Object::toString).collect(Collectors.joining(" "));
+      return Stream.of(
+              inode,
+              URLEncoder.encode(path, StandardCharsets.UTF_8),
+              lock.handle(),
+              lock.owner(),
+              lock.first(),
+              lock.last(),
+              lock.type(),
+              lock.process(),
+              lock.isFlock())
+          .map(Object::toString)
+          .collect(Collectors.joining(" "));
     }
 
     static Claim parse(String line) {
       String[] words = line.split(" ", -1);
-      return new Claim(Long.parseLong(words[0]), URLDecoder.decode(words[1], StandardCharsets.UTF_8),
-          new FileLock(Long.parseLong(words[2]), Long.parseLong(words[3]), Long.parseLong(words[4]), Long.parseLong(words[5]), FileLock.Type.valueOf(words[6]), Integer.parseInt(words[7]), Boolean.parseBoolean(words[8])));
+      return new Claim(
+          Long.parseLong(words[0]),
+          URLDecoder.decode(words[1], StandardCharsets.UTF_8),
+          new FileLock(
+              Long.parseLong(words[2]),
+              Long.parseLong(words[3]),
+              Long.parseLong(words[4]),
+              Long.parseLong(words[5]),
+              FileLock.Type.valueOf(words[6]),
+              Integer.parseInt(words[7]),
+              Boolean.parseBoolean(words[8])));
     }
   }
 
@@ -80,7 +108,8 @@ final class Locks {
   }
 
   /** Answers now, or when the lock is free. */
-  synchronized void handle(FuseRequest.Locking asked, String path, PendingRequest pending) throws ErrnoException, IOException {
+  synchronized void handle(FuseRequest.Locking asked, String path, PendingRequest pending)
+      throws ErrnoException, IOException {
     FileLock lock = asked.lock();
     Claim wanted = new Claim(asked.header().inode(), path, lock);
     if (asked.isTest()) {
@@ -88,7 +117,8 @@ final class Locks {
       return;
     }
     if (held.size() >= MAX_LOCKS && lock.type() != FileLock.Type.NONE) {
-      throw new ErrnoException(Errno.ENOLCK, path + ": the mount has " + MAX_LOCKS + " locks, which is its limit");
+      throw new ErrnoException(
+          Errno.ENOLCK, path + ": the mount has " + MAX_LOCKS + " locks, which is its limit");
     }
     FileLock obstacle = obstacle(wanted);
     if (obstacle != null && lock.isFlock()) {
@@ -113,7 +143,8 @@ final class Locks {
         try {
           pending.refuse(errno);
         } catch (IOException e) {
-          LoggerFactory.getLogger(Locks.class).error("no answer could be given to {}", pending.request(), e);
+          LoggerFactory.getLogger(Locks.class)
+              .error("no answer could be given to {}", pending.request(), e);
         }
         return true;
       }
@@ -123,11 +154,16 @@ final class Locks {
 
   /** Ends the locks that a process has on a file, because it closes a descriptor of that file. */
   synchronized void close(FuseRequest.Flush asked, String path) throws IOException {
-    if (held.removeIf(one -> one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) { grant(); }
+    if (held.removeIf(
+        one -> one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) {
+      grant();
+    }
   }
 
   synchronized void release(long handle) throws IOException {
-    if (held.removeIf(one -> one.lock.handle() == handle)) { grant(); }
+    if (held.removeIf(one -> one.lock.handle() == handle)) {
+      grant();
+    }
   }
 
   /**
@@ -144,15 +180,23 @@ final class Locks {
   }
 
   private @Nullable FileLock obstacle(Claim wanted) {
-    return held.stream().filter(one -> one.isOn(wanted.inode, wanted.path) && one.lock.excludes(wanted.lock)).map(Claim::lock).findFirst().orElse(null);
+    return held.stream()
+        .filter(one -> one.isOn(wanted.inode, wanted.path) && one.lock.excludes(wanted.lock))
+        .map(Claim::lock)
+        .findFirst()
+        .orElse(null);
   }
 
   /** Takes a range out of its owner's locks. */
   private void cut(Claim range) {
     for (Claim one : List.copyOf(held)) {
-      if (one.isOn(range.inode, range.path) && one.lock.owner() == range.lock.owner() && one.lock.overlaps(range.lock)) {
+      if (one.isOn(range.inode, range.path)
+          && one.lock.owner() == range.lock.owner()
+          && one.lock.overlaps(range.lock)) {
         held.remove(one);
-        one.lock.without(range.lock).forEach(rest -> held.add(new Claim(one.inode, one.path, rest)));
+        one.lock
+            .without(range.lock)
+            .forEach(rest -> held.add(new Claim(one.inode, one.path, rest)));
       }
     }
   }
@@ -161,16 +205,21 @@ final class Locks {
   private void grant() throws IOException {
     List<PendingRequest> granted = new ArrayList<>();
     do {
-      waiting.forEach((pending, wanted) -> {
-        if (obstacle(wanted) == null) {
-          cut(wanted);
-          if (wanted.lock.type() != FileLock.Type.NONE) { held.add(wanted); }
-          granted.add(pending);
-        }
-      });
+      waiting.forEach(
+          (pending, wanted) -> {
+            if (obstacle(wanted) == null) {
+              cut(wanted);
+              if (wanted.lock.type() != FileLock.Type.NONE) {
+                held.add(wanted);
+              }
+              granted.add(pending);
+            }
+          });
     } while (waiting.keySet().removeAll(granted));
     save();
-    for (PendingRequest pending : granted) { pending.answer(); }
+    for (PendingRequest pending : granted) {
+      pending.answer();
+    }
   }
 
   private void save() {
@@ -180,7 +229,8 @@ final class Locks {
         Files.move(next, saved, StandardCopyOption.ATOMIC_MOVE);
       }
     } catch (IOException e) {
-      LoggerFactory.getLogger(Locks.class).warn("the locks will not outlive this daemon: {}", e.toString());
+      LoggerFactory.getLogger(Locks.class)
+          .warn("the locks will not outlive this daemon: {}", e.toString());
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.blockring.mount.serve;
 
-import io.blockring.mount.tree.Stamp;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
@@ -17,6 +16,7 @@ import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
+import io.blockring.mount.tree.Stamp;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ final class NameChanges {
   private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
-private final SharedInodes shared;
+  private final SharedInodes shared;
   private final StagedFiles files;
   private final Commits commits;
   private final Bucket bucket;
@@ -51,12 +51,13 @@ private final SharedInodes shared;
       Namespace cluster,
       Folders folders,
       Lookups lookups,
-      SharedInodes shared, FileSystem.Writing writing) {
+      SharedInodes shared,
+      FileSystem.Writing writing) {
     this.cluster = cluster;
     this.folders = folders;
     this.lookups = lookups;
     this.inodes = shared.inodes();
-this.shared = shared;
+    this.shared = shared;
     this.files = writing.files();
     this.commits = writing.commits();
     this.bucket = writing.bucket();
@@ -87,11 +88,13 @@ this.shared = shared;
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
     boolean isNew;
-try { isNew = bucket.putMarker(volume, prefix); } catch (ErrnoException e) {
-commits.failed().addFolder(asked.header().userId(), volume.name(), prefix);
-throw e;
-}
-if (!isNew && !asked.header().isResent()) {
+    try {
+      isNew = bucket.putMarker(volume, prefix);
+    } catch (ErrnoException e) {
+      commits.failed().addFolder(asked.header().userId(), volume.name(), prefix);
+      throw e;
+    }
+    if (!isNew && !asked.header().isResent()) {
       throw new ErrnoException(Errno.EEXIST, prefix + " exists");
     }
   }
@@ -129,7 +132,7 @@ if (!isNew && !asked.header().isResent()) {
     }
     keepFolder(volume, parent.prefix(), prefix, scope);
     bucket.delete(volume, prefix, entries.getFirst().etag());
-inodes.retireDirectory(volume.name(), prefix);
+    inodes.retireDirectory(volume.name(), prefix);
   }
 
   private void requireEmpty(VolumeInfo volume, String prefix, List<ListPage.Entry> entries)
@@ -255,8 +258,7 @@ inodes.retireDirectory(volume.name(), prefix);
 
     for (ListPage.Entry object : objects) {
       if (!moved.containsKey(object.name())) {
-        moved.put(
-            object.name(), shared.toMove(volume, object.name(), Stamp.of(object)));
+        moved.put(object.name(), shared.toMove(volume, object.name(), Stamp.of(object)));
       }
     }
     Map<String, String> etags = new HashMap<>();

@@ -1,14 +1,17 @@
 package io.blockring.mount.serve;
 
-import org.jspecify.annotations.Nullable;
 import io.blockring.mount.kernel.FuseRequest;
-import java.util.List;
 import io.blockring.mount.tree.InodeTable;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.CompletableFuture;
+import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+
 /**
- * Makes a rename one step for the programs of this mount. The kernel locks only the two parents, so a job could save into a folder whose objects are being moved, and that file would stay behind. A request waits only for earlier ones, and these have deadlines. Safe for many threads.
+ * Makes a rename one step for the programs of this mount. The kernel locks only the two parents, so
+ * a job could save into a folder whose objects are being moved, and that file would stay behind. A
+ * request waits only for earlier ones, and these have deadlines. Safe for many threads.
  */
 final class RenameTurns {
   /** The paths that a request works on. Each ends with a slash. */
@@ -22,38 +25,57 @@ final class RenameTurns {
   private final InodeTable inodes;
   private final Queue<Turn> changes = new ConcurrentLinkedQueue<>();
 
-  RenameTurns(InodeTable inodes) { this.inodes = inodes; }
+  RenameTurns(InodeTable inodes) {
+    this.inodes = inodes;
+  }
 
   /** Whether a running rename moves what this request is about. Does not block. */
   boolean isMoving(FuseRequest request) {
-    return !changes.isEmpty() && usesName(request) && changes.stream().anyMatch(one -> one.moved != null && one.moves(turn(request)));
+    return !changes.isEmpty()
+        && usesName(request)
+        && changes.stream().anyMatch(one -> one.moved != null && one.moves(turn(request)));
   }
 
   /** Waits for a request's turn, and returns what ends it. */
   Runnable await(FuseRequest request) {
     while (isChange(request) || isMoving(request)) {
       Turn own = turn(request);
-      Runnable end = () -> { changes.remove(own); own.end.complete(true); };
+      Runnable end =
+          () -> {
+            changes.remove(own);
+            own.end.complete(true);
+          };
       changes.add(own);
-      changes.stream().takeWhile(one -> !one.equals(own)).filter(one -> one.moves(own) || own.moves(one)).forEach(one -> one.end.join());
-      if (own.paths.equals(turn(request).paths)) { return end; }
+      changes.stream()
+          .takeWhile(one -> !one.equals(own))
+          .filter(one -> one.moves(own) || own.moves(one))
+          .forEach(one -> one.end.join());
+      if (own.paths.equals(turn(request).paths)) {
+        return end;
+      }
       end.run();
     }
     return () -> {};
   }
 
   private static boolean isChange(FuseRequest request) {
-    return request instanceof FuseRequest.Change || (request instanceof FuseRequest.Open open && open.isForWriting());
+    return request instanceof FuseRequest.Change
+        || (request instanceof FuseRequest.Open open && open.isForWriting());
   }
 
   private static boolean usesName(FuseRequest request) {
-    return request instanceof FuseRequest.Lookup || request instanceof FuseRequest.Open || request instanceof FuseRequest.ReadDirectory;
+    return request instanceof FuseRequest.Lookup
+        || request instanceof FuseRequest.Open
+        || request instanceof FuseRequest.ReadDirectory;
   }
 
   private Turn turn(FuseRequest request) {
     String path = inodes.pathOf(request.header().inode());
     return request instanceof FuseRequest.Rename rename
-        ? new Turn(List.of(path, inodes.pathOf(rename.newDirectory())), path + rename.name() + "/", new CompletableFuture<>())
+        ? new Turn(
+            List.of(path, inodes.pathOf(rename.newDirectory())),
+            path + rename.name() + "/",
+            new CompletableFuture<>())
         : new Turn(List.of(path), null, new CompletableFuture<>());
   }
 }

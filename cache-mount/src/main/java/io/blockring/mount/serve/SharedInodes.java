@@ -1,16 +1,18 @@
 package io.blockring.mount.serve;
 
-import io.blockring.mount.tree.InodeTable;
 import io.blockring.client.names.VolumeInfo;
-import org.jspecify.annotations.Nullable;
+import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.staging.StagedFiles;
-import io.blockring.client.read.OpenObject;
-import io.blockring.mount.tree.Stamp;
 import io.blockring.mount.tree.Inode;
+import io.blockring.mount.tree.InodeTable;
+import io.blockring.mount.tree.Stamp;
+import org.jspecify.annotations.Nullable;
+
 /**
- * Lets a staged file take over the inode of its object. The readers that have that inode open then see the file's changes, and follow its renames. Safe for many threads.
+ * Lets a staged file take over the inode of its object. The readers that have that inode open then
+ * see the file's changes, and follow its renames. Safe for many threads.
  *
  * @param backing null for a mount without a file cache
  */
@@ -18,10 +20,19 @@ record SharedInodes(InodeTable inodes, StagedFiles files, @Nullable BackingFiles
   /** Stages an object for changes in place. The file has another inode if this one cannot serve. */
   StagedFile stage(Inode.File inode, OpenObject object) throws ErrnoException {
     boolean isShared = inode.stamp().matches(Stamp.of(object)) && mayShare(inode);
-    StagedFile file = files.stage(object.volume(), inode.key(), object, fresh -> {
-      if (isShared) { fresh.showAs(inode.id(), inode.attributes()); }
-    });
-    if (file.inode() == inode.id()) { share(inode, file); }
+    StagedFile file =
+        files.stage(
+            object.volume(),
+            inode.key(),
+            object,
+            fresh -> {
+              if (isShared) {
+                fresh.showAs(inode.id(), inode.attributes());
+              }
+            });
+    if (file.inode() == inode.id()) {
+      share(inode, file);
+    }
     return file;
   }
 

@@ -71,9 +71,9 @@ final class Changes {
   }
 
   /** Notes a new writer of a saved file. That writer builds on old bytes. */
-  synchronized void reopened(boolean hasOtherWriter) { traits.remove(Trait.WHOLE);
-keepIf(Trait.TEXT, hasOtherWriter); // The output of a running job stays a log.
-
+  synchronized void reopened(boolean hasOtherWriter) {
+    traits.remove(Trait.WHOLE);
+    keepIf(Trait.TEXT, hasOtherWriter); // The output of a running job stays a log.
   }
 
   synchronized void resized(long size) {

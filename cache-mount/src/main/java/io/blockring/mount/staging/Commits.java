@@ -1,10 +1,10 @@
 package io.blockring.mount.staging;
 
-import io.blockring.client.read.ReadScope;
-import io.blockring.client.flow.Retry;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.Retry;
+import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
@@ -36,9 +36,8 @@ public final class Commits {
   private static final Logger log = LoggerFactory.getLogger(Commits.class);
   private static final int CONCURRENT_MOVES = 16;
 
-/** The kernel reports the end of a handle after its close has returned. */
-private static final Duration LATE_RELEASE = Duration.ofMillis(400);
-
+  /** The kernel reports the end of a handle after its close has returned. */
+  private static final Duration LATE_RELEASE = Duration.ofMillis(400);
 
   /** A log is busy after so many appends of this mount in a row, with short times between them. */
   private static final int BUSY_APPENDS = 3;
@@ -92,30 +91,44 @@ private static final Duration LATE_RELEASE = Duration.ofMillis(400);
       int user, String volume, String key, boolean isRemoval, @Nullable StagedFile renamed)
       throws ErrnoException {
     awaitClosing(FailedSaves.near(volume, key, isRemoval));
-    failed.check(user, volume, key, isRemoval, renamed); }
+    failed.check(user, volume, key, isRemoval, renamed);
+  }
 
-/** Admits a new save of a file that is staged already. */
-public void admit(int user, StagedFile file) throws ErrnoException { admit(user, file.volume, file.key, false, null); }
+  /** Admits a new save of a file that is staged already. */
+  public void admit(int user, StagedFile file) throws ErrnoException {
+    admit(user, file.volume, file.key, false, null);
+  }
 
-/**
- * Prepares a truncating open. A file that only readers have open stays theirs, and an empty file takes its name. Writers that overlap share one file, as on a disk.
- *
- * @return whether the name has a new file
- */
-public boolean leaveToReaders(StagedFile file) throws ErrnoException {
-if (file.size == 0 || file.isDeleted || !file.handles.containsValue(false)) { return false; }
-Retry retry = ErrnoException.pauses(ReadScope.forReader(LATE_RELEASE.toMillis()));
-while (file.hasWriters()) { if (!retry.pause(Duration.ZERO)) { return false; } }
-file.lock.acquireUninterruptibly();
-try {
-if (file.hasWriters() || file.isDeleted) { return false; }
-if (file.isNamed && !file.holdsBack) {
-commitLocked(file, false); // The lines of a busy log must not arrive in the new file.
-}
-files.replaceWithEmpty(file);
-return true;
-} finally { file.lock.release(); }
-}
+  /**
+   * Prepares a truncating open. A file that only readers have open stays theirs, and an empty file
+   * takes its name. Writers that overlap share one file, as on a disk.
+   *
+   * @return whether the name has a new file
+   */
+  public boolean leaveToReaders(StagedFile file) throws ErrnoException {
+    if (file.size == 0 || file.isDeleted || !file.handles.containsValue(false)) {
+      return false;
+    }
+    Retry retry = ErrnoException.pauses(ReadScope.forReader(LATE_RELEASE.toMillis()));
+    while (file.hasWriters()) {
+      if (!retry.pause(Duration.ZERO)) {
+        return false;
+      }
+    }
+    file.lock.acquireUninterruptibly();
+    try {
+      if (file.hasWriters() || file.isDeleted) {
+        return false;
+      }
+      if (file.isNamed && !file.holdsBack) {
+        commitLocked(file, false); // The lines of a busy log must not arrive in the new file.
+      }
+      files.replaceWithEmpty(file);
+      return true;
+    } finally {
+      file.lock.release();
+    }
+  }
 
   /** Like {@link #commit}, but the bytes of a busy log only have to reach the staging disk. */
   public void close(StagedFile file) throws ErrnoException {
@@ -263,8 +276,8 @@ return true;
    * Ends the failed saves of a key that a user has saved or removed. Other users keep their bytes.
    */
   public void endFailures(int user, String volume, String key) {
-failed.removeFolder(user, volume, key);
-for (StagedFile old : failed.of(volume, key)) {
+    failed.removeFolder(user, volume, key);
+    for (StagedFile old : failed.of(volume, key)) {
       old.holdsBack = false;
       old.saveIfPossible();
       if (old.user == user && !old.hasWriters() && old.lock.tryAcquire()) {
@@ -277,8 +290,8 @@ for (StagedFile old : failed.of(volume, key)) {
   /** Stores a file's bytes up to an offset under its key, and returns the object's ETag. */
   private String store(StagedFile file, long end, boolean isRetry) throws ErrnoException {
     if (file.changes.isAppend()) {
-file.etagAtFailure = file.baseEtag; // Its next change may be no append.
-int before = appendsBefore(file);
+      file.etagAtFailure = file.baseEtag; // Its next change may be no append.
+      int before = appendsBefore(file);
       String etag = objects.append(file, end).getEtag();
       appends.put(file + etag, Math.min(BUSY_APPENDS, before + 1));
       return etag;

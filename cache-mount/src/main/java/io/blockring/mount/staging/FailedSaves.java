@@ -22,13 +22,20 @@ import org.jspecify.annotations.Nullable;
  * the mount's timeout for saves that are tried again, and then throws EIO. Safe for many threads.
  */
 public final class FailedSaves {
-  /** A folder that was not made has no name to remove, so it holds deletions back only this long. */
-private static final Duration AFTER_FOLDER = Duration.ofMinutes(1);
+  /**
+   * A folder that was not made has no name to remove, so it holds deletions back only this long.
+   */
+  private static final Duration AFTER_FOLDER = Duration.ofMinutes(1);
 
-/** The last folder that each user has failed to make in each top-level folder. */
-private final Cache<String, String> folders = Caffeine.newBuilder().maximumSize(10_000).expireAfterWrite(AFTER_FOLDER).executor(Runnable::run).build();
+  /** The last folder that each user has failed to make in each top-level folder. */
+  private final Cache<String, String> folders =
+      Caffeine.newBuilder()
+          .maximumSize(10_000)
+          .expireAfterWrite(AFTER_FOLDER)
+          .executor(Runnable::run)
+          .build();
 
-private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
+  private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
   private final Supplier<ReadScope> scopes;
 
   FailedSaves(Supplier<ReadScope> scopes) {
@@ -40,11 +47,15 @@ private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
   }
 
   /** Notes a failed {@code mkdir}. A save into that folder fails before it has a file. */
-public void addFolder(int user, String volume, String prefix) { folders.put(user + near(volume, prefix, true), "/" + volume + "/" + prefix); }
+  public void addFolder(int user, String volume, String prefix) {
+    folders.put(user + near(volume, prefix, true), "/" + volume + "/" + prefix);
+  }
 
-void removeFolder(int user, String volume, String savedKey) { folders.invalidate(user + near(volume, savedKey, true)); }
+  void removeFolder(int user, String volume, String savedKey) {
+    folders.invalidate(user + near(volume, savedKey, true));
+  }
 
-void remove(StagedFile file) {
+  void remove(StagedFile file) {
     files.remove(file);
   }
 
@@ -72,10 +83,13 @@ void remove(StagedFile file) {
       throws ErrnoException {
     if (of(volume, key).stream().noneMatch(file -> file.user == user)) {
       String near = near(volume, key, isRemoval);
-String folder = isRemoval && renamed == null ? folders.getIfPresent(user + near) : null;
-if (folder != null) {
-throw new ErrnoException(Errno.EIO, "this change is held back, because %s could not be made. Save a file in %s, or wait %d s".formatted(folder, near, AFTER_FOLDER.toSeconds()));
-}
+      String folder = isRemoval && renamed == null ? folders.getIfPresent(user + near) : null;
+      if (folder != null) {
+        throw new ErrnoException(
+            Errno.EIO,
+            "this change is held back, because %s could not be made. Save a file in %s, or wait %d s"
+                .formatted(folder, near, AFTER_FOLDER.toSeconds()));
+      }
       awaitNone(
           file ->
               file.user == user

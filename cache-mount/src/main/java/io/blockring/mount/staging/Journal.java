@@ -31,9 +31,9 @@ public final class Journal {
   public static final String ATTRIBUTE = "user.blockring.journal";
 
   /** This attribute also lists the files that have had no commit yet. */
-public static final String UNSAVED = "user.blockring.unsaved";
+  public static final String UNSAVED = "user.blockring.unsaved";
 
-private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final int CONCURRENT = 8;
   private static final Duration BUSY_LOG_DELAY = Duration.ofSeconds(5);
   private static final Duration OPEN_LOG_DELAY = Duration.ofSeconds(30);
@@ -88,17 +88,20 @@ private static final Duration PAUSE = Duration.ofSeconds(1);
   /** Returns the entries at any depth below a folder, the oldest first. */
   public List<Entry> entries(String folder) {
     return entries(below(folder, "").stream());
-}
+  }
 
-/** Returns the entries, and then the files that wait for a commit, with the state "changed". */
-public List<Entry> unsaved(String folder) {
-return entries(Stream.concat(below(folder, "").stream(), files.all().stream().filter(file -> file.state == State.CHANGED && file.folder().startsWith(folder))));
-}
+  /** Returns the entries, and then the files that wait for a commit, with the state "changed". */
+  public List<Entry> unsaved(String folder) {
+    return entries(
+        Stream.concat(
+            below(folder, "").stream(),
+            files.all().stream()
+                .filter(file -> file.state == State.CHANGED && file.folder().startsWith(folder))));
+  }
 
-
-
-private static List<Entry> entries(Stream<StagedFile> listed) {
-return listed.map(
+  private static List<Entry> entries(Stream<StagedFile> listed) {
+    return listed
+        .map(
             file ->
                 new Entry(
                     file.name,
@@ -106,7 +109,10 @@ return listed.map(
                     file.size,
                     file.toString(),
                     file.hasBytes ? file.path().toString() : "",
-                    file.state.isFailed() ? file.failure : "it is saved when it is closed and the bucket answers")).toList();
+                    file.state.isFailed()
+                        ? file.failure
+                        : "it is saved when it is closed and the bucket answers"))
+        .toList();
   }
 
   private List<StagedFile> below(String folder, String id) {
@@ -144,7 +150,8 @@ return listed.map(
   private static boolean isDue(StagedFile log) {
     Duration delay = log.journaledSize >= 0 || !log.hasWriters() ? BUSY_LOG_DELAY : OPEN_LOG_DELAY;
     // Only its first write tells whether a new file is a log.
-return (log.size > 0 || log.journaledSize >= 0) && System.nanoTime() - log.changedNanos >= delay.toNanos();
+    return (log.size > 0 || log.journaledSize >= 0)
+        && System.nanoTime() - log.changedNanos >= delay.toNanos();
   }
 
   private void retryIfPending(StagedFile file) {
@@ -286,8 +293,10 @@ return (log.size > 0 || log.journaledSize >= 0) && System.nanoTime() - log.chang
 
   private static boolean isUnused(StagedFile file) {
     // A program may be killed between the two halves of its truncating open.
-boolean wasNeverOpened = file.state == State.CHANGED && file.size == 0 && !file.changes.isAppend();
-return (file.state == State.SAVED || wasNeverOpened) && file.handles.isEmpty()
+    boolean wasNeverOpened =
+        file.state == State.CHANGED && file.size == 0 && !file.changes.isAppend();
+    return (file.state == State.SAVED || wasNeverOpened)
+        && file.handles.isEmpty()
         && file.openUploads.isEmpty()
         && file.runningParts.get() == 0
         && System.nanoTime() - file.usedNanos > StagedFiles.LINGER.toNanos();

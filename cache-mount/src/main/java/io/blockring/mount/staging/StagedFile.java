@@ -1,6 +1,5 @@
 package io.blockring.mount.staging;
 
-import java.util.function.BooleanSupplier;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
@@ -24,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -42,8 +42,8 @@ public final class StagedFile {
   private static final int NAME_DIGITS = 12;
   private static final int MAX_WRITERS = 64;
 
-/** This handle stands for all that had opened the inode before this file took it over. */
-private static final long EARLIER_READERS = -1;
+  /** This handle stands for all that had opened the inode before this file took it over. */
+  private static final long EARLIER_READERS = -1;
 
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final AtomicLong LAST_FAILED_AT = new AtomicLong();
@@ -93,11 +93,11 @@ private static final long EARLIER_READERS = -1;
   final AtomicInteger runningParts = new AtomicInteger();
 
   /** The id and the number of the object's inode, if this file has taken it over; else 0. */
-volatile long sharedInode;
+  volatile long sharedInode;
 
-private volatile long sharedNumber;
+  private volatile long sharedNumber;
 
-volatile String key;
+  volatile String key;
 
   /** The ETag of the base; empty when the key had no object. */
   volatile String baseEtag;
@@ -147,9 +147,9 @@ volatile String key;
   volatile long beganNanos = System.nanoTime();
 
   /** The path and ETag by which look-ups find this saved file while it has readers; else empty. */
-volatile String readAs = "";
+  volatile String readAs = "";
 
-volatile boolean isDropped;
+  volatile boolean isDropped;
   volatile @Nullable OpenObject base;
   volatile @Nullable Upload upload;
 
@@ -198,8 +198,8 @@ volatile boolean isDropped;
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
-this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
-this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
+    this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
+    this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
     if (hasBytes && state != State.SAVED && !Files.exists(path())) {
       hasBytes = false;
@@ -226,7 +226,9 @@ this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
     Map.<String, Object>ofEntries(
             Map.entry("volume", volume),
             Map.entry("volumeId", volumeId),
-            Map.entry("key", key), Map.entry("sharedInode", sharedInode), Map.entry("sharedNumber", sharedNumber),
+            Map.entry("key", key),
+            Map.entry("sharedInode", sharedInode),
+            Map.entry("sharedNumber", sharedNumber),
             Map.entry("baseEtag", baseEtag),
             Map.entry("state", state),
             Map.entry("hasBytes", hasBytes),
@@ -340,36 +342,51 @@ this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
   }
 
   /** Returns the id by which the kernel knows this file. */
-public long inode() { return sharedInode == 0 ? id() : sharedInode; }
+  public long inode() {
+    return sharedInode == 0 ? id() : sharedInode;
+  }
 
-/** Gives this file the inode of its base. The kernel must not know the file yet. */
-public void showAs(long inode, Attributes attributes) {
-sharedInode = inode;
-sharedNumber = attributes.inode();
-showTime(attributes.modifiedEpochMillis());
-}
+  /** Gives this file the inode of its base. The kernel must not know the file yet. */
+  public void showAs(long inode, Attributes attributes) {
+    sharedInode = inode;
+    sharedNumber = attributes.inode();
+    showTime(attributes.modifiedEpochMillis());
+  }
 
-public void showTime(long epochMillis) { modifiedMillis = epochMillis; }
+  public void showTime(long epochMillis) {
+    modifiedMillis = epochMillis;
+  }
 
-/** Notes whether the inode still has handles from the time before {@link #showAs}. */
-public synchronized void noteEarlierReaders(BooleanSupplier hasAny) {
-usedNanos = System.nanoTime();
-if (hasAny.getAsBoolean() ? handles.put(EARLIER_READERS, false) == null : handles.remove(EARLIER_READERS) != null) { saveIfPossible(); }
-}
+  /** Notes whether the inode still has handles from the time before {@link #showAs}. */
+  public synchronized void noteEarlierReaders(BooleanSupplier hasAny) {
+    usedNanos = System.nanoTime();
+    if (hasAny.getAsBoolean()
+        ? handles.put(EARLIER_READERS, false) == null
+        : handles.remove(EARLIER_READERS) != null) {
+      saveIfPossible();
+    }
+  }
 
-public boolean hasHandle(long handle) { return handles.containsKey(handle); }
+  public boolean hasHandle(long handle) {
+    return handles.containsKey(handle);
+  }
 
-public boolean isNamed() { return isNamed; }
+  public boolean isNamed() {
+    return isNamed;
+  }
 
-public boolean isDeleted() { return isDeleted; }
+  public boolean isDeleted() {
+    return isDeleted;
+  }
 
-/** Returns an id that no inode of the table has. */
+  /** Returns an id that no inode of the table has. */
   public long id() {
     return ID_BIT | HexFormat.fromHexDigitsToLong(name);
   }
 
   public Attributes attributes() {
-    return new Attributes(sharedInode == 0 ? id() & ~ID_BIT : sharedNumber, false, size, modifiedMillis);
+    return new Attributes(
+        sharedInode == 0 ? id() & ~ID_BIT : sharedNumber, false, size, modifiedMillis);
   }
 
   /** Returns a new id for a write. Its first digits name this file. */

@@ -1,6 +1,5 @@
 package io.blockring.mount.staging;
 
-import java.util.Objects;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.KeyOrder;
@@ -20,6 +19,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -57,8 +57,8 @@ public final class StagedFiles {
   private final Bucket bucket;
   private final Duration timeout;
   private final Map<Long, StagedFile> byId = new ConcurrentHashMap<>();
-private final Map<Long, StagedFile> bySharedInode = new ConcurrentHashMap<>();
-private final Map<String, StagedFile> byReadAs = new ConcurrentHashMap<>();
+  private final Map<Long, StagedFile> bySharedInode = new ConcurrentHashMap<>();
+  private final Map<String, StagedFile> byReadAs = new ConcurrentHashMap<>();
   private final ConcurrentNavigableMap<String, StagedFile> byPath =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
 
@@ -90,9 +90,9 @@ private final Map<String, StagedFile> byReadAs = new ConcurrentHashMap<>();
         endHandles(file);
       }
       byId.put(file.id(), file);
-addInode(file);
-keepForReaders(file);
-if (file.isNamed) {
+      addInode(file);
+      keepForReaders(file);
+      if (file.isNamed) {
         byPath.put(file.toString(), file);
       }
     }
@@ -102,7 +102,7 @@ if (file.isNamed) {
   private static void endHandles(StagedFile file) {
     boolean wasOpen = file.hasWriters();
     file.handles.clear();
-file.sharedInode = 0;
+    file.sharedInode = 0;
     if (file.state == State.CHANGED || (file.state == State.PENDING && !file.isSynced)) {
       boolean isLog = file.changes.isLog();
       file.state = isLog ? State.PENDING : State.SET_ASIDE;
@@ -121,29 +121,39 @@ file.sharedInode = 0;
 
   /** Returns null when no staged file has this id any more. */
   public @Nullable StagedFile get(long id) {
-    return (StagedFile.isStaged(id) ? byId : bySharedInode).get(id); }
+    return (StagedFile.isStaged(id) ? byId : bySharedInode).get(id);
+  }
 
-/** Lets {@link #get} find a file by the inode that it has taken over. */
-public void addInode(StagedFile file) {
-if (file.sharedInode != 0) { bySharedInode.put(file.sharedInode, file); }
-}
+  /** Lets {@link #get} find a file by the inode that it has taken over. */
+  public void addInode(StagedFile file) {
+    if (file.sharedInode != 0) {
+      bySharedInode.put(file.sharedInode, file);
+    }
+  }
 
-/** Returns the saved file that is equal to this object, if programs still have it open. The next writer must get that file, so that they see its changes. */
-public @Nullable StagedFile stillRead(String volume, String key, String etag, long size) {
-StagedFile file = byReadAs.isEmpty() ? null : byReadAs.get("/" + volume + "/" + key + etag);
-return file != null && isStillRead(file) && file.size == size && file.baseEtag.equals(etag) ? file : null;
-}
+  /**
+   * Returns the saved file that is equal to this object, if programs still have it open. The next
+   * writer must get that file, so that they see its changes.
+   */
+  public @Nullable StagedFile stillRead(String volume, String key, String etag, long size) {
+    StagedFile file = byReadAs.isEmpty() ? null : byReadAs.get("/" + volume + "/" + key + etag);
+    return file != null && isStillRead(file) && file.size == size && file.baseEtag.equals(etag)
+        ? file
+        : null;
+  }
 
-private static boolean isStillRead(StagedFile file) {
-return file.state == State.SAVED && !file.isDeleted && !file.handles.isEmpty();
-}
+  private static boolean isStillRead(StagedFile file) {
+    return file.state == State.SAVED && !file.isDeleted && !file.handles.isEmpty();
+  }
 
-/** Lets {@link #stillRead} find a file by its present key and base. */
-public void keepForReaders(StagedFile file) {
-byReadAs.remove(file.readAs, file);
-file.readAs = isStillRead(file) ? file + file.baseEtag : "";
-if (!file.readAs.isEmpty()) { byReadAs.put(file.readAs, file); }
-}
+  /** Lets {@link #stillRead} find a file by its present key and base. */
+  public void keepForReaders(StagedFile file) {
+    byReadAs.remove(file.readAs, file);
+    file.readAs = isStillRead(file) ? file + file.baseEtag : "";
+    if (!file.readAs.isEmpty()) {
+      byReadAs.put(file.readAs, file);
+    }
+  }
 
   /** Returns the staged file that a look-up of this key finds; null when there is none. */
   public @Nullable StagedFile named(String volume, String key) {
@@ -183,15 +193,20 @@ if (!file.readAs.isEmpty()) { byReadAs.put(file.readAs, file); }
    *
    * @param base the key's object; null to create the file
    */
-  public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base) throws ErrnoException {
-return stage(volume, key, base, _ -> {});
-}
+  public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base)
+      throws ErrnoException {
+    return stage(volume, key, base, _ -> {});
+  }
 
-/** What happens to a new staged file before a look-up can find it. */
-public interface Preparation { void apply(StagedFile file) throws ErrnoException; }
+  /** What happens to a new staged file before a look-up can find it. */
+  public interface Preparation {
+    void apply(StagedFile file) throws ErrnoException;
+  }
 
-/** Gives a key a staged file that is prepared in this way, unless it has one. */
-public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base, Preparation preparation) throws ErrnoException {
+  /** Gives a key a staged file that is prepared in this way, unless it has one. */
+  public StagedFile stage(
+      VolumeInfo volume, String key, @Nullable OpenObject base, Preparation preparation)
+      throws ErrnoException {
     StagedFile file =
         base == null ? unnamed(volume, key, "", 0) : unnamed(volume, key, base.etag(), base.size());
     try {
@@ -204,8 +219,8 @@ public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base
         file.modifiedMillis = base.lastModifiedEpochMillis();
       }
       file.isNamed = true;
-preparation.apply(file);
-file.save();
+      preparation.apply(file);
+      file.save();
       StagedFile first = byPath.putIfAbsent(file.toString(), file);
       if (first != null) {
         first.usedNanos = System.nanoTime();
@@ -229,21 +244,29 @@ file.save();
   }
 
   /** Truncates a file. */
-public void empty(StagedFile file) throws ErrnoException { resize(file, 0, true); }
+  public void empty(StagedFile file) throws ErrnoException {
+    resize(file, 0, true);
+  }
 
-/** Gives a file's name to an empty file. The caller holds the lock. */
-void replaceWithEmpty(StagedFile file) throws ErrnoException {
-VolumeInfo volume = cluster.volume(file.volume);
-if (volume == null) { throw new ErrnoException(Errno.ESTALE, "/" + file.volume + " is no volume any more"); }
-stage(volume, file.key, current(file), fresh -> {
-empty(fresh);
-unname(file);
-byReadAs.remove(file.readAs, file);
-file.saveIfPossible();
-});
-}
+  /** Gives a file's name to an empty file. The caller holds the lock. */
+  void replaceWithEmpty(StagedFile file) throws ErrnoException {
+    VolumeInfo volume = cluster.volume(file.volume);
+    if (volume == null) {
+      throw new ErrnoException(Errno.ESTALE, "/" + file.volume + " is no volume any more");
+    }
+    stage(
+        volume,
+        file.key,
+        current(file),
+        fresh -> {
+          empty(fresh);
+          unname(file);
+          byReadAs.remove(file.readAs, file);
+          file.saveIfPossible();
+        });
+  }
 
-/** Returns a file that stands for an object, and that no look-up finds. */
+  /** Returns a file that stands for an object, and that no look-up finds. */
   public StagedFile unnamed(VolumeInfo volume, String key, String etag, long size)
       throws ErrnoException {
     if (byId.size() >= MAX_FILES) {
@@ -264,12 +287,15 @@ file.saveIfPossible();
     file.lock.acquireUninterruptibly();
     try {
       // A program can still reach a deleted file through /proc/self/fd.
-      boolean isReopened = (file.isDeleted && !file.handles.isEmpty()) || (!mayWrite && !file.readAs.isEmpty());
+      boolean isReopened =
+          (file.isDeleted && !file.handles.isEmpty()) || (!mayWrite && !file.readAs.isEmpty());
       if (file.isDropped || (!file.isNamed && !isReopened && !regainsName(file, mayWrite))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
-      if (mayWrite && file.state == State.SAVED) { file.changes.reopened(file.hasWriters()); }
-file.handles.put(handle, mayWrite);
+      if (mayWrite && file.state == State.SAVED) {
+        file.changes.reopened(file.hasWriters());
+      }
+      file.handles.put(handle, mayWrite);
       if (mayWrite && !file.holdsBack) {
         file.user = user;
       }
@@ -301,8 +327,10 @@ file.handles.put(handle, mayWrite);
     file.usedNanos = System.nanoTime();
 
     if (file.isDeleted || (!file.hasWriters() && !file.needsName())) {
-if (file.isNamed) { keepForReaders(file); }
-unname(file);
+      if (file.isNamed) {
+        keepForReaders(file);
+      }
+      unname(file);
     }
     boolean needsBytes = file.state != State.SAVED && file.state != State.LOST;
     if (file.handles.isEmpty() && !needsBytes && file.hasBytes) {
@@ -329,28 +357,35 @@ unname(file);
       byPath.put(file.toString(), file);
     }
     byPath.remove(old, file);
-keepForReaders(file);
-try {
-if (!file.hasBytes && !file.handles.isEmpty()) { base(file); // Its readers keep this version, also if it is replaced before their next read.
-}
-} catch (ErrnoException e) { log.debug("the next read of {} looks its object up", file, e); }
+    keepForReaders(file);
+    try {
+      if (!file.hasBytes && !file.handles.isEmpty()) {
+        base(file); // Its readers keep this version, also if it is replaced before their next read.
+      }
+    } catch (ErrnoException e) {
+      log.debug("the next read of {} looks its object up", file, e);
+    }
   }
 
   void drop(StagedFile file) {
     unname(file);
     byId.remove(file.id());
-bySharedInode.remove(file.sharedInode, file);
-byReadAs.remove(file.readAs, file);
+    bySharedInode.remove(file.sharedInode, file);
+    byReadAs.remove(file.readAs, file);
     file.drop();
   }
 
   /** Reads again after a failure, when a rename or a commit that has removed the base has ended. */
-public ByteBuffer readAgain(StagedFile file, long offset, int size) throws ErrnoException {
-file.lock.acquireUninterruptibly();
-try { return Objects.requireNonNull(read(file, offset, size, true)); } finally { file.lock.release(); }
-}
+  public ByteBuffer readAgain(StagedFile file, long offset, int size) throws ErrnoException {
+    file.lock.acquireUninterruptibly();
+    try {
+      return Objects.requireNonNull(read(file, offset, size, true));
+    } finally {
+      file.lock.release();
+    }
+  }
 
-/** Returns the bytes of a range; null if that would block and the caller cannot wait. */
+  /** Returns the bytes of a range; null if that would block and the caller cannot wait. */
   public @Nullable ByteBuffer read(StagedFile file, long offset, int size, boolean mayBlock)
       throws ErrnoException {
     boolean hasBytes = file.hasBytes;
@@ -454,7 +489,8 @@ try { return Objects.requireNonNull(read(file, offset, size, true)); } finally {
     requireSize(size);
     file.lock.acquireUninterruptibly();
     try {
-      if ((file.handles.isEmpty() || !file.isDeleted) && (file.isDropped || (!file.isNamed && !regainsName(file, true)))) {
+      if ((file.handles.isEmpty() || !file.isDeleted)
+          && (file.isDropped || (!file.isNamed && !regainsName(file, true)))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
       if (size == 0 && mayShrink && file.writeErrno != 0 && !file.isDeleted) {

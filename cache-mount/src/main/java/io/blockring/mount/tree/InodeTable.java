@@ -50,9 +50,9 @@ public final class InodeTable {
   private static final int BOUND_TO_ETAG = -1;
 
   /** The bits of LOOKUPS from this one on count the open handles in a writable mount. */
-private static final long HANDLE = 1L << 43;
+  private static final long HANDLE = 1L << 43;
 
-private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0, 0);
+  private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0, 0);
 
   private final Inode.Directory root;
 
@@ -181,7 +181,7 @@ private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0, 0);
       return false;
     }
     if (record.getLong(LOOKUPS) % HANDLE > lookups) {
-record.putLong(LOOKUPS, record.getLong(LOOKUPS) - lookups);
+      record.putLong(LOOKUPS, record.getLong(LOOKUPS) - lookups);
       return false;
     }
     unlink((int) id);
@@ -283,44 +283,56 @@ record.putLong(LOOKUPS, record.getLong(LOOKUPS) - lookups);
         : text(record, TEXT);
   }
 
-  /** Gives the next directory with this prefix a new inode: the kernel's is dead after a removal. */
-public synchronized void retireDirectory(String volume, String prefix) {
-int address = find(newRecord(volume, prefix, OF_DIRECTORY));
-if (address != 0) { records.get(address).put(IS_RETIRED, (byte) 1); }
-}
+  /**
+   * Gives the next directory with this prefix a new inode: the kernel's is dead after a removal.
+   */
+  public synchronized void retireDirectory(String volume, String prefix) {
+    int address = find(newRecord(volume, prefix, OF_DIRECTORY));
+    if (address != 0) {
+      records.get(address).put(IS_RETIRED, (byte) 1);
+    }
+  }
 
-/** Counts one more look-up of an inode, if this table has it. */
-public void addLookup(long id) { count(id, 1); }
+  /** Counts one more look-up of an inode, if this table has it. */
+  public void addLookup(long id) {
+    count(id, 1);
+  }
 
-/** Counts handles that were opened, or with a negative number released. */
-public void addHandles(long id, int more) { count(id, more * HANDLE); }
+  /** Counts handles that were opened, or with a negative number released. */
+  public void addHandles(long id, int more) {
+    count(id, more * HANDLE);
+  }
 
-private synchronized void count(long id, long more) {
-ByteBuffer record = record(id);
-// Version 0.3 has not counted the handles that it has opened.
-if (record != null && record.getLong(LOOKUPS) + more > 0) { record.putLong(LOOKUPS, record.getLong(LOOKUPS) + more); }
-}
+  private synchronized void count(long id, long more) {
+    ByteBuffer record = record(id);
+    // Version 0.3 has not counted the handles that it has opened.
+    if (record != null && record.getLong(LOOKUPS) + more > 0) {
+      record.putLong(LOOKUPS, record.getLong(LOOKUPS) + more);
+    }
+  }
 
-public synchronized boolean isOpen(long id) {
-ByteBuffer record = record(id);
-return record != null && record.getLong(LOOKUPS) >= HANDLE;
-}
+  public synchronized boolean isOpen(long id) {
+    ByteBuffer record = record(id);
+    return record != null && record.getLong(LOOKUPS) >= HANDLE;
+  }
 
-/** Returns the inode of a version; null unless it has handles. */
-public synchronized Inode.@Nullable File findOpen(String volume, String key, Stamp stamp) {
-int address = find(newRecord(volume, key, stamp));
-long id = address == 0 ? 0 : (long) records.get(address).getInt(SERIAL) << 32 | address;
-return isOpen(id) && get(id) instanceof Inode.File file ? file : null;
-}
+  /** Returns the inode of a version; null unless it has handles. */
+  public synchronized Inode.@Nullable File findOpen(String volume, String key, Stamp stamp) {
+    int address = find(newRecord(volume, key, stamp));
+    long id = address == 0 ? 0 : (long) records.get(address).getInt(SERIAL) << 32 | address;
+    return isOpen(id) && get(id) instanceof Inode.File file ? file : null;
+  }
 
-/** Returns "/volume/key/" for files and directories alike; empty for an unknown id. */
-public String pathOf(long id) {
-Inode inode = get(id);
-if (inode instanceof Inode.File file) { return "/" + file.volume() + "/" + file.key() + "/"; }
-return inode instanceof Inode.Directory directory ? "/" + folder(directory) : "";
-}
+  /** Returns "/volume/key/" for files and directories alike; empty for an unknown id. */
+  public String pathOf(long id) {
+    Inode inode = get(id);
+    if (inode instanceof Inode.File file) {
+      return "/" + file.volume() + "/" + file.key() + "/";
+    }
+    return inode instanceof Inode.Directory directory ? "/" + folder(directory) : "";
+  }
 
-/** Whether the kernel knows a directory with this prefix. */
+  /** Whether the kernel knows a directory with this prefix. */
   public synchronized boolean hasDirectory(String volume, String prefix) {
     return find(newRecord(volume, prefix, OF_DIRECTORY)) != 0;
   }

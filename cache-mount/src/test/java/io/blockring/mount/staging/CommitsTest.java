@@ -88,19 +88,23 @@ class CommitsTest {
   }
 
   @Test
-void the_output_of_a_job_stays_a_log_after_another_writer_and_its_failed_close() throws Exception {
-Host.Handle log = here.open(1, "run/file", Mode.TRUNCATE).write("one\n");
-assertThat(here.journal.unsaved("/")).extracting(Journal.Entry::state).containsExactly("changed");
-here.journal.publishLogs();
-bucket.fault = Fault.AWAY;
-assertThat(save(here, Mode.APPEND, "two\n")).isEqualTo(Errno.EIO);
-bucket.fault = Fault.NONE;
-log.write("three\n");
-here.journal.retryPending();
-assertThat(bucket.text("run/file")).isEqualTo("one\ntwo\nthree\n");
-}
+  void the_output_of_a_job_stays_a_log_after_another_writer_and_its_failed_close()
+      throws Exception {
+    Host.Handle log = here.open(1, "run/file", Mode.TRUNCATE).write("one\n");
+    assertThat(here.journal.unsaved("/"))
+        .extracting(Journal.Entry::state)
+        .containsExactly("changed");
+    here.journal.publishLogs();
+    bucket.fault = Fault.AWAY;
+    assertThat(save(here, Mode.APPEND, "two\n")).isEqualTo(Errno.EIO);
+    bucket.fault = Fault.NONE;
+    log.write("three\n");
+    here.journal.retryPending();
+    assertThat(bucket.text("run/file")).isEqualTo("one\ntwo\nthree\n");
+  }
 
-@Test void a_log_grows_while_it_is_published() throws Exception {
+  @Test
+  void a_log_grows_while_it_is_published() throws Exception {
     Host.Handle log = here.open(1, "run/file", Mode.TRUNCATE).write("one\n");
     bucket.duringPut = () -> assertThatCode(() -> log.write("two\n")).doesNotThrowAnyException();
     here.journal.publishLogs();
