@@ -5,6 +5,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /** Encodes the bodies of replies to the kernel. {@link FuseDevice} adds the header. */
 public record Replies(Ownership owner) {
@@ -83,6 +84,16 @@ public record Replies(Ownership owner) {
   /** Encodes the reply to OPEN of a file whose bytes can change. */
   public static ByteBuffer openedStaged(long handle) {
     return buffer(16).putLong(handle).clear();
+  }
+
+  /** Encodes the reply to GETLK, with the lock that is in the way, if any. */
+  public static ByteBuffer lock(@Nullable FileLock lock) {
+    ByteBuffer out = buffer(24);
+    if (lock == null) {
+      return out.putInt(16, 2); // F_UNLCK
+    }
+    out.putLong(lock.first()).putLong(lock.last());
+    return out.putInt(lock.type() == FileLock.Type.SHARED ? 0 : 1).putInt(lock.process()).flip();
   }
 
   /** Encodes the reply to WRITE. */

@@ -53,6 +53,9 @@ public final class BackingFiles implements AutoCloseable {
   @GuardedBy("this")
   private final Map<Long, OpenInode> inodes = new HashMap<>();
 
+  /** Inodes that staged files have just taken over. An open may still be on its way here. */
+  private final Cache<Long, Boolean> changing = Caffeine.newBuilder().maximumSize(4096).build();
+
   /** Inodes that were read through the page cache. */
   private final Cache<Digest, Long> cached = Caffeine.newBuilder().maximumSize(4096).build();
 
@@ -114,7 +117,13 @@ public final class BackingFiles implements AutoCloseable {
   private synchronized int register(
       long inode, long handle, Digest version, @Nullable Path complete)
       throws IOException, ErrnoException {
-    OpenInode open = inodes.computeIfAbsent(inode, _ -> hold(version, backingId(complete)));
+    OpenInode open =
+        inodes.computeIfAbsent(
+            inode,
+            _ ->
+                hold(
+                    version,
+                    changing.getIfPresent(inode) == null ? backingId(complete) : NO_BACKING));
     if (open.backingId() != NO_BACKING && complete == null) {
       throw new ErrnoException(
           Errno.ESTALE, "the cached file " + version + " is damaged, or its disk hangs");
@@ -127,6 +136,13 @@ public final class BackingFiles implements AutoCloseable {
       Files.write(saved.resolve(name(inode, handle, open)), new byte[0]);
     }
     return open.backingId();
+  }
+
+  /** Prepares an inode for a staged file. Returns false when the kernel reads it by passthrough. */
+  synchronized boolean forbidPassthrough(long inode) {
+    changing.put(inode, true);
+    OpenInode open = inodes.get(inode);
+    return open == null || open.backingId() == NO_BACKING;
   }
 
   /** Forgets a handle, if it is known. */

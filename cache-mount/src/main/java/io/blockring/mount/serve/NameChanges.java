@@ -16,6 +16,7 @@ import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
+import io.blockring.mount.tree.Stamp;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,6 +42,7 @@ final class NameChanges {
   private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
+  private final SharedInodes shared;
   private final StagedFiles files;
   private final Commits commits;
   private final Bucket bucket;
@@ -49,12 +51,13 @@ final class NameChanges {
       Namespace cluster,
       Folders folders,
       Lookups lookups,
-      InodeTable inodes,
+      SharedInodes shared,
       FileSystem.Writing writing) {
     this.cluster = cluster;
     this.folders = folders;
     this.lookups = lookups;
-    this.inodes = inodes;
+    this.inodes = shared.inodes();
+    this.shared = shared;
     this.files = writing.files();
     this.commits = writing.commits();
     this.bucket = writing.bucket();
@@ -84,7 +87,14 @@ final class NameChanges {
       throws ErrnoException {
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
-    if (!bucket.putMarker(volume, prefix) && !asked.header().isResent()) {
+    boolean isNew;
+    try {
+      isNew = bucket.putMarker(volume, prefix);
+    } catch (ErrnoException e) {
+      commits.failed().addFolder(asked.header().userId(), volume.name(), prefix);
+      throw e;
+    }
+    if (!isNew && !asked.header().isResent()) {
       throw new ErrnoException(Errno.EEXIST, prefix + " exists");
     }
   }
@@ -122,6 +132,7 @@ final class NameChanges {
     }
     keepFolder(volume, parent.prefix(), prefix, scope);
     bucket.delete(volume, prefix, entries.getFirst().etag());
+    inodes.retireDirectory(volume.name(), prefix);
   }
 
   private void requireEmpty(VolumeInfo volume, String prefix, List<ListPage.Entry> entries)
@@ -188,7 +199,7 @@ final class NameChanges {
           volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
     }
     if (object != null) {
-      file = files.unnamed(volume, from, object.etag(), object.size());
+      file = shared.toMove(volume, from, Stamp.of(object));
     }
 
     try {
@@ -247,8 +258,7 @@ final class NameChanges {
 
     for (ListPage.Entry object : objects) {
       if (!moved.containsKey(object.name())) {
-        moved.put(
-            object.name(), files.unnamed(volume, object.name(), object.etag(), object.size()));
+        moved.put(object.name(), shared.toMove(volume, object.name(), Stamp.of(object)));
       }
     }
     Map<String, String> etags = new HashMap<>();

@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +36,10 @@ public final class StagedFile {
 
   private static final int NAME_DIGITS = 12;
   private static final int MAX_WRITERS = 64;
+
+  /** This handle stands for all that had opened the inode before this file took it over. */
+  private static final long EARLIER_READERS = -1;
+
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final AtomicLong LAST_FAILED_AT = new AtomicLong();
 
@@ -81,6 +86,11 @@ public final class StagedFile {
 
   /** The parts that are on their way, also those of an upload that was given up. */
   final AtomicInteger runningParts = new AtomicInteger();
+
+  /** The id and the number of the object's inode, if this file has taken it over; else 0. */
+  volatile long sharedInode;
+
+  private volatile long sharedNumber;
 
   volatile String key;
 
@@ -130,6 +140,9 @@ public final class StagedFile {
 
   /** When a request that begins an upload last ended, or else when this daemon met the file. */
   volatile long beganNanos = System.nanoTime();
+
+  /** The path and ETag by which look-ups find this saved file while it has readers; else empty. */
+  volatile String readAs = "";
 
   volatile boolean isDropped;
   volatile @Nullable OpenObject base;
@@ -182,6 +195,8 @@ public final class StagedFile {
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
+    this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
+    this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
     // Version 0.3 has kept no sums. A power loss may part a growing log from its sums.
     String boot = saved.getProperty("boot");
@@ -215,6 +230,8 @@ public final class StagedFile {
             Map.entry("volume", volume),
             Map.entry("volumeId", volumeId),
             Map.entry("key", key),
+            Map.entry("sharedInode", sharedInode),
+            Map.entry("sharedNumber", sharedNumber),
             Map.entry("baseEtag", baseEtag),
             Map.entry("state", state),
             Map.entry("hasBytes", hasBytes),
@@ -325,12 +342,51 @@ public final class StagedFile {
   }
 
   /** Returns the id by which the kernel knows this file. */
+  public long inode() {
+    return sharedInode == 0 ? id() : sharedInode;
+  }
+
+  /** Gives this file the inode of its base. The kernel must not know the file yet. */
+  public void showAs(long inode, Attributes attributes) {
+    sharedInode = inode;
+    sharedNumber = attributes.inode();
+    showTime(attributes.modifiedEpochMillis());
+  }
+
+  public void showTime(long epochMillis) {
+    modifiedMillis = epochMillis;
+  }
+
+  /** Notes whether the inode still has handles from the time before {@link #showAs}. */
+  public synchronized void noteEarlierReaders(BooleanSupplier hasAny) {
+    usedNanos = System.nanoTime();
+    if (hasAny.getAsBoolean()
+        ? handles.put(EARLIER_READERS, false) == null
+        : handles.remove(EARLIER_READERS) != null) {
+      saveIfPossible();
+    }
+  }
+
+  public boolean hasHandle(long handle) {
+    return handles.containsKey(handle);
+  }
+
+  public boolean isNamed() {
+    return isNamed;
+  }
+
+  public boolean isDeleted() {
+    return isDeleted;
+  }
+
+  /** Returns an id that no inode of the table has. */
   public long id() {
     return ID_BIT | HexFormat.fromHexDigitsToLong(name);
   }
 
   public Attributes attributes() {
-    return new Attributes(id() & ~ID_BIT, false, size, modifiedMillis);
+    return new Attributes(
+        sharedInode == 0 ? id() & ~ID_BIT : sharedNumber, false, size, modifiedMillis);
   }
 
   /** Describes a new write of this file under a key. The first digits of its id name this file. */
