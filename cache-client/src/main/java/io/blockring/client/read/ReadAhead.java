@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Reads of one version that lie close together form a <em>run</em>, on any connection or
  *       handle. A run earns one byte ahead for each byte that it reads, and a block and a half when
  *       it has read on for more than one block.
+ *   <li>A run through a whole file leaves what it has earned to the next run from a file's start,
+ *       so the next shard of a model does not begin slowly.
  *   <li>All windows together have at most the budget. Each may have an equal share, and what the
  *       others leave.
  * </ul>
@@ -52,6 +55,9 @@ public final class ReadAhead {
   private static final int MAX_RUNS_OF_VERSION = 32;
   private static final int MAX_VERSIONS = 4_096;
   private static final int MAX_SENDERS = 4;
+
+  /** A run that reads a whole file leaves at most so many earned blocks to the next file. */
+  private static final int MAX_LEFT_BLOCKS = 16;
 
   /** After this many needless hints in a row, only one of so many blocks gets a hint. */
   private static final int WARM_BLOCKS = 8;
@@ -89,6 +95,7 @@ public final class ReadAhead {
   private final Executor threads;
   private final AtomicInteger claimedBlocks = new AtomicInteger();
   private final AtomicInteger claimants = new AtomicInteger();
+  private final AtomicLong leftBytes = new AtomicLong();
 
   /**
    * The runs of each version, the newest first. The list is the lock of its runs, windows and
@@ -278,6 +285,7 @@ public final class ReadAhead {
         run.bytes += reached - countedEnd;
         run.earnedEnd += 2 * (reached - countedEnd);
         countedEnd = reached;
+        carryOver();
         Window beyond = run.window;
         int from = blockAfter(run.frontier);
         long earned = run.earnedEnd - 1;
@@ -293,6 +301,21 @@ public final class ReadAhead {
           near = own.move(block, block + 1 + MIN_BLOCKS, until);
         }
         return near;
+      }
+    }
+
+    private void carryOver() {
+      long size = run.window.version.size();
+      if (run.reads < MIN_READS || 2 * run.bytes < run.frontier || run.hasEnded) {
+        return;
+      }
+      if (run.frontier == size) {
+        run.hasEnded = true;
+        leftBytes.set(Math.min(2 * run.bytes - size, (long) MAX_LEFT_BLOCKS * blockBytes));
+      } else if (run.bytes >= blockBytes / 4 && run.bytes <= blockBytes) {
+        long left = leftBytes.getAndSet(0);
+        run.earnedEnd += left;
+        run.window.size = Math.max(run.window.size, Math.min(maxBlocks, (int) (left / blockBytes)));
       }
     }
 
@@ -353,6 +376,7 @@ public final class ReadAhead {
 
     int reads;
     long bytes;
+    boolean hasEnded;
 
     /** The end of what was asked for. */
     long frontier;

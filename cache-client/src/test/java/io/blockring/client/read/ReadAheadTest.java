@@ -122,6 +122,28 @@ class ReadAheadTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {5, 16, 100})
+  void a_whole_file_leaves_what_it_has_earned_to_one_next_file(int blocks) {
+    Version shard = Content.version("shard", "\"1\"", (long) blocks * BLOCK, BLOCK);
+    for (long at = 0; at < shard.size(); at += MIB) {
+      waitingAt(shard, at, MIB).close();
+    }
+
+    assertThat(hintsOfThreeReads("a header", 0, 4096)).isEmpty();
+    assertThat(hintsOfThreeReads("a tensor", 50L * BLOCK, MIB / 2)).isEmpty();
+    assertThat(hintsOfThreeReads("the next", 0, MIB / 2))
+        .isEqualTo(blocks(1, Math.min(blocks, 16) - 1));
+    assertThat(hintsOfThreeReads("one more", 0, MIB / 2)).isEmpty();
+  }
+
+  private List<Integer> hintsOfThreeReads(String key, long from, long bytes) {
+    for (int i = 0; i < 3; i++) {
+      waitingAt(version(key), from + i * bytes, bytes).close();
+    }
+    return hintedOf(version(key));
+  }
+
   @Test
   void the_window_of_a_slow_reader_shrinks() {
     try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
