@@ -130,6 +130,7 @@ final class Disk implements AutoCloseable {
     this.commits = new GroupCommit(table, files, log);
     this.readers = new DiskQueue(name + "-read-", settings.readThreads(), settings.queueBound());
     this.writers = new DiskQueue(name + "-write-", settings.writeThreads(), settings.queueBound());
+    writers.start();
     this.directReads = new DirectReads(nanoTime);
     this.watch = new DiskWatch(this);
     this.writer = new BlockWriter(this);

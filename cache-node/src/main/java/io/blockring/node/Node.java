@@ -90,7 +90,7 @@ public final class Node {
         log.info("{}", node.greeting());
         notifySystemd(log);
         HeapShrinker.start();
-        Background.includeCompilers();
+        Background.includeHelpers();
         stop.await();
         log.info("stopping; slots and blocks stay this node's");
       }

@@ -64,6 +64,11 @@ public final class DiskQueue {
     }
   }
 
+  /** Starts all threads now. One that a warm-up starts would inherit its low priority for good. */
+  public void start() {
+    pool.prestartAllCoreThreads();
+  }
+
   /** Tasks that wait for a thread. */
   public int queued() {
     return pool.getQueue().size();

@@ -1,6 +1,7 @@
 package io.blockring.client.names;
 
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One immutable content of one key: the same (volume, key, identity, size) names the same bytes for
@@ -17,9 +18,11 @@ public final class Version {
   private final Identity identity;
   private final long size;
   private final int blockBytes;
-  private final Digest digest;
-  private final ObjectName.Placement placement;
   private final boolean isNamed;
+
+  // Most users need only one of these hashes, so each is computed when it is first asked for.
+  private volatile @Nullable Digest digest;
+  private volatile ObjectName.@Nullable Placement placement;
 
   /**
    * @param size bytes of the whole object
@@ -37,15 +40,6 @@ public final class Version {
     this.identity = identity;
     this.size = size;
     this.blockBytes = blockBytes;
-    String bytes = Long.toString(size);
-    if (identity.isContent()) {
-      this.digest = Digest.of("content", name.volume().contentSpace(), identity.value(), bytes);
-      this.placement = new ObjectName.Placement(digest);
-    } else {
-      this.digest =
-          Digest.of("version", name.volume().toString(), name.key(), identity.toString(), bytes);
-      this.placement = name.placement();
-    }
     this.isNamed = true;
   }
 
@@ -55,7 +49,6 @@ public final class Version {
     this.blockBytes = Blocks.cells(blockLength) * Blocks.CELL_BYTES;
     this.size = (long) blockIndex * blockBytes + blockLength;
     this.digest = digest;
-    this.placement = name.placement();
     this.isNamed = false;
   }
 
@@ -95,11 +88,26 @@ public final class Version {
 
   /** 128 bits that stand for (volume, key, identity, size). */
   public Digest digest() {
-    return digest;
+    Digest known = digest;
+    if (known == null) {
+      String bytes = Long.toString(size);
+      known =
+          identity.isContent()
+              ? Digest.of("content", name.volume().contentSpace(), identity.value(), bytes)
+              : Digest.of(
+                  "version", name.volume().toString(), name.key(), identity.toString(), bytes);
+      digest = known;
+    }
+    return known;
   }
 
   public ObjectName.Placement placement() {
-    return placement;
+    ObjectName.Placement known = placement;
+    if (known == null) {
+      known = identity.isContent() ? new ObjectName.Placement(digest()) : name.placement();
+      placement = known;
+    }
+    return known;
   }
 
   /** How many blocks; 0 for an empty object. */
@@ -115,20 +123,20 @@ public final class Version {
 
   public BlockKey block(int index) {
     Objects.checkIndex(index, blockCount());
-    return new BlockKey(digest, index);
+    return new BlockKey(digest(), index);
   }
 
   @Override
   public boolean equals(Object other) {
     return other instanceof Version that
-        && digest.equals(that.digest)
+        && digest().equals(that.digest())
         && size == that.size
         && blockBytes == that.blockBytes;
   }
 
   @Override
   public int hashCode() {
-    return Long.hashCode(digest.low());
+    return Long.hashCode(digest().low());
   }
 
   @Override

@@ -11,7 +11,6 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.volumes.Volume;
 import io.blockring.origin.Origin;
@@ -21,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +69,15 @@ public final class FirstBlocks {
    */
   public Fact fetch(Volume volume, String key, @Nullable Version expected, ReadScope scope)
       throws OriginException {
+    // The request has its own thread, so that a reader that leaves does not break it.
+    return fetch(
+        volume, key, expected, scope, Thread.ofVirtual().name("first-" + scope.traceId())::start);
+  }
+
+  /** Like the other {@code fetch}, with the request on a thread that nobody interrupts. */
+  public Fact fetch(
+      Volume volume, String key, @Nullable Version expected, ReadScope scope, Executor thread)
+      throws OriginException {
     OriginException outage = volume.health().totalOutage();
     if (outage != null) {
       throw outage;
@@ -88,12 +97,7 @@ public final class FirstBlocks {
               own.completeExceptionally(e);
             }
           };
-      // A reader that leaves must not break the request. A warm-up's thread always stays.
-      if (scope.trafficClass() == TrafficClass.WARM_UP) {
-        request.run();
-      } else {
-        Thread.ofVirtual().name("first-" + scope.traceId()).start(request);
-      }
+      thread.execute(request);
     }
     try {
       return (other == null ? own : other).get();

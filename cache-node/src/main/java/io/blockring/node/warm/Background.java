@@ -1,8 +1,11 @@
 package io.blockring.node.warm;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import io.blockring.origin.remote.Http;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.invoke.MethodHandle;
@@ -30,6 +33,8 @@ public final class Background {
 
   /** This gives a thread a tenth of the usual weight. Tests that share a host set it to 0. */
   private static final int NICE = Integer.getInteger("blockring.backgroundNice", 10);
+
+  private static final int SCHED_BATCH = 3;
 
   private Background() {}
 
@@ -59,14 +64,24 @@ public final class Background {
   }
 
   /**
-   * Lets the JVM's compilers give way too. They take half of the processor time of a young node's
+   * Sets the priorities of a node's helper threads.
+   *
+   * <p>The JVM's compilers give way, because they take half of the processor time of a young node's
    * first reads. Compiler threads that start later inherit the nice value.
+   *
+   * <p>The origins' loops and the disks' writers keep their share, but they interrupt no running
+   * thread when they wake. On a busy host they then handle several files in each turn.
    */
-  public static void includeCompilers() {
+  public static void includeHelpers() {
+    Http.startLoops(() -> runInBatches(0));
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
       for (Path thread : threads) {
-        if (isCompiler(thread)) {
-          giveWay(Integer.parseInt(thread.getFileName().toString()));
+        int id = Integer.parseInt(thread.getFileName().toString());
+        String name = name(thread);
+        if (name.contains(" CompilerThre")) {
+          giveWay(id);
+        } else if (name.contains("-write-")) {
+          runInBatches(id);
         }
       }
     } catch (IOException e) {
@@ -74,11 +89,11 @@ public final class Background {
     }
   }
 
-  private static boolean isCompiler(Path thread) {
+  private static String name(Path thread) {
     try {
-      return Files.readString(thread.resolve("comm")).contains(" CompilerThre");
+      return Files.readString(thread.resolve("comm"));
     } catch (IOException e) {
-      return false; // The thread has ended.
+      return ""; // The thread has ended.
     }
   }
 
@@ -89,14 +104,24 @@ public final class Background {
 
   /** On Linux each thread has its own nice value, and the id 0 means the calling thread. */
   private static void giveWay(int threadId) {
+    call("setpriority", 0, threadId, NICE);
+  }
+
+  private static void runInBatches(int threadId) {
+    try (Arena arena = Arena.ofConfined()) {
+      call("sched_setscheduler", threadId, SCHED_BATCH, arena.allocate(JAVA_INT).address());
+    }
+  }
+
+  private static void call(String function, int first, int second, long third) {
     try {
       Linker linker = Linker.nativeLinker();
-      MethodHandle setPriority =
+      MethodHandle handle =
           linker.downcallHandle(
-              linker.defaultLookup().findOrThrow("setpriority"),
-              FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-      if ((int) setPriority.invokeExact(0, threadId, NICE) != 0) {
-        LOG.info("background work has the same priority as reads: setpriority was refused");
+              linker.defaultLookup().findOrThrow(function),
+              FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG));
+      if ((int) handle.invokeExact(first, second, third) != 0) {
+        LOG.info("background work has the same priority as reads: {} was refused", function);
       }
     } catch (Throwable e) {
       LOG.info("background work has the same priority as reads: {}", e.toString());

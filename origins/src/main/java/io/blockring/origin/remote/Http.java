@@ -32,6 +32,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -49,9 +50,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -69,7 +70,7 @@ public final class Http implements AutoCloseable {
   private static final String CODEC = "codec";
   private static final String ANSWERS = "answers";
 
-  /** All origins share half as many loops as the node has processors. Each starts when needed. */
+  /** All origins share half as many loops as the node has processors. */
   private static final int LOOP_COUNT =
       Math.ceilDiv(
           Integer.getInteger("io.netty.availableProcessors", HostShare.current().processors()), 2);
@@ -124,6 +125,11 @@ public final class Http implements AutoCloseable {
                 ChannelOption.RECVBUF_ALLOCATOR,
                 new AdaptiveRecvByteBufAllocator(
                     MAX_READ_BYTES / 4, MAX_READ_BYTES / 4, MAX_READ_BYTES));
+  }
+
+  /** Starts the loops, which inherit this thread's priority, and runs a task on each. */
+  public static void startLoops(Runnable first) {
+    LOOPS.forEach(loop -> loop.execute(first));
   }
 
   /** Encodes one part of a path or a query, slashes included. */
@@ -291,8 +297,12 @@ public final class Http implements AutoCloseable {
   }
 
   private void await(Future<?> step) throws IOException {
+    // Netty would call Object.wait, in which a virtual thread can hang (JDK-8373120).
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    step.addListener(_ -> ended.complete(true));
     try {
-      step.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      ended.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+      step.get();
     } catch (ExecutionException e) {
       throw new IOException(e.getCause());
     } catch (TimeoutException e) {

@@ -132,7 +132,7 @@ final class S3Connection implements AutoCloseable {
       throws IOException {
     SdkHttpRequest.Builder request = bucket.toBuilder().method(SdkHttpMethod.valueOf(method));
     if (!key.isEmpty()) {
-      request.encodedPath(bucket.encodedPath() + "/" + SdkHttpUtils.urlEncodeIgnoreSlashes(key));
+      request.encodedPath(bucket.encodedPath() + "/" + encoded(key));
     }
     query.forEach(request::putRawQueryParameter);
     request.putHeader(S3Relay.PAYLOAD_HASH, content == null ? HASH_OF_NOTHING : "UNSIGNED-PAYLOAD");
@@ -151,6 +151,17 @@ final class S3Connection implements AutoCloseable {
       clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(offset));
     }
     return answer;
+  }
+
+  /** Most keys need no encoding, and the SDK's takes several passes. */
+  private static String encoded(String key) {
+    for (int i = 0; i < key.length(); i++) {
+      char one = key.charAt(i);
+      if (one > 'z' || !(Character.isLetterOrDigit(one) || "/-_.".indexOf(one) >= 0)) {
+        return SdkHttpUtils.urlEncodeIgnoreSlashes(key);
+      }
+    }
+    return key;
   }
 
   private static String asUtf8(String bytes) {

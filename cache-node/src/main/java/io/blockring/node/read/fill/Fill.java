@@ -249,7 +249,7 @@ final class Fill {
     public void leaveToExtent() {
       end.thenAccept(
           ended -> {
-            if (ended.isResident()) {
+            if (ended.isResident() && followers.get() > 0) {
               afterLag.execute(this::close);
             }
           });

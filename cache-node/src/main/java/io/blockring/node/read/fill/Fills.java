@@ -163,7 +163,7 @@ public final class Fills {
   public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
     Fill.View view = join(relayed, block.key(), scope);
     if (view == null) {
-      view = startIfRoom(block, false, scope);
+      view = startIfRoom(block, scope);
     }
     try (Fill.View own = view) {
       return own == null ? new Answer.Absent("no room now") : send(own, block, sink, scope);
@@ -184,7 +184,7 @@ public final class Fills {
     Fill.View view =
         joined != null
             ? joined
-            : startIfRoom(BlockRange.whole(range.version(), range.blockIndex()), false, scope);
+            : startIfRoom(BlockRange.whole(range.version(), range.blockIndex()), scope);
     if (view == null) {
       return null;
     }
@@ -246,14 +246,15 @@ public final class Fills {
   private void fillHinted(BlockRange block, Permits.Permit turn, ReadScope scope) {
     try (turn) {
       unread.put(block.key(), TierName.ORIGIN); // Whoever joins the fill removes this.
-      Fill.View view = startIfRoom(block, true, scope);
-      if (view != null) {
-        view.close();
+      Fill fill = claimIfRoom(block, scope);
+      if (fill != null) {
+        fill.isHinted = true;
+        run(fill, null, scope);
       }
       boolean awaitsReader =
-          view != null
-              && view.end().join().isResident()
-              && unread.replace(block.key(), view.tier()) != null;
+          fill != null
+              && fill.end().join().isResident()
+              && unread.replace(block.key(), fill.arriving().tier()) != null;
       if (!awaitsReader) {
         unread.remove(block.key());
         store.endExpecting(block.key());
@@ -275,7 +276,18 @@ public final class Fills {
   }
 
   /** Starts a fill that nobody needs: only with a spare buffer, and only if the store takes it. */
-  private Fill.@Nullable View startIfRoom(BlockRange block, boolean isHinted, ReadScope scope) {
+  private Fill.@Nullable View startIfRoom(BlockRange block, ReadScope scope) {
+    Fill fill = claimIfRoom(block, scope);
+    if (fill == null) {
+      return join(block.key(), Kind.READ, scope);
+    }
+    Fill.View view = fill.follow();
+    start(scope, () -> run(fill, null, scope));
+    return view;
+  }
+
+  /** Returns a fill that the caller must run; null without room, or if the block has a fill. */
+  private @Nullable Fill claimIfRoom(BlockRange block, ReadScope scope) {
     List<Tier> fillers = tiers.fillers(block);
     // Replicas and handoffs need spare buffers too, and cannot do without.
     boolean mayStart =
@@ -286,17 +298,15 @@ public final class Fills {
     }
     Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag(), budget);
     BlockStore.Reservation room = reserve(fill);
-    fill.isHinted = isHinted;
+
     fill.begin(loan, room);
     if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
       try (room) {
         fill.release();
       }
-      return join(mapOf(fill), block.key(), scope);
+      return null;
     }
-    Fill.View view = fill.follow();
-    start(fill, null, null, scope);
-    return view;
+    return fill;
   }
 
   /** Whether the block is on its way into the store. */
@@ -358,7 +368,17 @@ public final class Fills {
     if (scope.trafficClass() == TrafficClass.READ) {
       unread.put(block.key(), tier);
     }
-    start(fill, open, body, scope);
+    Runnable work =
+        () -> {
+          try (body) {
+            run(fill, open, scope);
+          }
+        };
+    if (scope.trafficClass() == TrafficClass.WARM_UP && version.size() < MID_BLOCK_BYTES) {
+      work.run(); // The bytes come with their head, and the caller would only wait for them.
+    } else {
+      start(scope, work);
+    }
   }
 
   /**
@@ -399,7 +419,7 @@ public final class Fills {
       if (mapOf(fresh).putIfAbsent(block.key(), fresh) == null) {
         // The fill of an open may have ended since this reader looked into the store.
         view.report(unread.remove(block.key()));
-        start(fresh, null, null, scope);
+        start(scope, () -> run(fresh, null, scope));
         return view;
       }
       view.close();
@@ -436,25 +456,17 @@ public final class Fills {
     return joined;
   }
 
-  private void start(
-      Fill fill, @Nullable BlockSource first, Origin.@Nullable Body owned, ReadScope scope) {
-    ReadScope own =
-        new ReadScope(
-            scope.traceId(),
-            fill::trafficClass,
-            System.nanoTime() + limits.deadline().toNanos(),
-            scope.holder());
-    Thread.ofVirtual()
-        .name("fill-" + scope.traceId())
-        .start(
-            () -> {
-              try (owned) {
-                run(fill, first, own);
-              }
-            });
+  private static void start(ReadScope scope, Runnable fill) {
+    Thread.ofVirtual().name("fill-" + scope.traceId()).start(fill);
   }
 
-  private void run(Fill fill, @Nullable BlockSource first, ReadScope scope) {
+  private void run(Fill fill, @Nullable BlockSource first, ReadScope begunFor) {
+    ReadScope scope =
+        new ReadScope(
+            begunFor.traceId(),
+            fill::trafficClass,
+            System.nanoTime() + limits.deadline().toNanos(),
+            begunFor.holder());
     Answer answer = new Answer.Failed("the thread that filled the block broke");
     try {
       // A local copy and a prefetch come with their buffer and their room.

@@ -352,7 +352,8 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     try {
       // One request returns the version and the bytes.
       Volume volume = volumes.of("", listed.name().volume());
-      Fact fact = metadata.firstBlocks.fetch(volume, listed.name().key(), listed, scope);
+      Fact fact =
+          metadata.firstBlocks.fetch(volume, listed.name().key(), listed, scope, Runnable::run);
       found.put(listed.name(), fact);
       ObjectMetadata current = fact.details();
       if (current == null
