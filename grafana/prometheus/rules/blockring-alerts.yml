@@ -360,7 +360,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $value }} files that jobs saved in {{ $labels.cluster }} are not in the bucket'
-          description: 'They lie in the journals of mounts, and later saves in their folders fail.'
+          description: 'They lie in the journals of mounts, and their users cannot delete older checkpoints.'
           runbook_url: docs/operate/runbook.md#blockringfilesnotsaved
       - alert: BlockringNoQuorum
         expr: >-

@@ -87,6 +87,8 @@ def tensorboard():
             writer.add_scalar("loss", step / 2, step)
             if step % 5 == 4:
                 writer.flush()
+                # The close of a busy log does not wait for the bucket, but fsync does.
+                subprocess.run(["sync", *(entry.path for entry in os.scandir(f"{first}/events"))], check=True)
                 assert [event.value for event in board.Reload().Scalars("loss")] == [n / 2 for n in range(step + 1)]
 
 

@@ -89,7 +89,7 @@ public sealed interface FuseRequest {
 
   record ReadLink(Header header) implements FuseRequest {}
 
-  /** Tests, takes or ends a lock of {@code flock} or {@code fcntl}. */
+  /** Tests, takes or ends a lock of flock(2) or fcntl(2). */
   record Locking(Header header, FileLock lock, boolean isTest, boolean mayWait)
       implements FuseRequest {}
 

@@ -350,7 +350,7 @@ public final class StagedFile {
   public void showAs(long inode, Attributes attributes) {
     sharedInode = inode;
     sharedNumber = attributes.inode();
-    showTime(attributes.modifiedEpochMillis());
+    showTime(attributes.modified().toEpochMilli());
   }
 
   public void showTime(long epochMillis) {

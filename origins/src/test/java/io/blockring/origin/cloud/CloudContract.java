@@ -302,7 +302,7 @@ public abstract class CloudContract extends OriginContract {
   @Test
   void a_put_has_the_properties_that_it_was_given() throws Exception {
     var given = Map.of("content-type", "text/csv", OriginWriter.RECEIPTS, "a:b:1,c:d:2");
-    writer().put("typed", WRITE, given, "", new ByteArrayInputStream(new byte[1]), 1);
+    writer().put("typed", WRITE, given, "", new OriginWriter.Bytes(new ByteArrayInputStream(new byte[1]), 1, null));
 
     assertThat(writer().properties("typed")).containsAllEntriesOf(given);
   }

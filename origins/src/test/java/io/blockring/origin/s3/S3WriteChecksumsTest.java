@@ -47,7 +47,7 @@ class S3WriteChecksumsTest extends ScriptedBucketTests {
     var md5 = new ObjectChecksum(ObjectChecksum.Algorithm.MD5, "sum");
     var bytes = new OriginWriter.Bytes(new ByteArrayInputStream(OBJECT), 9, md5);
 
-    assertFails(Kind.THROTTLED, () -> writer().put("key", "id", "", bytes), "damaged");
+    assertFails(Kind.THROTTLED, () -> writer().put("key", "id", Map.of(), "", bytes), "damaged");
     assertThat(bucket.requests().getLast().header("content-md5")).isEqualTo("sum");
   }
 

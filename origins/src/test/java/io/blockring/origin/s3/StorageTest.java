@@ -73,7 +73,7 @@ class StorageTest extends ScriptedBucketTests {
   private Map<String, String> headersOfCopy() throws Exception {
     bucket.then(DONE);
     OriginWriter writer = writer();
-    writer.begin("new", "1", writer.properties("old"));
+    writer.begin("new", "1", writer.properties("old"), false);
     return bucket.requests().getLast().headers();
   }
 
