@@ -85,11 +85,7 @@ public interface OriginWriter {
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
   Stored put(
-      String key,
-      String writeId,
-      Map<String, String> headers,
-      String expectedEtag,
-      Bytes bytes)
+      String key, String writeId, Map<String, String> headers, String expectedEtag, Bytes bytes)
       throws OriginException;
 
   /**

@@ -198,7 +198,7 @@ public final class FileSystem {
     }
   }
 
-  private boolean isAboutStagedFile(FuseRequest request) {
+  boolean isAboutStagedFile(FuseRequest request) {
     StagedFile file = staged(request);
     boolean hasOwnInode = StagedFile.isStaged(request.header().inode());
     return switch (request) {
@@ -274,15 +274,14 @@ public final class FileSystem {
         Inode.Directory parent = changing(asked.header().inode());
         directories.answer(parent, asked.name(), linkWriter.make(parent, asked), pending, null);
       }
-            case FuseRequest.Unlink asked -> {
+      case FuseRequest.Unlink asked -> {
         linkWriter.unlink(changing(asked.header().inode()), asked);
         locks.rename(lockPath(asked) + asked.name() + "/", "");
       }
       case FuseRequest.RemoveDirectory asked ->
           names.removeDirectory(changing(asked.header().inode()), asked, scope());
       case FuseRequest.Rename asked -> {
-        linkWriter.rename(
-            changing(asked.header().inode()), changing(asked.newDirectory()), asked);
+        linkWriter.rename(changing(asked.header().inode()), changing(asked.newDirectory()), asked);
         String to = inodes.pathOf(asked.newDirectory()) + asked.newName() + "/";
         locks.rename(to, "");
         locks.rename(lockPath(asked) + asked.name() + "/", to);

@@ -6,7 +6,6 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
 import io.blockring.mount.staging.Patience;
-import io.blockring.mount.staging.StagedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -105,8 +104,7 @@ public final class KernelSession {
       long unique = pending.request().header().unique();
       pending.keepBytes();
       waiting.put(unique, pending);
-      if (pending.request() instanceof FuseRequest.Flush flush
-          && StagedFile.isStaged(flush.header().inode())) {
+      if (pending.request() instanceof FuseRequest.Flush flush && files.isAboutStagedFile(flush)) {
         // A killed process closes its files as it exits, and the kernel sends no INTERRUPT then.
         Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
       }

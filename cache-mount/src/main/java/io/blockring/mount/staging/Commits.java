@@ -160,25 +160,31 @@ public final class Commits {
       if (!file.lock.tryAcquire()) {
         return;
       }
-      file.isPublishing = file.isUnsavedLog();
+      file.isPublishing = file.isUnsavedLog() || file.isPendingLog();
       end = file.size;
     }
     try {
       if (file.isPublishing) {
+        if (file.isSynced) {
+          file.isSynced = false;
+          file.save();
+        }
         file.changedNanos = System.nanoTime();
         String etag = store(file, end, false);
         synchronized (file.growth) {
           file.isPublishing = false;
           file.committed(etag, end);
         }
+        failed.remove(file);
       }
     } catch (ErrnoException e) {
       synchronized (file.growth) {
         file.isPublishing = false;
       }
-      log.warn("the log {} is not published: {}", file, e.getMessage());
-      if (file.journaledSize >= 0) {
+      if (file.journaledSize >= 0 || file.state.isFailed()) {
         enterJournal(file, stateAfter(e), e);
+      } else {
+        log.warn("the log {} is not published: {}", file, e.getMessage());
       }
     } finally {
       file.isPublishing = false;
@@ -232,7 +238,11 @@ public final class Commits {
       enterJournal(file, state, e);
       throw new ErrnoException(e.errno(), file + " is not saved: " + e.getMessage());
     }
-    if (!isAppend) {
+    boolean hasNewer =
+        isRetry
+            && failed.of(file.volume, file.key).stream()
+                .anyMatch(other -> other.failedAt > file.failedAt);
+    if (!isAppend && !hasNewer) {
       endFailures(file.user, file.volume, file.key);
     }
   }

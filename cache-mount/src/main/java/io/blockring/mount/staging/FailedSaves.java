@@ -122,7 +122,7 @@ public final class FailedSaves {
             Errno.EIO,
             "this change is held back, because "
                 + found.getFirst()
-                + " is not saved. Save that file again, or remove it");
+                + " is not saved. Save that file again, or see cachectl journal");
       }
     }
   }

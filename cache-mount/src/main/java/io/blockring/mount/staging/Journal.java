@@ -11,8 +11,10 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -155,6 +157,10 @@ public final class Journal {
   }
 
   private void retryIfPending(StagedFile file) {
+    if (file.isPendingLog()) {
+      commits.publish(file);
+      return;
+    }
     if (!file.lock.tryAcquire()) {
       return;
     }
@@ -183,22 +189,42 @@ public final class Journal {
   }
 
   /**
-   * Commits the entries below a folder now. None replaces an object that is newer than its failure.
+   * Commits the entries below a folder now, the newest version of each file first. None replaces an
+   * object that is newer than its failure.
    *
-   * @param id names one entry; empty for all
-   * @throws ErrnoException the first failure; ENOENT when no entry has the id
+   * @param id names one entry; empty for all. Only by its id does a file that may be incomplete
+   *     replace an object
+   * @throws ErrnoException a failure; ENOENT when no entry has the id
    */
   public void retry(String folder, String id) throws ErrnoException {
-    for (StagedFile file : chosen(folder, id)) {
+    Map<String, List<StagedFile>> versions =
+        chosen(folder, id).stream()
+            .collect(
+                Collectors.groupingBy(
+                    StagedFile::toString, LinkedHashMap::new, Collectors.toList()));
+    ErrnoException failure = null;
+    for (StagedFile file :
+        versions.values().stream().flatMap(one -> one.reversed().stream()).toList()) {
       file.lock.acquireUninterruptibly();
       try {
-
-        if (file.state.isFailed()) {
+        boolean needsId =
+            file.state == State.SET_ASIDE
+                && file.failure.equals(StagedFiles.WAS_OPEN)
+                && !file.baseEtag.isEmpty();
+        if (file.state.isFailed() && !(needsId && id.isEmpty())) {
           commitAndSettle(file);
         }
+      } catch (ErrnoException e) {
+        if (file.state == State.PENDING) {
+          throw e; // Each further entry would wait for the same outage.
+        }
+        failure = e;
       } finally {
         file.lock.release();
       }
+    }
+    if (failure != null) {
+      throw failure;
     }
   }
 

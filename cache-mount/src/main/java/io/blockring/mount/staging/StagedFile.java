@@ -202,6 +202,9 @@ public final class StagedFile {
     String boot = saved.getProperty("boot");
     if (boot == null || (!boot.equals(directory.boot) && !isSynced && changes.isLog())) {
       directory.delete(directory.sums(name));
+      if (boot != null && state != State.SAVED && !baseEtag.isEmpty()) {
+        distrustSavedBytes();
+      }
     }
     if (hasBytes && state != State.SAVED && !Files.exists(path())) {
       hasBytes = false;
@@ -216,6 +219,20 @@ public final class StagedFile {
       } else if (words[0].equals("upload")) {
         openUploads.add(new OpenUpload(words[2], saved.getProperty(field)));
       }
+    }
+  }
+
+  /** A power loss may have taken the staged copy of lines that the bucket has. */
+  private void distrustSavedBytes() {
+    long baseSize = changes.objectSize(changes.savedEnd());
+    if (!changes.isAppend()) {
+      changes.resized(Long.MAX_VALUE); // It is no log any more, so it waits for a decision.
+    } else if (size > changes.savedEnd()) {
+      changes.mergeWith(baseSize);
+    } else {
+      state = State.SAVED;
+      hasBytes = false;
+      size = baseSize;
     }
   }
 
@@ -293,6 +310,7 @@ public final class StagedFile {
     base = null;
     if (end < size) {
       changes.savedUpTo(end);
+      state = State.CHANGED;
     } else {
       changes.saved(end);
       state = State.SAVED;
@@ -318,6 +336,11 @@ public final class StagedFile {
   /** Whether this file may reach the bucket while it is open. */
   boolean isUnsavedLog() {
     return state == State.CHANGED && writeErrno == 0 && changes.isLog();
+  }
+
+  /** Whether the journal retries this log while a program may go on writing it. */
+  boolean isPendingLog() {
+    return state == State.PENDING && writeErrno == 0 && changes.isAppend() && hasWriters();
   }
 
   void abandonUpload() {

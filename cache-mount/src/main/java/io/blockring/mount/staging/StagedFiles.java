@@ -41,6 +41,9 @@ public final class StagedFiles {
   /** The kernel may open a file that it has just looked up, so an unused file stays this long. */
   static final Duration LINGER = Duration.ofSeconds(5);
 
+  static final String WAS_OPEN =
+      "its mount ended before its close returned, so it may be incomplete";
+
   private static final int MAX_FILES = 50_000;
   private static final int LOAD_BYTES = 1 << 20;
 
@@ -106,10 +109,7 @@ public final class StagedFiles {
     if (file.state == State.CHANGED || (file.state == State.PENDING && !file.isSynced)) {
       boolean isLog = file.changes.isLog();
       file.state = isLog ? State.PENDING : State.SET_ASIDE;
-      file.failure =
-          wasOpen
-              ? "its mount ended before its close returned, so it may be incomplete"
-              : "its mount ended before its commit";
+      file.failure = wasOpen ? WAS_OPEN : "its mount ended before its commit";
       file.holdsBack |= !wasOpen && !isLog;
       file.etagAtFailure = file.baseEtag;
       file.moveToEndOfJournal();

@@ -213,7 +213,7 @@ final class Upload {
     }
   }
 
-    private String send(Part part, int index) throws ErrnoException {
+  private String send(Part part, int index) throws ErrnoException {
     boolean isCopy = index * partBytes + part.length <= copiedEnd;
     try {
       return send(part, index, isCopy);

@@ -134,4 +134,52 @@ class CommitsTest {
     here.unlink(1, "run/old/file");
     assertThat(here.states()).isEmpty();
   }
+
+  @ParameterizedTest
+  @CsvSource({"APPEND, o, old", "APPEND, ???new, oldnew", "TRUNCATE, n, old"})
+  void a_power_loss_takes_no_saved_line_from_a_log(Mode mode, String left, String kept)
+      throws Exception {
+    save(there, Mode.APPEND, "old");
+    here.open(1, "run/file", mode).write("new\n");
+    here.losePower(left);
+    here.journal.retryPending();
+    assertThat(bucket.text("run/file")).isEqualTo(kept);
+  }
+
+  @Test
+  void a_retry_saves_the_newest_of_several_failed_versions() throws Exception {
+    save(here, Mode.TRUNCATE, "good");
+    bucket.fault = Fault.DENIED;
+    save(here, Mode.TRUNCATE, "older");
+    save(here, Mode.TRUNCATE, "newest");
+    bucket.fault = Fault.NONE;
+    here.journal.retry("/", "");
+    assertThat(bucket.text("run/file")).isEqualTo("newest");
+    assertThat(here.states()).isEmpty();
+  }
+
+  @Test
+  void a_file_that_may_be_incomplete_replaces_an_object_only_by_its_id() throws Exception {
+    save(here, Mode.TRUNCATE, "good");
+    here.open(1, "run/file", Mode.TRUNCATE).write("half");
+    here.restart(false);
+    here.journal.retry("/", "");
+    assertThat(bucket.text("run/file")).isEqualTo("good");
+    here.journal.retry("/", here.journal.entries("/").getFirst().id());
+    assertThat(bucket.text("run/file")).isEqualTo("half");
+  }
+
+  @Test
+  void a_log_grows_while_the_journal_retries_it() throws Exception {
+    Host.Handle log = here.open(1, "run/file", Mode.APPEND);
+    bucket.fault = Fault.AWAY;
+    assertThat(save(here, Mode.APPEND, "a")).isEqualTo(Errno.EIO);
+    bucket.fault = Fault.NONE;
+    bucket.duringPut = () -> assertThatCode(() -> log.write("b")).doesNotThrowAnyException();
+    here.journal.retryPending();
+    bucket.duringPut = () -> {};
+    assertThat(here.states()).isEmpty();
+    assertThat(log.close()).isZero();
+    assertThat(bucket.text("run/file")).isEqualTo("ab");
+  }
 }

@@ -63,8 +63,8 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
   }
 
   @Override
-  public synchronized WriteReply send(Change change, WriteClient.Bytes bytes, WriteClient.Progress progress)
-      throws IOException {
+  public synchronized WriteReply send(
+      Change change, WriteClient.Bytes bytes, WriteClient.Progress progress) throws IOException {
     sentBytes.addAndGet(WriteClient.bodyLength(change));
     return switch (change.getKind()) {
       case BEGIN_UPLOAD, ABORT_UPLOAD ->

@@ -6,10 +6,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.ErrnoException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * One mount's staging, called as the kernel's requests call it. Nothing waits or runs by itself.
@@ -49,6 +51,21 @@ final class Host implements AutoCloseable {
   void restart(boolean isTakeover) throws IOException {
     close();
     start(isTakeover);
+  }
+
+  /** Starts after a power loss that has left these bytes in each staged file. */
+  void losePower(String left) throws IOException {
+    close();
+    try (Stream<Path> all = Files.list(folder)) {
+      for (Path file : all.toList()) {
+        if (file.toString().endsWith(".data")) {
+          Files.writeString(file, left);
+        } else if (file.toString().endsWith(".state")) {
+          Files.writeString(file, Files.readString(file).replace("boot=", "boot=earlier"));
+        }
+      }
+    }
+    start(false);
   }
 
   Handle open(int user, String key, Mode mode) throws ErrnoException {

@@ -229,13 +229,13 @@ public final class ConditionalWrite {
   }
 
   private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
-writes.requireOrigin(volume);
+    writes.requireOrigin(volume);
     ObjectChecksum checksum = checksum(usesCrc(Operation.PUT_WITH_CRC));
     if (checksum == null && change.hasCrc()) {
       return reply(Status.NEEDS_MD5, "");
     }
     Map<String, String> headers = headers();
-WriteMarks.Mark mark = mark(false);
+    WriteMarks.Mark mark = mark(false);
     Body body = new Body(pieces, mark);
     try {
       return commit(
@@ -244,7 +244,8 @@ WriteMarks.Mark mark = mark(false);
           () ->
               origin.put(
                   key,
-                  change.getWriteId(), headers,
+                  change.getWriteId(),
+                  headers,
                   change.getExpectedEtag(),
                   new OriginWriter.Bytes(body, change.getLength(), checksum)),
           stored -> cache(stored, List.of(body.take()), null));

@@ -49,8 +49,10 @@ final class ObjectProperties {
         headers.put(TYPE, type);
       }
     }
-    if (change.getMadeEpochMillis() != 0) { headers.putIfAbsent(ObjectMetadata.MADE, "" + change.getMadeEpochMillis()); }
-headers.remove(OriginWriter.RECEIPTS);
+    if (change.getMadeEpochMillis() != 0) {
+      headers.putIfAbsent(ObjectMetadata.MADE, "" + change.getMadeEpochMillis());
+    }
+    headers.remove(OriginWriter.RECEIPTS);
     if (!change.getReceipt().isEmpty()) {
       addReceipts(headers, change.getReceipt(), kept.getOrDefault(OriginWriter.RECEIPTS, ""));
     }

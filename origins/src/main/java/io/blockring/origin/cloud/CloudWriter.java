@@ -48,15 +48,10 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
 
   @Override
   public Stored put(
-      String key,
-      String writeId,
-      Map<String, String> headers,
-      String expectedEtag,
-      Bytes bytes)
+      String key, String writeId, Map<String, String> headers, String expectedEtag, Bytes bytes)
       throws OriginException {
     String expected = condition(expectedEtag);
-    Callable<String> put =
-        () -> store.put(key, withId(headers, writeId), expected, payload(bytes));
+    Callable<String> put = () -> store.put(key, withId(headers, writeId), expected, payload(bytes));
     return new Stored(CloudStore.etag(send("PUT", key, true, put)), "", writeId, "");
   }
 

@@ -50,11 +50,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
   @Override
   public Stored put(
-      String key,
-      String writeId,
-      Map<String, String> headers,
-      String expectedEtag,
-      Bytes bytes)
+      String key, String writeId, Map<String, String> headers, String expectedEtag, Bytes bytes)
       throws OriginException {
     Call call =
         new Call("PUT", key)
@@ -329,8 +325,6 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
       headers.putAll(more);
       return this;
     }
-
-
 
     /** A store that ignores the source of a copy stores an empty part, and sends no document. */
     Call sendCopy() throws OriginException {

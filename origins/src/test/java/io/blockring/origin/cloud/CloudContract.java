@@ -230,7 +230,12 @@ public abstract class CloudContract extends OriginContract {
         Kind.UNAVAILABLE,
         () ->
             writer()
-                .put("a", WRITE, Map.of(), "", new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
+                .put(
+                    "a",
+                    WRITE,
+                    Map.of(),
+                    "",
+                    new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
         "end here");
     assertFails(
         Kind.UNAVAILABLE,
@@ -250,7 +255,9 @@ public abstract class CloudContract extends OriginContract {
 
     assertFails(
         Kind.UNAVAILABLE,
-        () -> writer().put("short", WRITE, Map.of(), "", new OriginWriter.Bytes(bytes, SIZE + 1, null)));
+        () ->
+            writer()
+                .put("short", WRITE, Map.of(), "", new OriginWriter.Bytes(bytes, SIZE + 1, null)));
     assertThat(writer().current("short")).isNull();
   }
 
@@ -302,7 +309,13 @@ public abstract class CloudContract extends OriginContract {
   @Test
   void a_put_has_the_properties_that_it_was_given() throws Exception {
     var given = Map.of("content-type", "text/csv", OriginWriter.RECEIPTS, "a:b:1,c:d:2");
-    writer().put("typed", WRITE, given, "", new OriginWriter.Bytes(new ByteArrayInputStream(new byte[1]), 1, null));
+    writer()
+        .put(
+            "typed",
+            WRITE,
+            given,
+            "",
+            new OriginWriter.Bytes(new ByteArrayInputStream(new byte[1]), 1, null));
 
     assertThat(writer().properties("typed")).containsAllEntriesOf(given);
   }
@@ -367,7 +380,8 @@ public abstract class CloudContract extends OriginContract {
     return writer()
         .put(
             key,
-            WRITE, Map.of(),
+            WRITE,
+            Map.of(),
             expectedEtag,
             new OriginWriter.Bytes(new ByteArrayInputStream(bytes), bytes.length, checksum));
   }

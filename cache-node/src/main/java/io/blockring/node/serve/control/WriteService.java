@@ -149,7 +149,11 @@ public final class WriteService extends WritesGrpc.WritesImplBase {
         && !(needsId && change.getWriteId().isEmpty())
         && (upload.isEmpty() ? !needsUpload : !upload.isBlank() && !Writes.hasDotSegment(upload))
         && Stream.of(
-                upload, change.getMd5(), change.getExpectedEtag(), change.getSource().getEtag(), change.getReceipt())
+                upload,
+                change.getMd5(),
+                change.getExpectedEtag(),
+                change.getSource().getEtag(),
+                change.getReceipt())
             .allMatch(text -> HEADER.matcher(text).matches())
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
