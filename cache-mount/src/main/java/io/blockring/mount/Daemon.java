@@ -42,7 +42,7 @@ final class Daemon {
   /** The largest read that the kernel sends: 256 pages. */
   private static final int MAX_READ_BYTES = 1 << 20;
 
-  private static final int LAST_LOGS_SECONDS = 5;
+  private static final int LAST_LOGS_SECONDS = 8;
   private static final int PROCESSORS = HostShare.current().processors();
   private static final int BACKGROUND_READS = HostShare.scale(64, PROCESSORS);
   private static final int CHANNELS = Math.min(PROCESSORS, HostShare.scale(4, PROCESSORS));
@@ -289,7 +289,7 @@ final class Daemon {
     }
     if (writing != null) {
       writing.commits().awaitClosing("/");
-      writing.journal().publishLogs();
+      publishLastLogs(writing.journal());
       writing.journal().abortUploads();
     }
     log.info("unmounted {}", mounted.target());
@@ -311,15 +311,18 @@ final class Daemon {
       log.error("{} could not be unmounted", mounted.target(), e);
     }
     if (writing != null) {
-      // The next mount publishes what takes longer.
-      CompletableFuture.delayedExecutor(LAST_LOGS_SECONDS, TimeUnit.SECONDS)
-          .execute(() -> Runtime.getRuntime().halt(0));
+      
       try {
-        writing.journal().publishLogs();
+        publishLastLogs(writing.journal());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
     }
     Runtime.getRuntime().halt(0);
   }
+
+/** Ends the process if that takes long, because the next mount waits for the staging directory. */
+private static void publishLastLogs(Journal journal) throws InterruptedException {
+CompletableFuture.delayedExecutor(LAST_LOGS_SECONDS, TimeUnit.SECONDS).execute(() -> Runtime.getRuntime().halt(0));
+journal.publishLogs(); }
 }

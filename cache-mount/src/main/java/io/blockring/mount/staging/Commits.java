@@ -135,8 +135,7 @@ public final class Commits {
     file.lock.acquireUninterruptibly();
     try {
       if (file.isUnsavedLog() && file.changes.isAppend() && appendsBefore(file) >= BUSY_APPENDS) {
-        file.sync();
-        if (file.journaledSize < 0) {
+        file.data.syncWithoutSums(); if (file.journaledSize < 0) {
           file.moveToEndOfJournal();
           file.save();
         }
@@ -153,13 +152,10 @@ public final class Commits {
     return Objects.requireNonNullElse(appends.getIfPresent(file + file.baseEtag), 0);
   }
 
-  /** Commits what a log has now, unless its lock is taken. Its writers go on meanwhile. */
-  void publish(StagedFile file) {
+  /** Commits what a log has now, while its writers go on. Returns false if its lock is taken. */ boolean publish(StagedFile file) {
     long end;
     synchronized (file.growth) {
-      if (!file.lock.tryAcquire()) {
-        return;
-      }
+      if (!file.lock.tryAcquire()) { return false; }
       file.isPublishing = file.isUnsavedLog() || file.isPendingLog();
       end = file.size;
     }
@@ -187,10 +183,7 @@ public final class Commits {
         log.warn("the log {} is not published: {}", file, e.getMessage());
       }
     } finally {
-      file.isPublishing = false;
-      files.settle(file);
-      file.lock.release();
-    }
+      file.isPublishing = false; files.settle(file); file.lock.release(); } return true;
   }
 
   /**

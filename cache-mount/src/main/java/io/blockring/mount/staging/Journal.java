@@ -83,7 +83,7 @@ public final class Journal {
     PeriodicTask.onVirtualThread("journal", PAUSE, this::retryPending).start();
     PeriodicTask.onVirtualThread("open-uploads", PAUSE, () -> abortUploads(Journal::isSettled))
         .start();
-    PeriodicTask.onVirtualThread("logs", PAUSE, () -> publishLogs(Journal::isDue)).start();
+    PeriodicTask.onVirtualThread("logs", PAUSE, this::publishDueLogs).start();
     PeriodicTask.onVirtualThread("unused-files", PAUSE, this::dropUnused).start();
   }
 
@@ -140,14 +140,14 @@ public final class Journal {
 
   /** Commits all logs now, because the mount ends. */
   public void publishLogs() throws InterruptedException {
-    publishLogs(_ -> true);
+    BoundedThreads.forEach(CONCURRENT, logs(_ -> true), file -> {
+  while (!commits.publish(file)) { // A running commit may lack the last lines.
+    file.lock.acquireUninterruptibly(); file.lock.release(); } });
   }
 
-  private void publishLogs(Predicate<StagedFile> isDue) throws InterruptedException {
-    List<StagedFile> due =
-        files.all().stream().filter(isDue.and(StagedFile::isUnsavedLog)).toList();
-    BoundedThreads.forEach(CONCURRENT, due, commits::publish);
-  }
+private void publishDueLogs() throws InterruptedException { BoundedThreads.forEach(CONCURRENT, logs(Journal::isDue), commits::publish); }
+
+private List<StagedFile> logs(Predicate<StagedFile> isDue) { return files.all().stream().filter(isDue.and(StagedFile::isUnsavedLog)).toList(); }
 
   private static boolean isDue(StagedFile log) {
     Duration delay = log.journaledSize >= 0 || !log.hasWriters() ? BUSY_LOG_DELAY : OPEN_LOG_DELAY;

@@ -135,7 +135,10 @@ final class StagedBytes implements Source {
     with(lock.readLock(), _ -> StagingDirectory.force(path) && StagingDirectory.force(sumsPath));
   }
 
-  private <T> T with(Lock held, Work<T> work) throws ErrnoException {
+  /** Makes the bytes of a log survive a power loss, after which its sums are made anew. */
+void syncWithoutSums() throws ErrnoException { with(lock.readLock(), _ -> StagingDirectory.force(path)); }
+
+private <T> T with(Lock held, Work<T> work) throws ErrnoException {
     return directory.onDisk(
         () -> {
           held.lock();

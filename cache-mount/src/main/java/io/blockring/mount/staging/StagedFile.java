@@ -267,7 +267,9 @@ public final class StagedFile {
     handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
     writers.forEach(process -> saved.setProperty("writer " + process, ""));
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
-    directory.save(name, saved, failedAt != 0);
+    // The handles of a busy log come and go with each record, and a power loss ends them anyway.
+boolean isBusyLog = journaledSize >= 0 && state == State.CHANGED && changes.isAppend();
+if (!isBusyLog || !directory.saveInPlace(name, saved)) { directory.save(name, saved, failedAt != 0); }
   }
 
   /** Saves a state that the next daemon can do without: it would only repeat a step. */

@@ -143,14 +143,14 @@ public final class StagingDirectory implements AutoCloseable {
   void save(String name, Properties state, boolean isDurable) throws ErrnoException {
     onDisk(
         () -> {
-          StringWriter text = new StringWriter();
-          state.store(text, null);
+          byte[] block = encode(state);
           Path next = path.resolve(name + ".next");
           try {
-            Files.writeString(next, text.toString());
+            Files.write(next, block);
           } catch (IOException e) {
             Files.deleteIfExists(next);
-            overwrite(state(name), text.toString(), e);
+            if (!overwrite(state(name), block)) { // A full disk has no room for a second state.
+throw e; }
             return isDurable && force(state(name));
           }
           if (isDurable) {
@@ -161,19 +161,25 @@ public final class StagingDirectory implements AutoCloseable {
         });
   }
 
-  /**
-   * A full disk has no room for a second state, but one write can replace the block of the first.
-   */
-  private static void overwrite(Path state, String text, IOException cause) throws IOException {
-    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    long length = state.toFile().length();
-    if (length == 0 || Math.max(length, bytes.length) > BLOCK_BYTES) {
-      throw cause;
-    }
-    byte[] padded = Arrays.copyOf(bytes, (int) Math.max(length, bytes.length));
-    Arrays.fill(padded, bytes.length, padded.length, (byte) '\n');
-    Files.write(state, padded, WRITE);
-  }
+/** Replaces a state by one write, which waits for no device. Returns false if it is too long. */
+boolean saveInPlace(String name, Properties state) throws ErrnoException { return onDisk(() -> overwrite(state(name), encode(state))); }
+
+private static boolean overwrite(Path state, byte[] block) throws IOException {
+  long length = state.toFile().length();
+  boolean fits = length > 0 && Math.max(length, block.length) <= BLOCK_BYTES;
+  if (fits) { Files.write(state, block, WRITE); }
+  return fits;
+}
+
+/** Pads a state to a block of the disk, so that the next one in its place has the same length. */
+private static byte[] encode(Properties state) throws IOException {
+  StringWriter text = new StringWriter();
+  state.store(text, null);
+  byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+  byte[] padded = Arrays.copyOf(bytes, Math.max(BLOCK_BYTES, bytes.length));
+  Arrays.fill(padded, bytes.length, padded.length, (byte) '\n');
+  return padded;
+}
 
   /** Writes a file or a directory through to the disk. */
   static boolean force(Path file) throws IOException {

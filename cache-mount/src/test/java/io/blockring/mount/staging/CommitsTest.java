@@ -1,5 +1,6 @@
 package io.blockring.mount.staging;
 
+import java.util.concurrent.FutureTask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -182,4 +183,17 @@ class CommitsTest {
     assertThat(log.close()).isZero();
     assertThat(bucket.text("run/file")).isEqualTo("ab");
   }
+
+@Test void the_end_of_a_mount_waits_for_a_running_commit_and_then_publishes_the_rest() throws Exception {
+  Host.Handle log = here.open(1, "run/file", Mode.APPEND).write("a");
+  FutureTask<String> atEnd = new FutureTask<>(() -> { here.journal.publishLogs(); return bucket.text("run/file"); });
+  bucket.duringPut = () -> {
+    bucket.duringPut = () -> {};
+    assertThatCode(() -> log.write("b")).doesNotThrowAnyException();
+    Thread.startVirtualThread(atEnd);
+    while (!atEnd.isDone() && !log.isAwaited()) { Thread.yield(); }
+  };
+  here.journal.publishLogs();
+  assertThat(atEnd.get()).isEqualTo("ab");
+}
 }

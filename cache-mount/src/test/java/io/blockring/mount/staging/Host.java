@@ -133,7 +133,9 @@ final class Host implements AutoCloseable {
       return this;
     }
 
-    /** Returns the error number, or 0. */
+    boolean isAwaited() { return file().lock.hasQueuedThreads(); }
+
+/** Returns the error number, or 0. */
     int close() throws ErrnoException {
       try {
         commits.close(file());
