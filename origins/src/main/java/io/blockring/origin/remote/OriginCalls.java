@@ -118,7 +118,7 @@ public final class OriginCalls {
           .executor(Runnable::run)
           .build();
 
-  /** After a stalled body, bodies get all their time for a while: the store may just be slow. */
+  /** After a stalled body, bodies get more time for a while: the store may just be slow. */
   private volatile long watchFromNanos = System.nanoTime();
 
   public OriginCalls(OriginSettings settings, OriginCounters counters, Errors errors) {
@@ -243,6 +243,7 @@ public final class OriginCalls {
     private final boolean isPaced;
     private final long startNanos = System.nanoTime();
     private Range missing;
+    private boolean hasStalled;
     private @Nullable Failures failures;
 
     private Get(Range range, boolean isPinned, long deadlineNanos, RangeRequest request) {
@@ -370,13 +371,15 @@ public final class OriginCalls {
 
     /** Returns how long a body may be silent. Only one with an identity can be asked for again. */
     long stallNanos(ObjectMetadata object) {
-      boolean isWatched = object.identity() != null && System.nanoTime() - watchFromNanos >= 0;
-      return Math.min(
-          limits.stallTimeout().toNanos(),
-          isWatched ? limits.hedgeAfter().toNanos() : Long.MAX_VALUE);
+      long all = limits.stallTimeout().toNanos();
+      long least = System.nanoTime() - watchFromNanos >= 0 ? 0 : all / 4;
+      return object.identity() == null || hasStalled
+          ? all
+          : Math.clamp(limits.hedgeAfter().toNanos(), least, all);
     }
 
     void stalled() {
+      hasStalled = true;
       watchFromNanos = System.nanoTime() + limits.stallTimeout().toNanos();
     }
 

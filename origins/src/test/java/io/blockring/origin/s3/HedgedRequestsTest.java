@@ -3,12 +3,14 @@ package io.blockring.origin.s3;
 import static io.blockring.origin.s3.ScriptedBucket.answer;
 import static io.blockring.origin.s3.ScriptedBucket.error;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLimits;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -73,6 +75,21 @@ class HedgedRequestsTest extends ScriptedBucketTests {
     bucket.then(bucket.hangAfter(answer(206, headers(0, 5000, 5000), slice(0, 100))));
     try (Origin.Body body = origin.getFirst("key", 5000, in(LONG.toMillis()))) {
       assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "no byte came for 20 ms");
+    }
+  }
+
+  @Test
+  void a_second_stalled_body_does_not_get_the_whole_timeout() throws Exception {
+    origin.close();
+    OriginLimits limits =
+        OriginLimits.DEFAULT.withTimeouts(LONG, LONG, Duration.ofSeconds(2)).withMaxAttempts(1);
+    origin = open(limits.withHedgeAfter(Duration.ofMillis(20)), IdentityMode.AUTO);
+    bucket.then(bucket.hangAfter(answer(206, headers(0, 5000, 5000), slice(0, 100))));
+    for (String key : List.of("one", "other")) {
+      try (Origin.Body body = origin.getFirst(key, 5000, in(LONG.toMillis()))) {
+        assertThatThrownBy(() -> readDirect(body))
+            .hasMessageFindingMatch("no byte came for (20|500) ms");
+      }
     }
   }
 }
