@@ -318,6 +318,22 @@ def folders_sort_by_time_on_every_host():
         assert sorted(os.listdir(host), key=lambda name: os.path.getmtime(f"{host}/{name}")) == names
 
 
+def tar_unpacks_a_link_that_leaves_its_folder():
+    with tempfile.TemporaryDirectory() as local:
+        os.symlink("../blob", f"{local}/link")
+        subprocess.run(["sh", "-ec", 'tar -cC "$0" link | tar -x', local], check=True)
+    assert os.readlink(f"{there}/link") == "../blob"
+
+
+def a_rotated_log_does_not_come_back():
+    with open("log", "ab", buffering=0) as log:
+        log.write(b"old")
+        os.fsync(log.fileno())
+        os.rename(f"{there}/log", f"{there}/log.1")
+        log.write(b"new")
+    assert (seen("log.1"), seen("log")) == (b"old", b"new")
+
+
 def a_working_directory_follows_its_rename():
     os.makedirs("out/deep")
     save("out/deep/old", b"old")

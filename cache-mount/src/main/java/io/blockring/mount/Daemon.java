@@ -311,7 +311,7 @@ final class Daemon {
       log.error("{} could not be unmounted", mounted.target(), e);
     }
     if (writing != null) {
-      
+
       try {
         publishLastLogs(writing.journal());
       } catch (InterruptedException e) {
@@ -321,8 +321,12 @@ final class Daemon {
     Runtime.getRuntime().halt(0);
   }
 
-/** Ends the process if that takes long, because the next mount waits for the staging directory. */
-private static void publishLastLogs(Journal journal) throws InterruptedException {
-CompletableFuture.delayedExecutor(LAST_LOGS_SECONDS, TimeUnit.SECONDS).execute(() -> Runtime.getRuntime().halt(0));
-journal.publishLogs(); }
+  /**
+   * Ends the process if that takes long, because the next mount waits for the staging directory.
+   */
+  private static void publishLastLogs(Journal journal) throws InterruptedException {
+    CompletableFuture.delayedExecutor(LAST_LOGS_SECONDS, TimeUnit.SECONDS)
+        .execute(() -> Runtime.getRuntime().halt(0));
+    journal.publishLogs();
+  }
 }

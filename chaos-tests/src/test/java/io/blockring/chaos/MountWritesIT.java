@@ -132,6 +132,8 @@ class MountWritesIT {
         "a_rename_saves_an_open_file",
         "files_and_folders_are_renamed",
         "names_are_removed",
+        "tar_unpacks_a_link_that_leaves_its_folder",
+        "a_rotated_log_does_not_come_back",
         "symbolic_links_work_on_every_host",
         "the_last_of_two_writers_wins_and_all_appends_arrive",
         "folders_sort_by_time_on_every_host",

@@ -77,4 +77,7 @@ public interface OriginProvider {
       OriginSettings settings, OriginSettings source, OriginCounters counters) {
     throw new IllegalArgumentException("url: " + settings.location() + " cannot hold copies");
   }
+
+  /** Starts the threads that this kind's origins share, and runs a task on each. */
+  default void startThreads(Runnable first) {}
 }

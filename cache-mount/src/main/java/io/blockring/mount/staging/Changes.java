@@ -35,6 +35,8 @@ final class Changes {
     /** Since it was empty, it has only grown by text. */
     TEXT,
     HAS_LINE,
+    /** The staged file has only the bytes that were appended, so it cannot be read. */
+    HOLLOW,
     /** A write or a new size has skipped bytes. Only this daemon knows whether they came later. */
     SKIPPED,
     /** The base has bytes of another host that the staged file lacks. */
@@ -84,7 +86,7 @@ final class Changes {
     written.tailMap(size, true).clear();
     written.replaceAll((_, end) -> Math.min(end, size));
     if (size == 0) {
-      traits.removeAll(List.of(Trait.MERGED, Trait.SKIPPED));
+      traits.removeAll(List.of(Trait.MERGED, Trait.HOLLOW, Trait.SKIPPED));
       traits.addAll(List.of(Trait.WHOLE, Trait.TEXT));
     }
   }
@@ -175,6 +177,14 @@ final class Changes {
   /** Whether the next object continues the base, and is no new file under its name. */
   synchronized boolean continuesBase() {
     return isAppend() || !traits.contains(Trait.WHOLE);
+  }
+
+  synchronized void loseOldBytes() {
+    traits.add(Trait.HOLLOW);
+  }
+
+  synchronized boolean lacksOldBytes() {
+    return traits.contains(Trait.HOLLOW);
   }
 
   synchronized boolean isMerged() {

@@ -135,7 +135,8 @@ public final class Commits {
     file.lock.acquireUninterruptibly();
     try {
       if (file.isUnsavedLog() && file.changes.isAppend() && appendsBefore(file) >= BUSY_APPENDS) {
-        file.data.syncWithoutSums(); if (file.journaledSize < 0) {
+        file.data.syncWithoutSums();
+        if (file.journaledSize < 0) {
           file.moveToEndOfJournal();
           file.save();
         }
@@ -152,10 +153,13 @@ public final class Commits {
     return Objects.requireNonNullElse(appends.getIfPresent(file + file.baseEtag), 0);
   }
 
-  /** Commits what a log has now, while its writers go on. Returns false if its lock is taken. */ boolean publish(StagedFile file) {
+  /** Commits what a log has now, while its writers go on. Returns false if its lock is taken. */
+  boolean publish(StagedFile file) {
     long end;
     synchronized (file.growth) {
-      if (!file.lock.tryAcquire()) { return false; }
+      if (!file.lock.tryAcquire()) {
+        return false;
+      }
       file.isPublishing = file.isUnsavedLog() || file.isPendingLog();
       end = file.size;
     }
@@ -183,7 +187,11 @@ public final class Commits {
         log.warn("the log {} is not published: {}", file, e.getMessage());
       }
     } finally {
-      file.isPublishing = false; files.settle(file); file.lock.release(); } return true;
+      file.isPublishing = false;
+      files.settle(file);
+      file.lock.release();
+    }
+    return true;
   }
 
   /**

@@ -140,14 +140,24 @@ public final class Journal {
 
   /** Commits all logs now, because the mount ends. */
   public void publishLogs() throws InterruptedException {
-    BoundedThreads.forEach(CONCURRENT, logs(_ -> true), file -> {
-  while (!commits.publish(file)) { // A running commit may lack the last lines.
-    file.lock.acquireUninterruptibly(); file.lock.release(); } });
+    BoundedThreads.forEach(
+        CONCURRENT,
+        logs(_ -> true),
+        file -> {
+          while (!commits.publish(file)) { // A running commit may lack the last lines.
+            file.lock.acquireUninterruptibly();
+            file.lock.release();
+          }
+        });
   }
 
-private void publishDueLogs() throws InterruptedException { BoundedThreads.forEach(CONCURRENT, logs(Journal::isDue), commits::publish); }
+  private void publishDueLogs() throws InterruptedException {
+    BoundedThreads.forEach(CONCURRENT, logs(Journal::isDue), commits::publish);
+  }
 
-private List<StagedFile> logs(Predicate<StagedFile> isDue) { return files.all().stream().filter(isDue.and(StagedFile::isUnsavedLog)).toList(); }
+  private List<StagedFile> logs(Predicate<StagedFile> isDue) {
+    return files.all().stream().filter(isDue.and(StagedFile::isUnsavedLog)).toList();
+  }
 
   private static boolean isDue(StagedFile log) {
     Duration delay = log.journaledSize >= 0 || !log.hasWriters() ? BUSY_LOG_DELAY : OPEN_LOG_DELAY;

@@ -136,9 +136,11 @@ final class StagedBytes implements Source {
   }
 
   /** Makes the bytes of a log survive a power loss, after which its sums are made anew. */
-void syncWithoutSums() throws ErrnoException { with(lock.readLock(), _ -> StagingDirectory.force(path)); }
+  void syncWithoutSums() throws ErrnoException {
+    with(lock.readLock(), _ -> StagingDirectory.force(path));
+  }
 
-private <T> T with(Lock held, Work<T> work) throws ErrnoException {
+  private <T> T with(Lock held, Work<T> work) throws ErrnoException {
     return directory.onDisk(
         () -> {
           held.lock();

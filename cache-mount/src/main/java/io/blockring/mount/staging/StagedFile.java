@@ -90,7 +90,7 @@ public final class StagedFile {
   /** The id and the number of the object's inode, if this file has taken it over; else 0. */
   volatile long sharedInode;
 
-  private volatile long sharedNumber;
+  volatile long sharedNumber;
 
   volatile String key;
 
@@ -229,6 +229,7 @@ public final class StagedFile {
       changes.resized(Long.MAX_VALUE); // It is no log any more, so it waits for a decision.
     } else if (size > changes.savedEnd()) {
       changes.mergeWith(baseSize);
+      changes.loseOldBytes();
     } else {
       state = State.SAVED;
       hasBytes = false;
@@ -268,8 +269,10 @@ public final class StagedFile {
     writers.forEach(process -> saved.setProperty("writer " + process, ""));
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
     // The handles of a busy log come and go with each record, and a power loss ends them anyway.
-boolean isBusyLog = journaledSize >= 0 && state == State.CHANGED && changes.isAppend();
-if (!isBusyLog || !directory.saveInPlace(name, saved)) { directory.save(name, saved, failedAt != 0); }
+    boolean isBusyLog = journaledSize >= 0 && state == State.CHANGED && changes.isAppend();
+    if (!isBusyLog || !directory.saveInPlace(name, saved)) {
+      directory.save(name, saved, failedAt != 0);
+    }
   }
 
   /** Saves a state that the next daemon can do without: it would only repeat a step. */
@@ -411,7 +414,7 @@ if (!isBusyLog || !directory.saveInPlace(name, saved)) { directory.save(name, sa
 
   public Attributes attributes() {
     return new Attributes(
-        sharedInode == 0 ? id() & ~ID_BIT : sharedNumber, false, size, modifiedMillis);
+        sharedNumber == 0 ? id() & ~ID_BIT : sharedNumber, false, size, modifiedMillis);
   }
 
   /** Describes a new write of this file under a key. The first digits of its id name this file. */

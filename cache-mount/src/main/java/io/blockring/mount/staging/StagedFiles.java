@@ -11,6 +11,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
+import io.blockring.mount.tree.Inode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -106,6 +107,7 @@ public final class StagedFiles {
     boolean wasOpen = file.hasWriters();
     file.handles.clear();
     file.sharedInode = 0;
+    file.sharedNumber = 0;
     if (file.state == State.CHANGED || (file.state == State.PENDING && !file.isSynced)) {
       boolean isLog = file.changes.isLog();
       file.state = isLog ? State.PENDING : State.SET_ASIDE;
@@ -239,6 +241,9 @@ public final class StagedFiles {
     StagedFile file = stage(volume, key, null);
     if (file.baseEtag.isEmpty()) {
       file.changes.created(isExclusive, isTruncating);
+      if (isExclusive) {
+        file.sharedNumber = Inode.numberOfEmptyFile(volume.name(), key);
+      }
     }
     return file;
   }
@@ -389,6 +394,9 @@ public final class StagedFiles {
   public @Nullable ByteBuffer read(StagedFile file, long offset, int size, boolean mayBlock)
       throws ErrnoException {
     boolean hasBytes = file.hasBytes;
+    if (file.changes.lacksOldBytes()) {
+      throw new ErrnoException(Errno.ESTALE, "the first lines of " + file + " are gone");
+    }
     if (!hasBytes && !mayBlock) {
       return null;
     }
@@ -471,9 +479,14 @@ public final class StagedFiles {
         beginChange(file, file.size, file.size, file.size);
       } catch (ErrnoException e) {
         boolean mayGoOn = e.errno() == Errno.ESTALE && (isFirst || retry.pause(Duration.ZERO));
-        OpenObject current = mayGoOn ? current(file) : null;
-        if (current == null || current.size() < file.size) {
+        if (!mayGoOn) {
           throw e;
+        }
+        OpenObject current = current(file);
+        if (current == null || current.size() < file.size) { // The log was rotated.
+          file.changes.loseOldBytes();
+          file.setLength(file.size);
+          file.hasBytes = true;
         }
         file.rebase(current, false);
       }

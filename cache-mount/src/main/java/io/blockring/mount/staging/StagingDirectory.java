@@ -150,7 +150,8 @@ public final class StagingDirectory implements AutoCloseable {
           } catch (IOException e) {
             Files.deleteIfExists(next);
             if (!overwrite(state(name), block)) { // A full disk has no room for a second state.
-throw e; }
+              throw e;
+            }
             return isDurable && force(state(name));
           }
           if (isDurable) {
@@ -161,25 +162,29 @@ throw e; }
         });
   }
 
-/** Replaces a state by one write, which waits for no device. Returns false if it is too long. */
-boolean saveInPlace(String name, Properties state) throws ErrnoException { return onDisk(() -> overwrite(state(name), encode(state))); }
+  /** Replaces a state by one write, which waits for no device. Returns false if it is too long. */
+  boolean saveInPlace(String name, Properties state) throws ErrnoException {
+    return onDisk(() -> overwrite(state(name), encode(state)));
+  }
 
-private static boolean overwrite(Path state, byte[] block) throws IOException {
-  long length = state.toFile().length();
-  boolean fits = length > 0 && Math.max(length, block.length) <= BLOCK_BYTES;
-  if (fits) { Files.write(state, block, WRITE); }
-  return fits;
-}
+  private static boolean overwrite(Path state, byte[] block) throws IOException {
+    long length = state.toFile().length();
+    boolean fits = length > 0 && Math.max(length, block.length) <= BLOCK_BYTES;
+    if (fits) {
+      Files.write(state, block, WRITE);
+    }
+    return fits;
+  }
 
-/** Pads a state to a block of the disk, so that the next one in its place has the same length. */
-private static byte[] encode(Properties state) throws IOException {
-  StringWriter text = new StringWriter();
-  state.store(text, null);
-  byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
-  byte[] padded = Arrays.copyOf(bytes, Math.max(BLOCK_BYTES, bytes.length));
-  Arrays.fill(padded, bytes.length, padded.length, (byte) '\n');
-  return padded;
-}
+  /** Pads a state to a block of the disk, so that the next one in its place has the same length. */
+  private static byte[] encode(Properties state) throws IOException {
+    StringWriter text = new StringWriter();
+    state.store(text, null);
+    byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
+    byte[] padded = Arrays.copyOf(bytes, Math.max(BLOCK_BYTES, bytes.length));
+    Arrays.fill(padded, bytes.length, padded.length, (byte) '\n');
+    return padded;
+  }
 
   /** Writes a file or a directory through to the disk. */
   static boolean force(Path file) throws IOException {

@@ -52,7 +52,10 @@ public sealed interface Inode {
     @Override
     public Attributes attributes() {
       long number =
-          number(volume, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
+          stamp.size() == 0
+              ? numberOfEmptyFile(volume, key)
+              : number(
+                  volume, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
       Attributes.Type type = Children.isLink(key) ? Attributes.Type.LINK : Attributes.Type.FILE;
       return new Attributes(
           number, type, stamp.size(), Instant.ofEpochMilli(stamp.modifiedEpochMillis()));
@@ -73,5 +76,12 @@ public sealed interface Inode {
     }
     // 0 is not a valid inode number, and 1 is often taken for the root.
     return (hash >>> 1) | 2;
+  }
+
+  /**
+   * Returns a number that is known before the commit. tar finds its placeholder of a link by it.
+   */
+  static long numberOfEmptyFile(String volume, String key) {
+    return number(volume, key);
   }
 }

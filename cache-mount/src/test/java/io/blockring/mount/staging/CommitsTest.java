@@ -1,6 +1,5 @@
 package io.blockring.mount.staging;
 
-import java.util.concurrent.FutureTask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -11,6 +10,7 @@ import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -184,16 +184,36 @@ class CommitsTest {
     assertThat(bucket.text("run/file")).isEqualTo("ab");
   }
 
-@Test void the_end_of_a_mount_waits_for_a_running_commit_and_then_publishes_the_rest() throws Exception {
-  Host.Handle log = here.open(1, "run/file", Mode.APPEND).write("a");
-  FutureTask<String> atEnd = new FutureTask<>(() -> { here.journal.publishLogs(); return bucket.text("run/file"); });
-  bucket.duringPut = () -> {
-    bucket.duringPut = () -> {};
-    assertThatCode(() -> log.write("b")).doesNotThrowAnyException();
-    Thread.startVirtualThread(atEnd);
-    while (!atEnd.isDone() && !log.isAwaited()) { Thread.yield(); }
-  };
-  here.journal.publishLogs();
-  assertThat(atEnd.get()).isEqualTo("ab");
-}
+  @Test
+  void the_end_of_a_mount_waits_for_a_running_commit_and_then_publishes_the_rest()
+      throws Exception {
+    Host.Handle log = here.open(1, "run/file", Mode.APPEND).write("a");
+    FutureTask<String> atEnd =
+        new FutureTask<>(
+            () -> {
+              here.journal.publishLogs();
+              return bucket.text("run/file");
+            });
+    bucket.duringPut =
+        () -> {
+          bucket.duringPut = () -> {};
+          assertThatCode(() -> log.write("b")).doesNotThrowAnyException();
+          Thread.startVirtualThread(atEnd);
+          while (!atEnd.isDone() && !log.isAwaited()) {
+            Thread.yield();
+          }
+        };
+    here.journal.publishLogs();
+    assertThat(atEnd.get()).isEqualTo("ab");
+  }
+
+  @Test
+  void an_append_goes_to_the_new_log_after_another_host_has_rotated_it() throws Exception {
+    save(there, Mode.APPEND, "old lines");
+    Host.Handle log = here.open(1, "run/file", Mode.APPEND);
+    there.unlink(1, "run/file");
+    save(there, Mode.APPEND, "a");
+    assertThat(log.write("b").close()).isZero();
+    assertThat(bucket.text("run/file")).isEqualTo("ab");
+  }
 }

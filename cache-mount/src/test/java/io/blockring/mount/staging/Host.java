@@ -133,9 +133,11 @@ final class Host implements AutoCloseable {
       return this;
     }
 
-    boolean isAwaited() { return file().lock.hasQueuedThreads(); }
+    boolean isAwaited() {
+      return file().lock.hasQueuedThreads();
+    }
 
-/** Returns the error number, or 0. */
+    /** Returns the error number, or 0. */
     int close() throws ErrnoException {
       try {
         commits.close(file());

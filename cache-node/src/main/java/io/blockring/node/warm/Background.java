@@ -3,7 +3,7 @@ package io.blockring.node.warm;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import io.blockring.origin.remote.Http;
+import io.blockring.origin.Origins;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -73,7 +73,7 @@ public final class Background {
    * thread when they wake. On a busy host they then handle several files in each turn.
    */
   public static void includeHelpers() {
-    Http.startLoops(() -> runInBatches(0));
+    Origins.PROVIDERS.forEach(kind -> kind.startThreads(() -> runInBatches(0)));
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
       for (Path thread : threads) {
         int id = Integer.parseInt(thread.getFileName().toString());

@@ -241,16 +241,27 @@ public final class ConditionalWrite {
       return commit(
           mark,
           () -> body.left == 0,
-          () ->
-              origin.put(
-                  key,
-                  change.getWriteId(),
-                  headers,
-                  change.getExpectedEtag(),
-                  new OriginWriter.Bytes(body, change.getLength(), checksum)),
+          () -> {
+            requireLog();
+            return origin.put(
+                key,
+                change.getWriteId(),
+                headers,
+                change.getExpectedEtag(),
+                new OriginWriter.Bytes(body, change.getLength(), checksum));
+          },
           stored -> cache(stored, List.of(body.take()), null));
     } finally {
       body.discard();
+    }
+  }
+
+  /** MinIO ignores the condition of a missing key, so an append would bring a rotated log back. */
+  private void requireLog() throws OriginException {
+    if (!change.getReceipt().isEmpty()
+        && !change.getExpectedEtag().isEmpty()
+        && origin.current(key) == null) {
+      throw new OriginException(Kind.CHANGED, key + " was deleted");
     }
   }
 

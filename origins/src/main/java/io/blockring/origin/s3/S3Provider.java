@@ -7,6 +7,7 @@ import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginProvider;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.remote.Http;
 import java.util.Set;
 
 /** Provides {@code s3://}: Amazon S3 and the stores that speak its protocol. */
@@ -85,5 +86,10 @@ public final class S3Provider implements OriginProvider {
   public Copies openCopies(
       OriginSettings settings, OriginSettings source, OriginCounters counters) {
     return new S3Copies(settings, source, counters);
+  }
+
+  @Override
+  public void startThreads(Runnable first) {
+    Http.startLoops(first);
   }
 }

@@ -328,7 +328,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
     /** A store that ignores the source of a copy stores an empty part, and sends no document. */
     Call sendCopy() throws OriginException {
-      if (send().document.name().isEmpty()) {
+      if (send().document.name().isEmpty() && answered.containsKey("etag")) {
         throw new OriginException(Kind.BROKEN, this + ": the answer is not that of a copy");
       }
       return this;
