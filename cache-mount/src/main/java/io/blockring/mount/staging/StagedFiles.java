@@ -483,7 +483,8 @@ public final class StagedFiles {
           throw e;
         }
         OpenObject current = current(file);
-        if (current == null || current.size() < file.size) { // The log was rotated.
+        // The log may have been rotated, and no open reader may see a mix of two versions.
+        if (current == null || current.size() < file.size || file.handles.containsValue(false)) {
           file.changes.loseOldBytes();
           file.setLength(file.size);
           file.hasBytes = true;

@@ -216,4 +216,15 @@ class CommitsTest {
     assertThat(log.write("b").close()).isZero();
     assertThat(bucket.text("run/file")).isEqualTo("ab");
   }
+
+  @Test
+  void an_append_shows_an_open_reader_no_byte_of_a_replacement() throws Exception {
+    save(there, Mode.TRUNCATE, "old");
+    Host.Handle log = here.open(1, "run/file", Mode.APPEND);
+    log.addReader();
+    save(there, Mode.TRUNCATE, "other");
+    assertThatThrownBy(log.write("!")::read).hasMessageContaining("are gone");
+    assertThat(log.close()).isZero();
+    assertThat(bucket.text("run/file")).isEqualTo("other!");
+  }
 }

@@ -137,6 +137,14 @@ final class Host implements AutoCloseable {
       return file().lock.hasQueuedThreads();
     }
 
+    void addReader() throws ErrnoException {
+      files.open(file(), ++handles, false, 0);
+    }
+
+    void read() throws ErrnoException {
+      files.read(file(), 0, 1, true);
+    }
+
     /** Returns the error number, or 0. */
     int close() throws ErrnoException {
       try {
