@@ -211,6 +211,15 @@ final class BlockHeader {
     return isRight ? keyOf(header) : null;
   }
 
+  /** Changes the key in the fixed part of a header. */
+  static ByteBuffer withKey(ByteBuffer header, BlockKey key) {
+    header
+        .putLong(8, key.version().high())
+        .putLong(16, key.version().low())
+        .putInt(24, key.index());
+    return header.putInt(CRC_AT, crc(header.duplicate().rewind(), CRC_AT));
+  }
+
   private static BlockKey keyOf(ByteBuffer header) {
     return new BlockKey(new Digest(header.getLong(8), header.getLong(16)), header.getInt(24));
   }

@@ -574,6 +574,24 @@ final class BlockTable {
     return true;
   }
 
+  /** Gives a held block another fingerprint. The index has neither name until its next commit. */
+  synchronized boolean rename(long from, long to, Place place) {
+    if (!place.equals(find(from)) || find(to) != null) {
+      return false;
+    }
+    IndexRecord old = record(map.find(from));
+    if (place.isSmall()) {
+      removeSmall(from, place.extent());
+      changes.accept(IndexRecord.forgotten(from, place));
+    } else {
+      forget(place.extent());
+      extents.uncommit(place.extent());
+      changes.accept(IndexRecord.freed(place.extent()));
+    }
+    insert(to, place, old.slot(), old.isCopy());
+    return true;
+  }
+
   /** Evicts one extent because the store must shrink; false when nothing can go. */
   synchronized boolean shrink() {
     countUses();

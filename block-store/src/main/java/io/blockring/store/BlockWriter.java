@@ -86,6 +86,40 @@ final class BlockWriter {
     return new Held(block, null, former);
   }
 
+  /** See {@link SsdBlockStore#rename}. */
+  boolean rename(BlockKey from, BlockKey to, int length) {
+    Place place;
+    synchronized (table) {
+      place = table.find(FingerprintMap.of(from));
+      if (place == null || place.length() != length) {
+        return false;
+      }
+      table.hold(place);
+    }
+    ByteBuffer header = disk.buffers.take().limit(BlockHeader.FIXED_BYTES);
+    try {
+      DiskFile file = disk.files.of(place.extent());
+      file.read(header, disk.files.headerPosition(place));
+      if (!from.equals(BlockHeader.key(header.flip()))) {
+        return false;
+      }
+      file.write(BlockHeader.withKey(header, to), disk.files.headerPosition(place));
+      synchronized (table) {
+        boolean isRenamed = table.rename(FingerprintMap.of(from), FingerprintMap.of(to), place);
+        if (isRenamed) {
+          disk.commits.written(FingerprintMap.of(to), place, BlockHeader.FIXED_BYTES);
+        }
+        return isRenamed;
+      }
+    } catch (IOException e) {
+      disk.upkeep.writeFailed(e);
+      return false;
+    } finally {
+      disk.buffers.giveBack(header);
+      table.release(place);
+    }
+  }
+
   /** Copies arrive at network speed. They leave half of the disk's backlog to owned blocks. */
   private boolean isHalfBusy() {
     return disk.commits.dirtyBytes() > MAX_FLUSHES_BEHIND * disk.settings.flushBytes() / 2
@@ -275,7 +309,7 @@ final class BlockWriter {
       }
       int slot = IndexRecord.slotOf(block.home.placementHash());
       table.publish(block.fingerprint, place, slot, block.share, block.isCopy);
-      disk.commits.written(block.fingerprint, place);
+      disk.commits.written(block.fingerprint, place, place.length());
       disk.counters.writtenBytes.add(storedBytes);
       if (place.encoding() == Encoding.LZ4) {
         disk.counters.packedBytes.add(storedBytes);

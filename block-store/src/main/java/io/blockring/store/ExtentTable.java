@@ -176,6 +176,10 @@ final class ExtentTable {
     return (infos[extent] & COMMITTED) != 0;
   }
 
+  void uncommit(int extent) {
+    infos[extent] &= ~COMMITTED;
+  }
+
   void commit(int extent) {
     infos[extent] |= COMMITTED;
   }

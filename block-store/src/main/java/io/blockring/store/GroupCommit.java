@@ -34,10 +34,10 @@ final class GroupCommit {
   }
 
   /** Notes a block that was written and published. The caller holds the table's monitor. */
-  void written(long fingerprint, Place place) {
+  void written(long fingerprint, Place place, int bytes) {
     batch.putLast(fingerprint, place);
     touchedSegments.set(files.segment(place.extent()));
-    dirtyBytes += place.length();
+    dirtyBytes += bytes;
   }
 
   /** Bytes that a power cut would lose; read under the table's monitor. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -295,6 +296,31 @@ public final class SsdBlockStore implements BlockStore {
   @Override
   public StoreStatistics statistics() {
     return bays.stream().map(DiskBay::statistics).reduce(StoreStatistics::plus).orElseThrow();
+  }
+
+  /**
+   * Gives a block another key, and rewrites only its header for that. Nobody may read the old key
+   * meanwhile. The change is durable after the next flush.
+   *
+   * @param length the bytes that the block must have
+   * @return false when there is no such block, the new key has one, or the disk fails
+   */
+  public CompletableFuture<Boolean> rename(BlockKey from, BlockKey to, int length) {
+    CompletableFuture<Boolean> isDone = new CompletableFuture<>();
+    Disk disk =
+        disks.stream()
+            .filter(one -> one.contains(FingerprintMap.of(from)))
+            .findFirst()
+            .orElse(null);
+    Runnable refused = () -> isDone.complete(false);
+    // The threads that write may be behind by many blocks.
+    if (disk == null
+        || contains(to)
+        || !disk.readers.tryRun(
+            () -> isDone.complete(disk.writer.rename(from, to, length)), refused)) {
+      refused.run();
+    }
+    return isDone;
   }
 
   public StoreCounters counters() {

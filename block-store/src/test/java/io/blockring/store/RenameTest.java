@@ -1,0 +1,49 @@
+package io.blockring.store;
+
+import static io.blockring.store.TestBlocks.key;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.names.BlockKey;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RenameTest {
+  @ParameterizedTest
+  @CsvSource({
+    "0, 2097152, true",
+    "0, 2097152, false",
+    "0, 1000, true",
+    "0, 1000, false",
+    "1, 2097152, true"
+  })
+  void a_block_has_only_its_new_key_also_after_a_restart(
+      int number, int length, boolean isFlushed, @TempDir Path folder) throws IOException {
+    StoreSettings settings = TestBlocks.settings(TestBlocks.disk(folder, 8));
+    BlockKey old = TestBlocks.anyKey(number);
+    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+      TestBlocks.put(store, old, length);
+      TestBlocks.put(store, key(8), 500);
+      if (isFlushed) {
+        store.flush();
+      }
+      assertThat(store.rename(old, key(9), length - 1).join()).as("another length").isFalse();
+      assertThat(store.rename(old, key(8), length).join()).as("a key in use").isFalse();
+      assertThat(store.rename(old, key(9), length).join()).isTrue();
+      assertRenamed(store, old, length);
+    }
+    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+      assertRenamed(store, old, length);
+    }
+  }
+
+  private static void assertRenamed(SsdBlockStore store, BlockKey old, int length) {
+    assertThat(store.contains(old)).isFalse();
+    assertThat(TestBlocks.read(store, key(9))).isEqualTo(TestBlocks.bytes(old, length));
+    assertThat(TestBlocks.read(store, key(8))).isEqualTo(TestBlocks.bytes(key(8), 500));
+    assertThat(store.statistics().bytes()).isEqualTo(length + 500);
+    assertThat(store.statistics().blocks()).isEqualTo(2);
+  }
+}
