@@ -5,7 +5,6 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
-import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
@@ -19,6 +18,7 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerCounters;
+import io.blockring.client.peer.WriteClient;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
@@ -290,7 +290,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
    * @param token gives the token of a writer's key; empty for nodes without keys
    */
   public WriteClient writes(Supplier<String> token) {
-    return new WriteClient(control, cluster, token);
+    return new WriteClient(peers, cluster, token);
   }
 
   /** The ring as this client sees it. */

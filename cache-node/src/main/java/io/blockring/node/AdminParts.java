@@ -185,7 +185,7 @@ final class AdminParts {
     WarmupMeters.bindListings(metrics, node.metadata.store, node.imports);
     Writes writes = node.writes;
     NameMeters.bindWrites(metrics, node.metadata, node.metadataCounters);
-    EdgeMeters.bindWrites(metrics, writes.spool()::bytes, writes.cache()::failures);
+    EdgeMeters.bindWrites(metrics, node.pendingBlocks::count, writes.cache()::failures);
   }
 
   /** Returns what this node examines for {@code cachectl doctor}. */

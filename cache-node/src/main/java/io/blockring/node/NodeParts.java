@@ -60,7 +60,8 @@ import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.WarmSetFreshness;
 import io.blockring.node.warm.Warmups;
 import io.blockring.node.write.CacheOnWrite;
-import io.blockring.node.write.UploadSpool;
+import io.blockring.node.write.PendingBlocks;
+import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.store.SsdBlockStore;
@@ -126,6 +127,7 @@ final class NodeParts {
   final StoredWarmSets warmSets;
   final Warmups warmups;
   final Imports imports;
+  final PendingBlocks pendingBlocks;
   final Writes writes;
   final Repositories repositories;
 
@@ -203,6 +205,7 @@ final class NodeParts {
     closing(WarmSetFreshness.follow(warmSets, pathFreshness, System::currentTimeMillis));
     warmups = closing(new Warmups(cluster, control, warmSets, owners));
     imports = closing(new Imports(metadata.listings, volumes, cluster, clusterState));
+    pendingBlocks = closing(new PendingBlocks(store, buffers, tiers, fills));
     writes = writes();
     repositories = new Repositories(volumes, metadata);
   }
@@ -321,13 +324,14 @@ final class NodeParts {
     return new LiveVolumes(nodeId, declaredVolumes, factory, volumes, mirrors, keep, meters::show);
   }
 
-  private Writes writes() throws StartException {
-    long spoolBytes = settings.limits().uploadSpool().bytes();
+  private Writes writes() {
+    state.removeObsolete("uploads"); // Version 0.3 spooled uploads there.
+    Uploads uploads = new Uploads(buffers, routes, peers, pendingBlocks);
     return new Writes(
         volumes,
         new WriteMarks(cluster::view, metadata, WriteMarks.TIMEOUT),
-        closing(new UploadSpool(state.path().resolve("uploads"), spoolBytes)),
-        closing(new CacheOnWrite(namespace, store, buffers, cluster::view, control)),
+        uploads,
+        closing(new CacheOnWrite(namespace, uploads, pendingBlocks, cluster::view, control)),
         namespace,
         () -> cluster.view().selfId());
   }

@@ -20,7 +20,7 @@ import io.blockring.node.serve.control.ControlService;
 import io.blockring.node.serve.control.DoctorService;
 import io.blockring.node.serve.control.MountService;
 import io.blockring.node.serve.control.NamesService;
-import io.blockring.node.serve.control.WriteService;
+import io.blockring.node.serve.control.WriteEndService;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.LibraryLogs;
 import io.blockring.node.serve.http.ReadHealth;
@@ -29,6 +29,7 @@ import io.blockring.node.serve.hub.Repositories;
 import io.blockring.node.serve.s3.Buckets;
 import io.blockring.node.serve.s3.S3Endpoint;
 import io.blockring.node.serve.s3.S3Settings;
+import io.blockring.node.write.WriteService;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.time.Duration;
@@ -102,7 +103,7 @@ final class Ports {
           node.takeover(),
           node.background),
       new MountService(admin.mounts::add),
-      new WriteService(node.writes, node.volumes, node.security.keys()),
+      new WriteEndService(node.writes.uploads(), node.pendingBlocks),
       new DoctorService(admin.checks()::examine)
     };
 
@@ -130,6 +131,9 @@ final class Ports {
                 limits,
                 node.security.admission(),
                 node.blocks,
+                new WriteService(
+                        node.writes, node.pendingBlocks, node.volumes, node.security.keys())
+                    ::write,
                 () -> node.cluster.view().ring().fingerprint(),
                 _ -> node.cluster.mergeSoon()));
     admin.watch(port.connectionLimit(), port.pools());

@@ -163,13 +163,30 @@ class MountWritesIT {
     assertThat(ended.status()).as(ended.output()).isZero();
   }
 
+  private static double sum(String metric) throws IOException, InterruptedException {
+    return stage.metric(1, metric) + stage.metric(2, metric);
+  }
+
   @Test
   void a_saved_and_renamed_file_costs_its_readers_no_byte_from_the_bucket() throws Exception {
+    double pending = sum("blockring_write_pending_blocks");
+    double written = sum("blockring_store_written_bytes_total");
     OriginTraffic before = stage.settledTraffic();
     try (InputStream bytes = LARGE.open()) {
       Files.copy(bytes, here.path("cached.tmp"));
     }
+    Await.until(
+        "the owners have named the blocks",
+        WITHIN,
+        () -> sum("blockring_write_pending_blocks") <= pending ? null : "they wait");
     Files.move(here.path("cached.tmp"), here.path("cached"));
+    Await.until(
+        "the blocks have followed",
+        WITHIN,
+        () ->
+            sum("blockring_store_written_bytes_total") >= written + 2.0 * LARGE.size()
+                ? null
+                : "they have not");
 
     assertLarge(there.path("cached"));
     assertThat(stage.settledTraffic().since(before).bytes(OriginRequest.Operation.GET)).isZero();

@@ -1,7 +1,9 @@
 package io.blockring.origin;
 
+import io.blockring.client.names.Identity;
 import java.util.Arrays;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Where a volume takes the identity of its versions from. It is part of the volume's id. */
 public enum IdentityMode {
@@ -31,5 +33,22 @@ public enum IdentityMode {
             .formatted(
                 label,
                 String.join(", ", Arrays.stream(values()).map(IdentityMode::label).toList())));
+  }
+
+  /** Returns the strong identity in a store's answer, or null. What the answer lacks is empty. */
+  public @Nullable Identity identify(String versionId, String writeId, String etag) {
+    // "null" is the version of every write to a bucket whose versioning is off or suspended.
+    Identity byVersion =
+        versionId.isEmpty() || versionId.equals("null")
+            ? null
+            : new Identity(Identity.Kind.VERSION_ID, versionId);
+    Identity byEtag =
+        etag.isEmpty() || etag.startsWith("W/") ? null : Identity.ofWrite(writeId, etag);
+    return switch (this) {
+      case AUTO -> byVersion != null ? byVersion : byEtag;
+      case VERSION_ID -> byVersion;
+      case ETAG -> byEtag;
+      case NONE -> null;
+    };
   }
 }

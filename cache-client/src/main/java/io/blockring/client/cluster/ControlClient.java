@@ -16,14 +16,11 @@ import io.blockring.wire.v1.RevocationRequest;
 import io.blockring.wire.v1.Revoked;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
-import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.BindableService;
 import io.grpc.Channel;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Set;
@@ -171,17 +168,6 @@ public class ControlClient implements AutoCloseable {
   /** Tells a node what a mount has counted. */
   public void report(ControlAddress node, MountReport report) throws ControlException {
     call(node, firstSilence, MountsGrpc::newBlockingStub, stub -> stub.report(report));
-  }
-
-  /** Begins the call for one change. */
-  WriteCall write(ControlAddress node, String token, WriteClient.Progress progress) {
-    Metadata headers = new Metadata();
-    headers.put(WriteClient.TOKEN, token);
-    return new WriteCall(
-        node,
-        WritesGrpc.newBlockingV2Stub(channels.to(node))
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)),
-        progress);
   }
 
   /** Refuses the answer of a node of another version, and logs that once a minute. */

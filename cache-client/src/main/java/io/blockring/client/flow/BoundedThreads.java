@@ -2,6 +2,7 @@ package io.blockring.client.flow;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -43,8 +44,15 @@ public final class BoundedThreads implements AutoCloseable {
   public static <T, R, E extends Exception> List<R> map(
       int maxConcurrent, Collection<T> items, Mapping<T, R, E> work)
       throws E, InterruptedException {
-    List<Future<R>> begun = new ArrayList<>();
     List<R> results = new ArrayList<>();
+if (items.size() == 1
+        && Thread.currentThread().isVirtual()
+        && !Thread.currentThread().isInterrupted()) {
+      results.add(work.of(items.iterator().next())); // This thread would only wait.
+return results;
+}
+    List<Future<R>> begun = new ArrayList<>();
+    
     try (BoundedThreads threads = new BoundedThreads(maxConcurrent)) {
       for (T item : items) {
         FutureTask<R> task = new FutureTask<>(() -> work.of(item));

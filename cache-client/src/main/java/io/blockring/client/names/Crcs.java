@@ -1,6 +1,7 @@
 package io.blockring.client.names;
 
 import java.nio.ByteBuffer;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /** Computes CRC32Cs, and joins them without their bytes, as zlib's {@code crc32_combine} does. */
@@ -9,6 +10,12 @@ public final class Crcs {
   private static final int CASTAGNOLI = 0x82F63B78;
   private static final int ONE = 1 << 31;
   private static final int SHIFT_OF_CELL = shiftOf(Blocks.CELL_BYTES);
+
+  /** What each value of each of a checksum's four bytes becomes when a cell follows. */
+  private static final int[] BEFORE_CELL =
+      IntStream.range(0, 1024)
+          .map(i -> multiply((i & 0xFF) << (i / 256 * Byte.SIZE), SHIFT_OF_CELL))
+          .toArray();
 
   private Crcs() {}
 
@@ -21,7 +28,13 @@ public final class Crcs {
 
   /** Returns the checksum of two ranges that follow each other. */
   public static int join(int first, int second, int secondBytes) {
-    return multiply(first, secondBytes == Blocks.CELL_BYTES ? SHIFT_OF_CELL : shiftOf(secondBytes))
+    if (secondBytes != Blocks.CELL_BYTES) {
+      return multiply(first, shiftOf(secondBytes)) ^ second;
+    }
+    return BEFORE_CELL[first & 0xFF]
+        ^ BEFORE_CELL[256 + ((first >>> 8) & 0xFF)]
+        ^ BEFORE_CELL[512 + ((first >>> 16) & 0xFF)]
+        ^ BEFORE_CELL[768 + (first >>> 24)]
         ^ second;
   }
 

@@ -190,7 +190,7 @@ final class BlockExchange {
     field(text, BlockWire.SIZE, Long.toString(version.size()));
   }
 
-  private static void field(StringBuilder text, String name, String value) {
+  static void field(StringBuilder text, String name, String value) {
     text.append(name).append(": ").append(value).append("\r\n");
   }
 }

@@ -19,6 +19,15 @@ public final class BlockWire {
    */
   public static final String HELD_PATH = "/v1/held/";
 
+  /** The first line of a write. {@link #SIZE} is then the length of its {@code WriteRequest}. */
+  public static final String WRITE_LINE = "POST /v1/writes HTTP/1.1";
+
+  /** The token of a writer's key, escaped as {@link WireText#escapeValue}. */
+  public static final String WRITE_TOKEN = "x-blockring-write-token";
+
+  /** A {@code WriteReply} in Base64. */
+  public static final String WRITE_REPLY = "x-blockring-write-reply";
+
   /** The version's identity, escaped as {@link WireText#escapeValue}. */
   public static final String IDENTITY = "x-blockring-identity";
 

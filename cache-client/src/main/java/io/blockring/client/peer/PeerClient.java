@@ -11,8 +11,12 @@ import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.wire.v1.PendingBlock;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -65,6 +69,9 @@ public final class PeerClient implements AutoCloseable {
    */
   private final ConcurrentMap<PeerAddress, PeerConnections> forOthers = new ConcurrentHashMap<>();
 
+  /** Writes take no connection from reads. Their callers bound them. */
+  private final ConcurrentMap<PeerAddress, PeerConnections> forWrites = new ConcurrentHashMap<>();
+
   private volatile boolean isClosed;
 
   /** Creates an application's client. */
@@ -95,6 +102,7 @@ public final class PeerClient implements AutoCloseable {
   private void sweep() {
     forReaders.values().forEach(PeerConnections::sweep);
     forOthers.values().forEach(PeerConnections::sweep);
+    forWrites.values().forEach(PeerConnections::sweep);
   }
 
   public PeerCounters counters() {
@@ -351,6 +359,34 @@ public final class PeerClient implements AutoCloseable {
     };
   }
 
+  /** Sends a block of a write to its owner, which may refuse it. A push that fails is lost. */
+  public void push(Routes.Member owner, PendingBlock block, ByteBuffer bytes, ReadScope scope) {
+    PeerAddress peer = addressOf(owner);
+    if (whyNotToAsk(peer, scope) == null) {
+      WriteCall call =
+          new WriteCall(
+              WriteRequest.newBuilder().setBlock(block).build(),
+              (offset, length) -> new Loaded(bytes.slice((int) offset, length), () -> {}),
+              WriteCall.Transfer.NONE,
+              () -> scope.deadlineNanos() - System.nanoTime());
+      WriteReply reply;
+      try {
+        reply = call.send(writesTo(owner), "");
+      } catch (IOException e) {
+        throw new IllegalStateException("a buffer always lends its bytes", e);
+      }
+      if (call.isNodeGone()) {
+        health.failed(peer, reply.getMessage());
+      } else {
+        health.answered(peer);
+      }
+    }
+  }
+
+  PeerConnections writesTo(Routes.Member member) {
+    return connectionsTo(addressOf(member), forWrites);
+  }
+
   /** Whether a peer says that it has the block. */
   private boolean isThere(PeerAddress peer, BlockRange range, ReadScope scope) {
     return head(peer, BlockWire.Kind.PEEK, range, scope) == ReplyHead.PARTIAL_CONTENT;
@@ -395,7 +431,11 @@ public final class PeerClient implements AutoCloseable {
   }
 
   private PeerConnections connectionsTo(PeerAddress peer, ReadScope scope) {
-    var peers = scope.trafficClass().isForReader() ? forReaders : forOthers;
+    return connectionsTo(peer, scope.trafficClass().isForReader() ? forReaders : forOthers);
+  }
+
+  private PeerConnections connectionsTo(
+      PeerAddress peer, ConcurrentMap<PeerAddress, PeerConnections> peers) {
     PeerConnections known = peers.get(peer);
     return known != null
         ? known

@@ -237,6 +237,36 @@ final class PeerConnection implements Watchdog.Watched {
     buffer.clear().limit(0);
   }
 
+  /** Sends bytes of a write, for which the peer has room. */
+  void sendWrite(ByteBuffer bytes) throws PeerFault {
+    while (bytes.hasRemaining()) {
+      writeStep(() -> channel.write(bytes));
+    }
+  }
+
+  /**
+   * Like {@link #sendWrite}, straight from a file. Returns how many bytes have left: 0 with TLS.
+   */
+  @SuppressWarnings("ReferenceEquality") // Without TLS, the channel is the socket itself.
+  int sendFile(WriteCall.Transfer file, long offset, long count) throws PeerFault {
+    return channel != socket ? 0 : writeStep(() -> socket.transfer(file, offset, count));
+  }
+
+  /**
+   * Repeating a write costs more than repeating a read, so its peer may be silent twice as long.
+   */
+  private int writeStep(WatchedSocket.Io step) throws PeerFault {
+    long silence = 2 * pool.settings.silence().toNanos();
+    socket.limit(silence, System.nanoTime() + silence);
+    try {
+      return step.run();
+    } catch (IOException e) {
+      throw fault("writing to", e);
+    } finally {
+      socket.limit(silence, scope.deadlineNanos());
+    }
+  }
+
   /** Reads at least one byte, and returns how many. */
   int readSome(byte[] target, int offset, int length) throws PeerFault {
     receiveAtLeast(1);

@@ -3,10 +3,13 @@ package io.blockring.client.peer;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.TierName;
+import io.blockring.wire.v1.WriteReply;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +90,16 @@ final class ReplyHead {
         new String(reason.array(), StandardCharsets.UTF_8),
         Duration.ofMillis(Math.max(0, number(BlockWire.RETRY_AFTER))),
         refusal == Refusal.ORIGIN_TROUBLE ? originKind() : null);
+  }
+
+  /** Returns what a node says about a write; null when its port has refused the request. */
+  @Nullable WriteReply writeReply() throws PeerFault {
+    String encoded = value(BlockWire.WRITE_REPLY);
+    try {
+      return encoded == null ? null : WriteReply.parseFrom(Base64.getDecoder().decode(encoded));
+    } catch (IOException | IllegalArgumentException e) {
+      throw broken("a malformed " + BlockWire.WRITE_REPLY);
+    }
   }
 
   /** The refusal that status and reason agree on. */

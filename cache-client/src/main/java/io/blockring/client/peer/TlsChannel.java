@@ -20,7 +20,7 @@ import javax.net.ssl.SSLException;
  * engine.
  */
 public final class TlsChannel implements ByteChannel {
-  /** One system call reads up to this many records for a native engine. */
+  /** One system call moves up to this many records for a native engine. */
   private static final int NATIVE_RECORDS = 8;
 
   /** The head of a record ends with the length of its body (RFC 8446, section 5.1). */
@@ -30,7 +30,7 @@ public final class TlsChannel implements ByteChannel {
   private final AtomicBoolean isReleased = new AtomicBoolean();
   private final SSLEngine engine;
   private final ByteBuffer encryptedIn;
-  private final ByteBuffer encryptedOut;
+  private ByteBuffer encryptedOut;
   // Holds decrypted bytes that did not fit into the caller's buffer.
   private final ByteBuffer decrypted;
 
@@ -159,13 +159,22 @@ public final class TlsChannel implements ByteChannel {
   @Override
   public int write(ByteBuffer source) throws IOException {
     int before = source.position();
+    if (encryptedOut.isDirect()
+        && encryptedOut.capacity() < Math.min(source.remaining(), encryptedIn.capacity())) {
+      encryptedOut = ByteBuffer.allocateDirect(encryptedIn.capacity()); // Only writers need this.
+    }
     wrap(source);
     return source.position() - before;
   }
 
   private void wrap(ByteBuffer source) throws IOException {
     encryptedOut.clear();
-    SSLEngineResult result = engine.wrap(source, encryptedOut);
+    SSLEngineResult result;
+    do {
+      result = engine.wrap(source, encryptedOut);
+    } while (result.bytesConsumed() > 0
+        && source.hasRemaining()
+        && encryptedOut.remaining() >= decrypted.capacity());
     encryptedOut.flip();
     while (encryptedOut.hasRemaining()) {
       channel.write(encryptedOut);

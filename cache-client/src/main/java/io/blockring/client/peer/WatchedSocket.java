@@ -39,7 +39,7 @@ final class WatchedSocket implements ByteChannel {
     }
   }
 
-  private interface Io {
+  interface Io {
     int run() throws IOException;
   }
 
@@ -100,6 +100,10 @@ final class WatchedSocket implements ByteChannel {
   @Override
   public int write(ByteBuffer source) throws IOException {
     return await(NO_LIMIT, () -> socket.write(source));
+  }
+
+  int transfer(WriteCall.Transfer file, long offset, long count) throws IOException {
+    return await(NO_LIMIT, () -> (int) file.to(offset, count, socket));
   }
 
   private int await(long limitNanos, Io io) throws IOException {

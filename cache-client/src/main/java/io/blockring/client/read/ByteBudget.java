@@ -34,6 +34,7 @@ public final class ByteBudget {
   private final Permits spare;
   private final Permits hinted;
   private final Permits loads;
+  private final Permits saves;
 
   private final Deque<ByteBuffer> idle = new ConcurrentLinkedDeque<>();
 
@@ -64,6 +65,7 @@ public final class ByteBudget {
     this.spare = new Permits("buffers-spare", buffers - buffers / 4);
     this.hinted = new Permits("buffers-hinted", buffers / 2);
     this.loads = new Permits("buffers-loads", buffers / 3);
+    this.saves = new Permits("buffers-saves", buffers / 2);
   }
 
   /**
@@ -121,6 +123,11 @@ public final class ByteBudget {
     return permits == null ? null : () -> permits.forEach(Permit::close);
   }
 
+  /** Like {@link #borrowIfQuiet}, for a block on its way to a bucket. Those get half at most. */
+  public @Nullable Loan borrowForSave(Holder holder) {
+    return lendIfQuiet(holder, List.of(saves, spare, all));
+  }
+
   private @Nullable Loan lendIfQuiet(Holder holder, List<Permits> pools) {
     List<Permit> permits = acquireIfQuiet(holder, pools);
     return permits == null ? null : new Loan(take(), permits);
@@ -168,7 +175,7 @@ public final class ByteBudget {
 
   /** Returns the pools, for metrics and status. */
   public List<Permits> pools() {
-    return List.of(all, spare, hinted, loads);
+    return List.of(all, spare, hinted, loads, saves);
   }
 
   public long totalBytes() {

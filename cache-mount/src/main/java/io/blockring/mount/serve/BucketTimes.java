@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,14 @@ final class BucketTimes {
   /** The kernel may need a folder's attributes for each path that leads through it. */
   private static final long VALID_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /**
+   * The kernel may ask after each change. Beyond so many in a row, as in {@code rm -r}, the time
+   * only counts up, and the folder is listed every 10 s.
+   */
+  private static final int BURST_NAMES = 10;
+
+  private static final long MAX_BURST_LAG_NANOS = Duration.ofSeconds(10).toNanos();
+
   private static final Duration LONGEST_UNMARKED = Duration.ofMinutes(1);
 
   /**
@@ -74,6 +83,9 @@ final class BucketTimes {
   private final Cache<String, Known> known =
       Caffeine.newBuilder().maximumSize(MAX_FOLDERS).executor(Runnable::run).build();
 
+  /** How many names this mount has changed in each folder, without a pause of a second. */
+  private final Cache<String, Integer> bursts;
+
   BucketTimes(
       Namespace cluster,
       Folders folders,
@@ -85,6 +97,13 @@ final class BucketTimes {
     this.lookups = lookups;
     this.polled = polled;
     this.nanoTime = nanoTime;
+    this.bursts =
+        Caffeine.newBuilder()
+            .maximumSize(MAX_FOLDERS)
+            .ticker(nanoTime::getAsLong)
+            .expireAfterWrite(Duration.ofNanos(VALID_NANOS))
+            .executor(Runnable::run)
+            .build();
   }
 
   /** Returns attributes without a request. If they are not valid, a {@code stat} asks again. */
@@ -105,7 +124,18 @@ final class BucketTimes {
             .anyMatch(key -> key.indexOf('/', prefix.length()) < 0);
     Known last = known.getIfPresent(path(directory));
     Stored stored;
-    if (last == null && lookups.isWritable()) {
+    int burst = Objects.requireNonNullElse(bursts.getIfPresent(path(directory)), 0);
+    if (last != null
+        && burst > BURST_NAMES
+        && nanoTime.getAsLong() - last.stored.expiresNanos < MAX_BURST_LAG_NANOS) {
+      return shown(
+          directory,
+          new Known(
+              last.stored,
+              last.time.plusNanos(burst * STEP_NANOS),
+              changesBefore,
+              nanoTime.getAsLong()));
+    } else if (last == null && lookups.isWritable()) {
       stored = ErrnoException.retrying(scope, () -> ask(volume, prefix, scope));
     } else if (last != null
         && last.changes == changesBefore
@@ -130,7 +160,8 @@ final class BucketTimes {
   }
 
   /** Notes that this mount changes names. A rename also changes the folders below them. */
-  void change() {
+  void change(Inode.Directory directory) {
+    bursts.asMap().merge(path(directory), 1, Integer::sum);
     changes.incrementAndGet();
   }
 

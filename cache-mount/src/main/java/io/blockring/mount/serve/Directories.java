@@ -271,7 +271,7 @@ final class Directories {
   /** Moves the time of a folder whose names are about to change. */
   void moveTime(Inode.Directory directory) {
     times.change(directory);
-    bucketTimes.change();
+    bucketTimes.change(directory);
   }
 
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {

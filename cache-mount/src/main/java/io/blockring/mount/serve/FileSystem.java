@@ -251,6 +251,7 @@ public final class FileSystem {
         Inode.Directory parent = changing(asked.header().inode());
         String key = NameChanges.key(parent, asked.name());
         Links.requirePlain(key);
+        lookups.expectNewNames(lookups.volume(parent.volume()), parent.prefix(), scope());
         writes.create(lookups.volume(parent.volume()), key, asked, pending);
       }
       case FuseRequest.SetAttributes asked -> {

@@ -14,7 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import org.slf4j.Logger;
@@ -38,6 +43,17 @@ public final class KernelSession {
   private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
   private final CountDownLatch ended = new CountDownLatch(1);
   private final MountWaits waits = new MountWaits(System::nanoTime);
+
+  /** These threads use the staging disk themselves. A virtual one hands each access to another. */
+  private final Executor stagers =
+      new ThreadPoolExecutor(
+          0,
+          MAX_CONCURRENT / 16,
+          1,
+          TimeUnit.MINUTES,
+          new SynchronousQueue<>(),
+          Thread.ofPlatform().name("stager-", 0).daemon().factory());
+
   private volatile boolean isBroken;
 
   private KernelSession(FileSystem files, IntPredicate isDying) {
@@ -108,25 +124,36 @@ public final class KernelSession {
         // A killed process closes its files as it exits, and the kernel sends no INTERRUPT then.
         Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
       }
-      Thread.ofVirtual()
-          .name("request-" + unique)
-          .start(
-              () -> {
-                Patience.beginCall(System.nanoTime());
-                // The channel's thread must go on, or a killed program could not leave. The kernel
-                // bounds the waiting requests: one for each thread of a program, and its
-                // read-ahead.
-                permits.acquireUninterruptibly();
-                try {
-                  if (!pending.isAnswered()) {
-                    run(files::handle, pending);
-                  }
-                } finally {
-                  waits.ended(pending.request());
-                  waiting.remove(unique, pending);
-                  permits.release();
-                }
-              });
+      Runnable work = () -> handleInTurn(pending);
+      boolean usesDisk =
+          pending.request() instanceof FuseRequest.Create
+              || files.isAboutStagedFile(pending.request());
+      try {
+        if (usesDisk) {
+          stagers.execute(work);
+          return;
+        }
+      } catch (RejectedExecutionException e) {
+        // All of them are busy, and a virtual thread does as well.
+      }
+      Thread.ofVirtual().name("request-" + unique).start(work);
+    }
+  }
+
+  private void handleInTurn(PendingRequest pending) {
+    Patience.beginCall(System.nanoTime());
+    // The channel's thread must go on, or a killed program could not leave. The kernel bounds the
+    // waiting requests: one for each thread of a program, and its read-ahead.
+    permits.acquireUninterruptibly();
+    try {
+      if (!pending.isAnswered()) {
+        run(files::handle, pending);
+      }
+    } finally {
+      waits.ended(pending.request());
+      waiting.remove(pending.request().header().unique(), pending);
+      permits.release();
+      Patience.endCall();
     }
   }
 

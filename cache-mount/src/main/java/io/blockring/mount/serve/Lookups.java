@@ -2,6 +2,7 @@ package io.blockring.mount.serve;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
@@ -17,8 +18,11 @@ import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +62,13 @@ final class Lookups {
   private final Cache<Folder, String> witnesses =
       Caffeine.newBuilder().maximumSize(MAX_WITNESSES).executor(Runnable::run).build();
 
-  private record Folder(String volume, String prefix) {}
+  /** How many names programs have made in each folder, without a long pause between them. */
+  private final Cache<Folder, Integer> newNames =
+      Caffeine.newBuilder()
+          .maximumSize(MAX_WITNESSES)
+          .expireAfterWrite(Duration.ofSeconds(5))
+          .executor(Runnable::run)
+          .build();
 
   /**
    * @param staged null for a mount that is not writable
@@ -123,6 +133,44 @@ final class Lookups {
     return forKernel(
         parent,
         ErrnoException.retrying(scope, () -> ask(volume, parent.prefix() + name, name, scope)));
+  }
+
+  /**
+   * Returns whether a folder is known to have another key than one that leaves. The origin is not
+   * asked. That key then proves the folders above it, which the deletion puts in doubt.
+   */
+  boolean knowsOtherName(VolumeInfo volume, String prefix, String leaving, ReadScope scope)
+      throws ErrnoException {
+    List<String> candidates = new ArrayList<>();
+    for (String after : List.of(leaving, Folder.justAfter(prefix))) {
+      folders.following(volume, after, 2).forEach(entry -> candidates.add(entry.name()));
+    }
+    for (String key :
+        candidates.stream().filter(name -> !name.endsWith("/") && !name.equals(leaving)).toList()) {
+      Folders.Found found =
+          ErrnoException.retrying(scope, () -> Optional.ofNullable(known(volume, key, scope)))
+              .orElse(null);
+      if (found != null && exists(found) && found.valid().isPositive()) {
+        noteWitness(volume, key);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Notes that a program makes a name. From the second name on, a listing of the folder answers the
+   * look-ups of the next ones, which would cost three requests each.
+   */
+  void expectNewNames(VolumeInfo volume, String prefix, ReadScope scope) {
+    if (!volume.freshness().isZero()
+        && newNames.asMap().merge(new Folder(volume.id(), prefix), 1, Integer::sum) == 2) {
+      try {
+        folders.listFolder(volume, prefix, "", FolderTimes.brief(scope));
+      } catch (ReadException e) {
+        // The look-ups ask by themselves.
+      }
+    }
   }
 
   /** Returns the staged files at any depth below a prefix, by their keys. */
@@ -227,7 +275,7 @@ final class Lookups {
 
   /** Returns the answer for a key below the folder, if that key still exists. */
   private Folders.@Nullable Found witness(VolumeInfo volume, String prefix, ReadScope scope) {
-    Folder folder = new Folder(volume.name(), prefix);
+    Folder folder = new Folder(volume.id(), prefix);
     String key = witnesses.getIfPresent(folder);
     if (key == null) {
       return null;
@@ -244,10 +292,14 @@ final class Lookups {
     return null;
   }
 
-  private Found file(VolumeInfo volume, String key, String name, Folders.Found found) {
+  private void noteWitness(VolumeInfo volume, String key) {
     for (int slash = key.indexOf('/'); slash >= 0; slash = key.indexOf('/', slash + 1)) {
-      witnesses.put(new Folder(volume.name(), key.substring(0, slash + 1)), key);
+      witnesses.put(new Folder(volume.id(), key.substring(0, slash + 1)), key);
     }
+  }
+
+  private Found file(VolumeInfo volume, String key, String name, Folders.Found found) {
+    noteWitness(volume, key);
     ListPage.Entry entry = Objects.requireNonNull(found.entry());
     return new Found(new Children.Child(name, Stamp.of(entry)), found.valid());
   }

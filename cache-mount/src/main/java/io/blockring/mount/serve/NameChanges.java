@@ -105,7 +105,11 @@ final class NameChanges {
     VolumeInfo volume = lookups.volume(parent.volume());
     commits.admit(asked.header().userId(), volume.name(), key, true, null);
     StagedFile staged = files.named(volume.name(), key);
-    OpenObject object = staged == null ? files.current(volume, key) : null;
+    ReadScope looking = scope.get();
+    ListPage.Entry object =
+        staged == null
+            ? ErrnoException.retrying(looking, () -> folders.find(volume, key, looking)).entry()
+            : null;
     if (staged == null && object == null) {
       requireResent(asked, key);
       return;
@@ -155,6 +159,7 @@ final class NameChanges {
   private void keepFolder(VolumeInfo volume, String prefix, String leaving, ReadScope scope)
       throws ErrnoException {
     if (!prefix.isEmpty()
+        && !lookups.knowsOtherName(volume, prefix, leaving, scope)
         && firstEntries(volume, prefix, scope).stream()
             .allMatch(entry -> entry.name().equals(leaving))) {
       bucket.putMarker(volume, prefix);

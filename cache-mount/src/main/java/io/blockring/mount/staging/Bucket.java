@@ -1,8 +1,10 @@
 package io.blockring.mount.staging;
 
-import io.blockring.client.cluster.WriteClient;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.peer.WriteClient;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -10,6 +12,7 @@ import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +38,14 @@ public final class Bucket {
   private final Duration timeout;
   private final Patience patience;
 
+  /** The folders that have just passed a check. The nodes check each write again anyway. */
+  private final Cache<String, Boolean> allowed =
+      Caffeine.newBuilder()
+          .maximumSize(1_000)
+          .expireAfterWrite(Duration.ofSeconds(1))
+          .executor(Runnable::run)
+          .build();
+
   public Bucket(Nodes nodes, Duration timeout) {
     this.nodes = nodes;
     this.timeout = timeout;
@@ -47,7 +58,11 @@ public final class Bucket {
    * @throws ErrnoException EROFS, EACCES, or EIO when nobody can say
    */
   public void check(VolumeInfo volume, String key) throws ErrnoException {
-    send(change(Change.Kind.CHECK, volume.id().toString(), key));
+    String folder = StagedFile.folder(volume.name(), key);
+    if (allowed.getIfPresent(folder) == null) {
+      send(change(Change.Kind.CHECK, volume.id().toString(), key));
+      allowed.put(folder, true);
+    }
   }
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
@@ -110,19 +125,22 @@ public final class Bucket {
       throws ErrnoException {
     Source source = bytes != null ? bytes : (_, _) -> {};
     long length = WriteClient.bodyLength(change.build());
-    change.setTimeoutMillis(timeout.toMillis()).setCrc(source.crc(offset, length));
-    WriteClient.Bytes body = (at, target) -> read(source, offset + at, target);
-    WriteReply reply = repeat(change.build(), body, mayRepeat);
+    change.setCrc(source.crc(offset, length));
+
+    WriteReply reply = repeat(change.build(), source, offset, mayRepeat);
     return reply.getStatus() == WriteReply.Status.NEEDS_MD5
-        ? repeat(change.setMd5(source.md5(offset, length)).build(), body, mayRepeat)
+        ? repeat(change.setMd5(source.md5(offset, length)).build(), source, offset, mayRepeat)
         : reply;
   }
 
-  private WriteReply repeat(Change change, WriteClient.Bytes bytes, BooleanSupplier mayRepeat)
+  private WriteReply repeat(Change change, Source source, long offset, BooleanSupplier mayRepeat)
       throws ErrnoException {
     Retry retry = ErrnoException.pauses(ReadScope.forReader(timeout.toMillis()));
     try (Patience.Wait wait = patience.begin(change)) {
-      while (true) {
+      for (boolean isFirst = true; ; isFirst = false) {
+        // The node compares the CRC. A repetition finds out whether the staging disk is to blame.
+        Body bytes =
+            new Body(source, offset, !isFirst || change.getLength() <= WriteClient.PIECE_BYTES);
         WriteReply reply = outcome(change, attempt(change, bytes, wait), wait);
         if (isDone(reply)) {
           wait.succeeded();
@@ -195,11 +213,19 @@ public final class Bucket {
     }
   }
 
-  private static void read(Source bytes, long offset, ByteBuffer target) throws IOException {
-    try {
-      bytes.readFully(offset, target);
-    } catch (ErrnoException e) {
-      throw new IOException(e.getMessage(), e);
+  private record Body(Source source, long start, boolean isVerified) implements WriteClient.Bytes {
+    @Override
+    public void read(long offset, ByteBuffer target) throws IOException {
+      try {
+        (isVerified ? source : source.unverified()).readFully(start + offset, target);
+      } catch (ErrnoException e) {
+        throw new IOException(e.getMessage(), e);
+      }
+    }
+
+    @Override
+    public long transferTo(long offset, long count, WritableByteChannel socket) throws IOException {
+      return isVerified ? 0 : source.transferTo(start + offset, count, socket);
     }
   }
 }

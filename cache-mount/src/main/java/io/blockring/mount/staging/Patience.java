@@ -1,6 +1,6 @@
 package io.blockring.mount.staging;
 
-import io.blockring.client.cluster.WriteClient;
+import io.blockring.client.peer.WriteClient;
 import io.blockring.client.units.Durations;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -42,6 +42,11 @@ public final class Patience {
     if (CALLED_NANOS.get() == null) {
       CALLED_NANOS.set(nowNanos);
     }
+  }
+
+  /** Lets a thread of a pool work for another call. */
+  public static void endCall() {
+    CALLED_NANOS.remove();
   }
 
   /**

@@ -1,10 +1,12 @@
 package io.blockring.mount.staging;
 
-import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.names.Digest;
+import io.blockring.client.peer.WriteClient;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.function.Consumer;
@@ -24,6 +26,16 @@ interface Source {
     }
   }
 
+  /** Returns these bytes for a reader who compares them with {@link #crc} anyway. */
+  default Source unverified() {
+    return this;
+  }
+
+  /** See {@link WriteClient.Bytes#transferTo}. The bytes are not verified. */
+  default long transferTo(long offset, long count, WritableByteChannel socket) throws IOException {
+    return 0;
+  }
+
   /** Returns the CRC32C of a range. */
   default int crc(long offset, long length) throws ErrnoException {
     CRC32C crc = new CRC32C();
@@ -41,7 +53,8 @@ interface Source {
   private void feed(long offset, long length, Consumer<byte[]> sum) throws ErrnoException {
     byte[] piece = new byte[0];
     for (long done = 0; done < length; done += piece.length) {
-      piece = WriteClient.room(piece, length - done);
+      int count = (int) Math.min(256 << 10, length - done);
+      piece = piece.length == count ? piece : new byte[count];
       readFully(offset + done, ByteBuffer.wrap(piece));
       sum.accept(piece);
     }

@@ -12,15 +12,17 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The bytes of a staged file, which cannot be read unverified. Safe for many threads.
+ * The bytes of a staged file, with their checksums. Safe for many threads.
  *
  * <p>{@code ID.sums} has a sum for each cell, which is computed from the program's own buffer. A
  * sum is the CRC32C of the cell, padded with zeros, XOR that of a cell of zeros. So a hole in the
@@ -77,6 +79,28 @@ final class StagedBytes implements Source {
       }
     }
     return Crcs.join(crc, Source.super.crc(offset + length - tail, tail), tail);
+  }
+
+  /** It takes no lock, so the program writes on. Bytes that change meanwhile fail their CRC. */
+  @Override
+  public Source unverified() {
+    return (offset, target) ->
+        directory.onDisk(
+            () -> {
+              long start = offset - target.position();
+              while (target.hasRemaining()
+                  && channels().data.read(target, start + target.position()) > 0) {
+                // The buffer's position advances.
+              }
+              return target;
+            });
+  }
+
+  @Override
+  public long transferTo(long offset, long count, WritableByteChannel socket) throws IOException {
+    return Thread.currentThread().isVirtual()
+        ? 0
+        : channels().data.transferTo(offset, count, socket);
   }
 
   void write(long offset, ByteBuffer bytes) throws ErrnoException {
@@ -211,12 +235,16 @@ final class StagedBytes implements Source {
     /** Returns the sums that a write will give its cells. */
     ByteBuffer sumsAfter(long offset, ByteBuffer bytes) throws IOException {
       ByteBuffer after = ByteBuffer.allocate((bytes.remaining() / CELL_BYTES + 2) * Integer.BYTES);
+      ByteBuffer view = bytes.duplicate();
+      CRC32C crc = new CRC32C();
       for (int index = bytes.position(); index < bytes.limit(); ) {
         long at = offset + index - bytes.position();
         int skipped = (int) (at % CELL_BYTES);
         int count = Math.min(bytes.limit() - index, CELL_BYTES - skipped);
         if (count == CELL_BYTES) {
-          after.putInt(sum(bytes, index));
+          crc.reset();
+          crc.update(view.limit(index + CELL_BYTES).position(index));
+          after.putInt((int) crc.getValue() ^ OF_ZEROS);
         } else {
           // A cell that differs from its sum goes on differing.
           ByteBuffer cell = cellAt(at);

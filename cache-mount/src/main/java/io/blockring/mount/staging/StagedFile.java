@@ -127,6 +127,12 @@ public final class StagedFile {
   /** The ETag that the key had when a program's commit failed, as far as this mount knows. */
   volatile String etagAtFailure = "";
 
+  /**
+   * Whether all handles pass by the kernel's page cache, which would hold a second copy of a new
+   * file. A handle that used that cache beside them could miss their writes.
+   */
+  volatile boolean isDirect;
+
   // The other fields end with this daemon.
   volatile boolean isPublishing;
 
@@ -195,6 +201,7 @@ public final class StagedFile {
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
+    this.isDirect = Boolean.parseBoolean(saved.getProperty("isDirect"));
     this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
     this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
@@ -262,6 +269,7 @@ public final class StagedFile {
             Map.entry("failure", failure),
             Map.entry("changes", changes),
             Map.entry("user", user),
+            Map.entry("isDirect", isDirect),
             Map.entry("holdsBack", holdsBack),
             Map.entry("etagAtFailure", etagAtFailure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
@@ -270,9 +278,7 @@ public final class StagedFile {
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
     // The handles of a busy log come and go with each record, and a power loss ends them anyway.
     boolean isBusyLog = journaledSize >= 0 && state == State.CHANGED && changes.isAppend();
-    if (!isBusyLog || !directory.saveInPlace(name, saved)) {
-      directory.save(name, saved, failedAt != 0);
-    }
+    directory.save(name, saved, failedAt != 0, failedAt == 0 || isBusyLog);
   }
 
   /** Saves a state that the next daemon can do without: it would only repeat a step. */
@@ -359,9 +365,8 @@ public final class StagedFile {
   /** Deletes all that the disk has of this file. */
   synchronized void drop() {
     isDropped = true;
-    directory.deleteState(name);
     closeData();
-    directory.deleteData(name);
+    directory.deleteAll(name);
   }
 
   /** Whether the kernel's id is that of a staged file, which may be gone by now. */
@@ -397,6 +402,10 @@ public final class StagedFile {
 
   public boolean hasHandle(long handle) {
     return handles.containsKey(handle);
+  }
+
+  public boolean isDirect() {
+    return isDirect;
   }
 
   public boolean isNamed() {

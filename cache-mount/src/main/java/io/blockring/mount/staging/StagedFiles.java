@@ -238,7 +238,14 @@ public final class StagedFiles {
   /** Like {@link #stage} for a key without an object, with the flags of its open. */
   public StagedFile create(VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating)
       throws ErrnoException {
-    StagedFile file = stage(volume, key, null);
+    return create(volume, key, isExclusive, isTruncating, false);
+  }
+
+  /** Creates a file whose handles may all pass by the kernel's page cache. */
+  public StagedFile create(
+      VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating, boolean isDirect)
+      throws ErrnoException {
+    StagedFile file = stage(volume, key, null, fresh -> fresh.isDirect = isDirect);
     if (file.baseEtag.isEmpty()) {
       file.changes.created(isExclusive, isTruncating);
       if (isExclusive) {

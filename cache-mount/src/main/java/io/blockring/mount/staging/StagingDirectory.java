@@ -139,11 +139,16 @@ public final class StagingDirectory implements AutoCloseable {
    * Replaces a state in one step.
    *
    * @param isDurable whether it must also survive a power loss
+   * @param mayOverwrite whether one write in place will do, which waits for no device
    */
-  void save(String name, Properties state, boolean isDurable) throws ErrnoException {
+  void save(String name, Properties state, boolean isDurable, boolean mayOverwrite)
+      throws ErrnoException {
     onDisk(
         () -> {
           byte[] block = encode(state);
+          if (mayOverwrite && overwrite(state(name), block)) {
+            return true;
+          }
           Path next = path.resolve(name + ".next");
           try {
             Files.write(next, block);
@@ -160,11 +165,6 @@ public final class StagingDirectory implements AutoCloseable {
           Files.move(next, state(name), StandardCopyOption.ATOMIC_MOVE);
           return isDurable && force(path);
         });
-  }
-
-  /** Replaces a state by one write, which waits for no device. Returns false if it is too long. */
-  boolean saveInPlace(String name, Properties state) throws ErrnoException {
-    return onDisk(() -> overwrite(state(name), encode(state)));
   }
 
   private static boolean overwrite(Path state, byte[] block) throws IOException {
@@ -195,19 +195,24 @@ public final class StagingDirectory implements AutoCloseable {
   }
 
   void deleteData(String name) {
-    delete(data(name));
-    delete(sums(name));
+    delete(data(name), sums(name));
   }
 
-  void deleteState(String name) {
-    delete(state(name));
+  void deleteAll(String name) {
+    delete(state(name), data(name), sums(name));
   }
 
-  void delete(Path file) {
+  void delete(Path... files) {
     try {
-      onDisk(() -> Files.deleteIfExists(file));
+      onDisk(
+          () -> {
+            for (Path file : files) {
+              Files.deleteIfExists(file);
+            }
+            return files;
+          });
     } catch (ErrnoException e) {
-      log.warn("{} stays: {}", file, e.getMessage());
+      log.warn("{} stays: {}", files[0], e.getMessage());
     }
   }
 

@@ -6,10 +6,15 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.CopySource;
 import io.blockring.wire.v1.WriteReply;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,7 +34,12 @@ final class Upload {
 
   private static final long COPIED_PART_BYTES = 128L << 20;
   private static final int MAX_PARTS = 10_000;
-  private static final int PARTS_PER_UPLOAD = HostShare.scale(16, HostShare.current().processors());
+
+  /** A processor can feed about five streams of a distant bucket. */
+  private static final int PARTS_PER_UPLOAD =
+      Math.min(
+          5 * HostShare.current().processors(),
+          HostShare.scale(16, HostShare.current().processors()));
 
   /** All uploads of the process take turns at these places. */
   private static final Semaphore ALL_PARTS = new Semaphore(2 * PARTS_PER_UPLOAD, true);
@@ -57,6 +67,10 @@ final class Upload {
   private final long partBytes;
   private final List<Part> parts = new ArrayList<>();
   private final Semaphore places = new Semaphore(PARTS_PER_UPLOAD, true);
+
+  /** The nodes that have sent parts, and so know where their blocks wait. */
+  private final Set<String> members = ConcurrentHashMap.newKeySet();
+
   private volatile @Nullable String id;
 
   /** After a failure, the parts that wait give up at once. */
@@ -132,7 +146,8 @@ final class Upload {
       }
       throw cause;
     }
-    Change.Builder change = change(Change.Kind.COMPLETE_UPLOAD).setUploadId(id());
+    Change.Builder change =
+        change(Change.Kind.COMPLETE_UPLOAD).setUploadId(id()).addAllPartMembers(members);
     WriteReply reply =
         bucket.send(change.addAllPartEtags(etags).setExpectedEtag(expectedEtag).setLength(size));
     if (Bucket.isDone(reply)) {
@@ -179,12 +194,27 @@ final class Upload {
     requireNoFailure();
     bucket.acquire(ALL_PARTS);
     try {
-      return send(part, index);
-    } catch (ErrnoException e) {
+      // A platform thread may block on the staged file, so no piece passes from thread to thread.
+      CompletableFuture<String> etag = new CompletableFuture<>();
+      Thread.ofPlatform()
+          .daemon()
+          .name("upload-part")
+          .start(
+              () -> {
+                try {
+                  etag.complete(send(part, index));
+                } catch (ErrnoException | RuntimeException | Error e) {
+                  etag.completeExceptionally(e);
+                }
+              });
+      return etag.join();
+    } catch (CompletionException e) {
       if (part.isStale) {
         return "";
       }
-      throw e;
+      throw e.getCause() instanceof ErrnoException known
+          ? known
+          : new ErrnoException(Errno.EIO, e.toString());
     } finally {
       ALL_PARTS.release();
     }
@@ -211,6 +241,16 @@ final class Upload {
     public int crc(long offset, long length) throws ErrnoException {
       return bytes.crc(offset, length);
     }
+
+    @Override
+    public Source unverified() {
+      return new Unchanged(part, bytes.unverified());
+    }
+
+    @Override
+    public long transferTo(long offset, long count, WritableByteChannel socket) throws IOException {
+      return part.isStale ? 0 : bytes.transferTo(offset, count, socket);
+    }
   }
 
   private String send(Part part, int index) throws ErrnoException {
@@ -233,7 +273,7 @@ final class Upload {
     }
     long offset = index * partBytes;
     Change.Builder change = change(Change.Kind.PUT_PART).setUploadId(id());
-    change.setPartNumber(index + 1).setLength(part.length);
+    change.setPartNumber(index + 1).setOffset(offset).setLength(part.length);
     if (isCopy) {
       change.getSourceBuilder().setOffset(offset);
     } else {
@@ -252,6 +292,7 @@ final class Upload {
     if (!Bucket.isDone(reply)) {
       throw new ErrnoException(Errno.ESTALE, reply.getMessage());
     }
+    members.add(reply.getMember());
     return reply.getEtag();
   }
 

@@ -1,5 +1,8 @@
 package io.blockring.mount.staging;
 
+import io.blockring.mount.kernel.Errno;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,6 +47,39 @@ class BucketTest {
                     reply(Status.CONFLICT).setWriteId("theirs"),
                     reply(Status.DENIED)))
         .isInstanceOf(ErrnoException.class);
+  }
+
+  @Test
+  void large_bytes_are_verified_only_after_the_node_has_refused_them() {
+    Source damaged =
+        new Source() {
+          @Override
+          public void read(long offset, ByteBuffer target) throws ErrnoException {
+            throw new ErrnoException(Errno.EBADMSG, "the disk has damaged them");
+          }
+
+          @Override
+          public Source unverified() {
+            return (_, target) -> target.position(target.limit());
+          }
+
+          @Override
+          public int crc(long offset, long length) {
+            return 1;
+          }
+        };
+    AtomicInteger refused = new AtomicInteger();
+    Bucket.Nodes refusing =
+        (_, bytes, _) -> {
+          bytes.read(0, ByteBuffer.allocate(1));
+          refused.incrementAndGet();
+          return WriteReply.getDefaultInstance();
+        };
+    Change.Builder put = Bucket.change(Change.Kind.PUT, "", "key").setLength(2 << 20);
+    assertThatThrownBy(
+            () -> new Bucket(refusing, Duration.ofMinutes(1)).send(put, damaged, 0, () -> true))
+        .hasMessageContaining("the disk has damaged");
+    assertThat(refused).hasValue(1);
   }
 
   @Test

@@ -2,13 +2,14 @@ package io.blockring.mount.staging;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.blockring.client.cluster.WriteClient;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.peer.WriteClient;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
@@ -81,6 +82,9 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
     if (!change.hasSource()) {
       byte[] body = new byte[(int) change.getLength()];
       bytes.read(0, ByteBuffer.wrap(body));
+      if (Crcs.of(ByteBuffer.wrap(body)) != change.getCrc()) {
+        return reply(Status.TRY_AGAIN, ABSENT);
+      }
       parts.put(etag, new String(body, ISO_8859_1));
     } else if (copiesParts && source.etag.equals(change.getSource().getEtag())) {
       int from = (int) change.getSource().getOffset();
@@ -110,6 +114,9 @@ final class FakeBucket implements Namespace, Bucket.Nodes {
     if (isPut) {
       duringPut.run();
       bytes.read(0, body);
+      if (change.getKind() == Change.Kind.PUT && Crcs.of(ByteBuffer.wrap(all)) != change.getCrc()) {
+        return reply(Status.TRY_AGAIN, ABSENT);
+      }
       if (fault == Fault.AWAY || fault == Fault.DENIED) {
         return reply(fault == Fault.AWAY ? Status.TRY_AGAIN : Status.DENIED, ABSENT);
       }

@@ -37,16 +37,20 @@ import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.RoomRequest;
+import io.blockring.wire.v1.SentPart;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.SweepReply;
 import io.blockring.wire.v1.SweepRequest;
+import io.blockring.wire.v1.UploadName;
 import io.blockring.wire.v1.VoteReply;
 import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.Warmup;
+import io.blockring.wire.v1.WriteEnd;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMarkReply;
+import io.blockring.wire.v1.WritesGrpc;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -250,6 +254,22 @@ public final class MemberClient extends ControlClient {
       throws ControlException {
     this.<WriteMarkReply>callWatched(
         node, scope, (stub, reply) -> stub.markWrite(mark, reply), WriteMarkReply::getIsWorking);
+  }
+
+  /** Returns the parts of an upload that a member has sent. The member forgets them. */
+  public List<SentPart> takeParts(ControlAddress node, UploadName upload, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, WritesGrpc::newBlockingStub, stub -> stub.takeParts(upload))
+        .getPartsList();
+  }
+
+  /**
+   * Tells an owner what has become of a write, and returns how many of its blocks the owner has.
+   */
+  public int endWrite(ControlAddress node, WriteEnd end, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, WritesGrpc::newBlockingStub, stub -> stub.endWrite(end))
+        .getBlocks();
   }
 
   /** Asks a witness for its vote. */

@@ -58,18 +58,25 @@ final class GivenSettings {
   private static final Map<String, String> SHORT_FLAGS =
       Map.of("insecure", "security.insecure", "trusted-network", "security.trustedNetwork");
 
-  /** Ends of keys of version 0.1, each with what takes its place. */
+  /** Ends of keys of earlier versions, each with what takes its place. */
   private static final Map<String, String> REMOVED =
       Map.of(
-          "limits.nic", "tc holds the node to its part of the network: docs/operate/limits.md",
+          "limits.nic",
+          "tc holds the node to its part of the network: docs/operate/limits.md",
           "limits.pageCache",
-              "a cgroup's memory.high bounds the page cache: docs/operate/limits.md",
-          "limits.pressure", "a cgroup's cpu.weight and io.max do that: docs/operate/limits.md",
+          "a cgroup's memory.high bounds the page cache: docs/operate/limits.md",
+          "limits.pressure",
+          "a cgroup's cpu.weight and io.max do that: docs/operate/limits.md",
           "limits.diskWritesPerDay",
-              "a cgroup's io.max bounds what the node writes: docs/operate/limits.md",
-          "limits.catalogue", "limits.metadata bounds the metadata cache",
-          "linkCompression", "bytes cross the link as they are",
-          "placement", "replicas lie in different zones: set replicas to the number of zones");
+          "a cgroup's io.max bounds what the node writes: docs/operate/limits.md",
+          "limits.catalogue",
+          "limits.metadata bounds the metadata cache",
+          "limits.uploadSpool",
+          "written blocks go straight to their owners",
+          "linkCompression",
+          "bytes cross the link as they are",
+          "placement",
+          "replicas lie in different zones: set replicas to the number of zones");
 
   /** Parts of keys that version 0.2 called otherwise. The old names still work. */
   private static final Map<String, String> RENAMED =
@@ -364,7 +371,7 @@ final class GivenSettings {
     String unknown = "." + dotted(key) + ".";
     return REMOVED.entrySet().stream()
         .filter(removed -> unknown.contains("." + removed.getKey() + "."))
-        .map(removed -> "; it was removed in 0.2: " + removed.getValue())
+        .map(removed -> "; it was removed: " + removed.getValue())
         .findFirst()
         .orElse(nearest);
   }

@@ -8,12 +8,7 @@ import java.util.function.IntUnaryOperator;
 
 /** Section {@code limits}: what this node may take from its host. */
 public record LimitSettings(
-    Amount memory,
-    Amount bytesInFlight,
-    int cpu,
-    int connections,
-    ByteSize metadata,
-    ByteSize uploadSpool) {
+    Amount memory, Amount bytesInFlight, int cpu, int connections, ByteSize metadata) {
   /** The limit of the S3 port with up to 8 processors. */
   public static final int BASE_S3_CONNECTIONS = 1024;
 

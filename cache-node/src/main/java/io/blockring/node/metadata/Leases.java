@@ -34,12 +34,27 @@ public final class Leases {
   /** A revocation that does not fit is not sent, so its write waits for the lease's end. */
   private static final int MAX_UNSENT = 1_000;
 
+  /**
+   * A program that makes or removes many files looks a name up before each write. Its leases are so
+   * short that they end by themselves, which spares the call that gives them back.
+   */
+  static final long BRIEF_MICROS = 6_000;
+
+  private static final long AT_ONCE_MICROS = 5 * BRIEF_MICROS;
+  private static final int BRIEF_AFTER = 3;
+
   private static final class Lease {
     final long holder;
     final Folder folder;
     final CountDownLatch givenBack = new CountDownLatch(1);
     volatile long until;
     boolean isRevoked;
+    long grantedAt;
+
+    /** How many leases of this holder in a row a write has followed at once. */
+    int streak;
+
+    boolean isFollowed;
 
     Lease(long holder, Folder folder) {
       this.holder = holder;
@@ -104,20 +119,25 @@ public final class Leases {
     if (lease == null ? count >= MAX_LEASES : lease.isRevoked && now < lease.until) {
       return 0;
     }
+    int streak = lease != null && lease.isFollowed ? Math.min(BRIEF_AFTER, lease.streak + 1) : 0;
+    long granted = streak == BRIEF_AFTER ? Math.min(micros, BRIEF_MICROS) : micros;
     if (lease == null || lease.isRevoked) {
       count += lease == null ? weight(folder) : 0;
       lease = new Lease(holder, folder);
       byFolder.computeIfAbsent(folder, _ -> new HashMap<>()).put(holder, lease);
     }
-    lease.until = Math.max(lease.until, now + micros);
-    return micros;
+    lease.until = Math.max(lease.until, now + granted);
+    lease.grantedAt = now;
+    lease.streak = streak;
+    lease.isFollowed = false;
+    return granted;
   }
 
   /** Returns when all leases that exist on these folders now have ended. That takes 2 s at most. */
   void revoke(Collection<Folder> folders) throws InterruptedException {
     for (Lease lease : startRevoking(folders)) {
       long left = lease.until - clock.uptimeMicros();
-      if (!lease.givenBack.await(left, TimeUnit.MICROSECONDS)) {
+      if (!lease.givenBack.await(left, TimeUnit.MICROSECONDS) && left > BRIEF_MICROS) {
         counters.leasesWaitedOut.increment();
       }
     }
@@ -132,11 +152,13 @@ public final class Leases {
     for (Folder folder : folders) {
       held.addAll(byFolder.getOrDefault(folder, Map.of()).values());
     }
+    held.forEach(lease -> lease.isFollowed |= now - lease.grantedAt < AT_ONCE_MICROS);
     held.removeIf(lease -> now >= lease.until);
     for (Lease lease : held) {
       if (!lease.isRevoked) {
         lease.isRevoked = true;
-        boolean _ = holders.get(lease.holder).unsent.offer(lease);
+        boolean _ =
+            lease.until - now <= BRIEF_MICROS || holders.get(lease.holder).unsent.offer(lease);
       }
     }
     return held;
@@ -176,7 +198,16 @@ public final class Leases {
   /** Forgets the leases that have ended. */
   synchronized void expire() {
     long now = clock.uptimeMicros();
-    byFolder.values().forEach(leases -> leases.values().removeIf(lease -> lease.until <= now));
+    byFolder
+        .values()
+        .forEach(
+            leases ->
+                leases
+                    .values()
+                    .removeIf(
+                        lease ->
+                            lease.until <= now
+                                && (lease.streak == 0 || now - lease.grantedAt > MAX_MICROS)));
     byFolder.values().removeIf(Map::isEmpty);
     count =
         byFolder.entrySet().stream()

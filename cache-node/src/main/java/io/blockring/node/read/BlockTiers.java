@@ -3,9 +3,11 @@ package io.blockring.node.read;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadAhead.Hint;
@@ -20,6 +22,7 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -38,6 +41,9 @@ public final class BlockTiers implements FillTiers {
   /** How many members are asked to fill a block before this node does. */
   private static final int MAX_FILLERS = 3;
 
+  /** A file may be renamed again, or its folder, before its blocks have followed. */
+  private static final int MAX_SOURCES = 3;
+
   private final Routes routes;
   private final PeerClient peers;
   private final VolumeTable volumes;
@@ -48,6 +54,15 @@ public final class BlockTiers implements FillTiers {
           .maximumSize(4_096)
           .executor(Runnable::run)
           .<BlockKey, String>build()
+          .asMap();
+
+  /** The earlier names of renamed versions, the latest first. */
+  private final Map<Version, List<Version>> sources =
+      Caffeine.newBuilder()
+          .maximumSize(20_000)
+          .expireAfterWrite(Duration.ofHours(1))
+          .executor(Runnable::run)
+          .<Version, List<Version>>build()
           .asMap();
 
   public BlockTiers(
@@ -120,7 +135,53 @@ public final class BlockTiers implements FillTiers {
             .filter(member -> volume.health().outage() != null || peers.isWorthAPeek(member, block))
             .toList();
     tiers.addAll(members(others, Kind.PEEK));
+    // A fill does not store what this node's own disks deliver, so it asks this node's port.
+    tiers.addAll(sourceTiers(block, false));
     tiers.addAll(volume.tiers());
+    return tiers;
+  }
+
+  /** Notes that a version has the bytes of another, whose owners then come before the origin. */
+  public void copied(Version source, Version copy) {
+    sources.put(
+        copy,
+        Stream.concat(Stream.of(source), sources.getOrDefault(source, List.of()).stream())
+            .limit(MAX_SOURCES)
+            .toList());
+  }
+
+  /**
+   * Reads a block of a {@linkplain #copied copy} from what the owners of its sources have stored.
+   */
+  public Answer readSources(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
+    return ReadPath.read(sourceTiers(block, true), block, sink, scope);
+  }
+
+  private List<Tier> sourceTiers(BlockRange block, boolean readsOwnDisks) {
+    List<Tier> tiers = new ArrayList<>();
+    for (Version source : sources.getOrDefault(block.version(), List.of())) {
+      for (Routes.Member owner : owners(BlockRange.whole(source, block.blockIndex()))) {
+        BlockSource stored =
+            owner.isSelf() && readsOwnDisks
+                ? ownDisks::readIfWorthWaiting
+                : peers.tiers(List.of(owner), Kind.PEEK, routes).getFirst().source();
+        tiers.add(
+            new Tier(
+                owner.id(),
+                true,
+                (range, sink, scope) -> {
+                  Answer answer =
+                      stored.read(
+                          new BlockRange(
+                              source, range.blockIndex(), range.offset(), range.length()),
+                          sink,
+                          scope);
+                  return answer instanceof Answer.Changed gone
+                      ? new Answer.Failed(gone.reason())
+                      : answer;
+                }));
+      }
+    }
     return tiers;
   }
 

@@ -3,37 +3,37 @@ package io.blockring.node.write;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.BoundedThreads;
-import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.WorkerPool;
-import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.ByteBudget;
-import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
-import io.blockring.node.cluster.handoff.BlockCopier;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
-import io.blockring.store.BlockStore;
-import io.blockring.wire.v1.BlockOfferReply;
-import io.blockring.wire.v1.OfferedBlock;
-import java.io.IOException;
-import java.nio.ByteBuffer;
+import io.blockring.wire.v1.CopySource;
+import io.blockring.wire.v1.SentPart;
+import io.blockring.wire.v1.UploadName;
+import io.blockring.wire.v1.WriteEnd;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,15 +41,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a written object resident at its owners. Spooled bytes are used only if the bucket's
- * current version is provably the written one. In every other case the owners read the bucket.
+ * Tells the owners what has become of a write. Their {@link PendingBlocks} get the keys of the
+ * bucket's current version only if that is provably the written one. Nothing here fails a write.
+ * Safe for many threads.
  */
 public final class CacheOnWrite implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CacheOnWrite.class);
-
   private static final Duration STEP_DEADLINE = Duration.ofSeconds(30);
-  private static final int CONCURRENT_OBJECTS = 8;
-  private static final int CONCURRENT_BLOCKS = 8;
+
+  /** A write's answer waits at most this long for the owners, so that its first reader hits. */
+  private static final Duration MAX_DELAY = Duration.ofMillis(100);
+
+  private static final int CONCURRENT_MEMBERS = 32;
   private static final int MAX_WAITING = 1_000;
 
   /**
@@ -58,8 +61,7 @@ public final class CacheOnWrite implements AutoCloseable {
    * @param etag from the bucket's answer, without quotes
    * @param versionId from the same answer; empty when it has none
    * @param writeId the id that this write gave to the object; empty when it is unknown
-   * @param bodies the spooled parts of the object, in order
-   * @param source the version that the object is a copy of; null when it is none
+   * @param fillsGaps whether the owners fetch the blocks that they have not got from the bucket
    */
   public record Written(
       VolumeInfo volume,
@@ -67,209 +69,282 @@ public final class CacheOnWrite implements AutoCloseable {
       String etag,
       String versionId,
       String writeId,
-      List<UploadSpool.Body> bodies,
-      @Nullable OpenObject source) {
-
-    boolean hasBytesOf(OpenObject current, Identity identity) {
+      boolean fillsGaps) {
+    boolean is(OpenObject current, Identity identity) {
       return !etag.isEmpty()
           && (identity.kind() != Identity.Kind.WRITE
               || identity.equals(Identity.ofWrite(writeId, current.etag())))
           && current.etag().equals("\"" + etag + "\"")
-          && (current.versionId().isEmpty() || current.versionId().equals(versionId))
-          && bodies.stream().allMatch(UploadSpool.Body::isWhole)
-          && size() == current.size();
-    }
-
-    private long size() {
-      return source != null
-          ? source.size()
-          : bodies.stream().mapToLong(UploadSpool.Body::length).sum();
+          && (current.versionId().isEmpty() || current.versionId().equals(versionId));
     }
   }
 
+  /** A part that a completion lists, with its ETag without quotes. */
+  public record Listed(int number, String etag) {}
+
+  private interface Task {
+    void run() throws ReadException, InterruptedException;
+  }
+
   private final Namespace namespace;
-  private final BlockStore store;
-  private final ByteBudget buffers;
-  private final BlockCopier copier;
+  private final Uploads uploads;
+  private final PendingBlocks own;
   private final Supplier<ClusterView> view;
   private final MemberClient control;
   private final LongAdder failures = new LongAdder();
   private final WorkerPool queue =
-      WorkerPool.onVirtualThreads("cache-on-write", CONCURRENT_OBJECTS, MAX_WAITING);
-
-  /** An object of one block does not wait behind checkpoints. */
-  private final WorkerPool smallQueue =
-      WorkerPool.onVirtualThreads("cache-on-write", CONCURRENT_OBJECTS, MAX_WAITING);
+      WorkerPool.onVirtualThreads("cache-on-write", Writes.MAX_WRITES, MAX_WAITING);
 
   public CacheOnWrite(
       Namespace namespace,
-      BlockStore store,
-      ByteBudget buffers,
+      Uploads uploads,
+      PendingBlocks own,
       Supplier<ClusterView> view,
       MemberClient control) {
     this.namespace = namespace;
-    this.store = store;
-    this.buffers = buffers;
-    this.copier = new BlockCopier(store, buffers);
+    this.uploads = uploads;
+    this.own = own;
     this.view = view;
     this.control = control;
   }
 
-  /** Takes the bodies over. Returns when the object is resident, or after the wait; never fails. */
-  public void keep(Written written, Duration wait) {
-    try {
-      boolean isSmall = written.size() > 0 && written.size() <= written.volume.blockBytes();
-      (isSmall ? smallQueue : queue)
-          .submit(() -> run(written))
-          .get(wait.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (RejectedExecutionException e) {
-      failures.increment();
-      written.bodies.forEach(UploadSpool.Body::discard);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("{} is acknowledged before it is resident", written.key, e);
+  /**
+   * Caches an object that one request has written.
+   *
+   * @param body null when the bytes have not passed this node
+   */
+  public void put(Written written, Uploads.@Nullable Body body) {
+    if (body != null) {
+      body.isTaken = true;
+    }
+    run(
+        MAX_DELAY,
+        () -> {
+          List<SentPart> sent = body == null ? List.of() : List.of(body.awaitSent());
+          commit(written, sent, sent, null);
+        });
+  }
+
+  /** Caches a version that the bucket's answer to this very body has named, without a request. */
+  void put(Version version, Uploads.Body body) {
+    body.isTaken = true;
+    run(
+        MAX_DELAY,
+        () -> {
+          List<SentPart> sent = List.of(body.awaitSent());
+          Ending ending = new Ending(body.volume, body.name.key());
+          ending.name(version, sent, null);
+          ending.tell(sent);
+        });
+  }
+
+  /**
+   * Caches an object that the bucket has joined from parts.
+   *
+   * @param members the other members that have sent parts
+   * @param source the object that the parts may be a copy of
+   */
+  public void complete(
+      Written written,
+      UploadName upload,
+      List<Listed> listed,
+      List<String> members,
+      @Nullable OpenObject source) {
+    run(
+        MAX_DELAY,
+        () -> {
+          List<SentPart> sent = takeParts(upload, members);
+          Map<Listed, SentPart> latest = new HashMap<>();
+          sent.forEach(part -> latest.put(new Listed(part.getNumber(), part.getEtag()), part));
+          // Only the lengths of all parts before it prove where a part lies.
+          commit(
+              written,
+              sent,
+              listed.stream().map(latest::get).takeWhile(Objects::nonNull).toList(),
+              source);
+        });
+  }
+
+  /** Drops the blocks of an upload whose parts these members have sent; null stands for all. */
+  public void abort(VolumeInfo volume, UploadName upload, @Nullable List<String> members) {
+    List<String> asked =
+        members != null ? members : view.get().members().stream().map(Member::id).toList();
+    run(Duration.ZERO, () -> new Ending(volume, upload.getKey()).tell(takeParts(upload, asked)));
+  }
+
+  /** Ends a body. Its blocks are dropped unless it has become a part or an object. */
+  public void release(Uploads.Body body) {
+    body.breakOff();
+    if (!body.isTaken) {
+      run(
+          Duration.ZERO,
+          () -> new Ending(body.volume, body.name.key()).tell(List.of(body.awaitSent())));
     }
   }
 
-  /** The number of written objects that did not become resident. */
+  /** Returns the number of written objects whose owners have not got all blocks. */
   public long failures() {
     return failures.sum();
   }
 
-  private void run(Written written) {
+  private void run(Duration wait, Task task) {
     try {
-      OpenObject current =
-          namespace.open(written.volume, written.key, Namespace.Intent.STAT, step());
-      Version version = current.version();
-      if (version == null) {
-        throw new IOException("the object has no identity yet");
-      }
-      placeBlocks(written, version, written.hasBytesOf(current, version.identity()));
+      queue
+          .submit(
+              () -> {
+                try {
+                  task.run();
+                } catch (ReadException | InterruptedException | RuntimeException e) {
+                  failures.increment();
+                  LOG.info("a written object is not cached: {}", e.toString());
+                }
+              })
+          .get(wait.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException | ExecutionException e) {
+      failures.increment();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (Exception e) { // Whatever goes wrong here is only a miss.
-      failures.increment();
-      LOG.info(
-          "/{}/{} is written but not cached: {}", written.volume.name(), written.key, e.toString());
-    } finally {
-      written.bodies.forEach(UploadSpool.Body::discard);
+    } catch (TimeoutException e) {
+      // The task goes on behind the answer.
     }
   }
 
-  /** Stores one block after the other here, while earlier ones travel to their owners. */
-  private void placeBlocks(Written written, Version version, boolean hasBytes)
-      throws IOException, InterruptedException {
-    Deque<UploadSpool.Body> spooled = new ArrayDeque<>(written.bodies);
-    AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
-    boolean isReadable = hasBytes;
-    try (BoundedThreads threads = new BoundedThreads(CONCURRENT_BLOCKS)) {
-      for (int index = 0; index < version.blockCount() && failure.get() == null; index++) {
-        BlockRange block = BlockRange.whole(version, index);
-        boolean isStored = false;
-        try {
-          isStored = isReadable && storeNext(block, spooled, written.source);
-        } catch (IOException | ReadException e) {
-          LOG.warn("{} and the blocks after it come from the bucket: {}", block, e.getMessage());
-          isReadable = false;
-        }
-        boolean isNew = isStored;
-        threads.submit(
-            () -> {
-              try {
-                bringToOwners(block, written.volume.replicas(), isNew);
-              } catch (IOException e) {
-                failure.set(e);
-              }
-            });
-      }
-      threads.join();
-    }
-    IOException cause = failure.get();
-    if (cause != null) {
-      throw cause;
-    }
-  }
-
-  /** Returns whether this node's store took the block. */
-  private boolean storeNext(
-      BlockRange block, Deque<UploadSpool.Body> spooled, @Nullable OpenObject source)
-      throws IOException, ReadException, InterruptedException {
-    ReadScope scope = step();
-    try (ByteBudget.Loan loan = buffers.borrowSpare(Permits.Holder.SELF, scope.remainingMillis())) {
-      if (loan == null) {
-        throw new IOException("no buffer was free");
-      }
-      ByteBuffer bytes = loan.buffer().clear().limit(block.length());
-      if (source != null) {
-        long offset = (long) block.blockIndex() * block.version().blockBytes();
-        namespace.read(source, offset, block.length(), new ByteSink.IntoBuffer(bytes), scope);
-      } else {
-        spooled.getFirst().read(bytes);
-      }
-      while (bytes.hasRemaining()) {
-        spooled.removeFirst().discard();
-        spooled.getFirst().read(bytes);
-      }
-      return copier.storeOwned(BlockCopier.Block.of(block), bytes.flip(), scope).outcome()
-          == BlockCopier.Outcome.STORED;
-    }
+  private List<SentPart> takeParts(UploadName upload, List<String> ids)
+      throws InterruptedException {
+    List<SentPart> sent = Collections.synchronizedList(new ArrayList<>(uploads.take(upload)));
+    List<Member> others =
+        ids.stream()
+            .distinct()
+            .flatMap(id -> view.get().member(id).stream())
+            .filter(member -> !member.isSelf())
+            .toList();
+    BoundedThreads.forEach(
+        CONCURRENT_MEMBERS,
+        others,
+        member -> {
+          try {
+            sent.addAll(control.takeParts(member.control(), upload, STEP_DEADLINE));
+          } catch (ControlException e) {
+            LOG.debug("{} has not named its parts of {}", member.id(), upload.getKey(), e);
+          }
+        });
+    return sent;
   }
 
   /**
-   * @param isNew whether this node has just stored the block
+   * @param joined the parts with which the object begins, in their order
    */
-  private void bringToOwners(BlockRange block, int replicas, boolean isNew) throws IOException {
-    List<Member> owners = view.get().owners(block.placementHash(), replicas);
-    for (Member owner : owners) {
-      if (!isNew || !(owner.isSelf() || offer(owner, block))) {
-        fill(owner, block);
+  private void commit(
+      Written written, List<SentPart> sent, List<SentPart> joined, @Nullable OpenObject source)
+      throws ReadException, InterruptedException {
+    Ending ending = new Ending(written.volume, written.key);
+    try {
+      ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, STEP_DEADLINE);
+      OpenObject current =
+          namespace.open(written.volume, written.key, Namespace.Intent.STAT, scope);
+      Version version = current.version();
+      if (version != null) {
+        ending.name(version, written.is(current, version.identity()) ? joined : List.of(), source);
+        ending.end.setFillsGaps(written.fillsGaps);
+      }
+    } finally {
+      ending.tell(sent);
+    }
+  }
+
+  /** What the owners hear about one write. Each hears only of the parts with its own blocks. */
+  private final class Ending {
+    final WriteEnd.Builder end;
+
+    /** The blocks that the owners should have, and do not. */
+    private final LongAdder missing = new LongAdder();
+
+    private final ClusterView cluster = view.get();
+    private final VolumeInfo volume;
+    private final ObjectName.Placement placement;
+    private final Set<SentPart> kept = new HashSet<>();
+    private final Map<Member, Set<SentPart>> told = new HashMap<>();
+
+    Ending(VolumeInfo volume, String key) {
+      this.volume = volume;
+      this.placement = new ObjectName(volume.id(), key).placement();
+      this.end = WriteEnd.newBuilder().setBlockBytes(volume.blockBytes());
+    }
+
+    void name(Version version, List<SentPart> joined, @Nullable OpenObject source) {
+      end.setVersion(ControlWire.wire(version));
+      Version copied = source == null ? null : source.version();
+      long offset = 0;
+      for (SentPart part : joined) {
+        if (part.getOffset() == offset && offset + part.getLength() <= version.size()) {
+          kept.add(part);
+        }
+        CopySource from = part.getSource();
+        if (source != null
+            && copied != null
+            && !(from.getKey().equals(copied.name().key())
+                && from.getEtag().equals(source.etag())
+                && from.getOffset() == offset)) {
+          copied = null;
+        }
+        offset += part.getLength();
+      }
+      for (int index = 0; index < version.blockCount(); index++) {
+        owners(index).forEach(_ -> missing.increment());
+      }
+      if (copied != null && offset == copied.size() && offset == version.size()) {
+        end.setSource(ControlWire.wire(copied));
+        // The next rename has other owners, who must know this name too.
+        cluster.members().forEach(this::partsOf);
       }
     }
-    if (isNew && !owners.isEmpty() && owners.stream().noneMatch(Member::isSelf)) {
-      if (store.keepsCopies()) {
-        store.setCopy(block.key(), true);
-      } else {
-        store.drop(block.key(), BlockStore.DropReason.ASKED);
+
+    private List<Set<SentPart>> owners(int index) {
+      return cluster.owners(placement.hash(index), volume.replicas()).stream()
+          .map(this::partsOf)
+          .toList();
+    }
+
+    private Set<SentPart> partsOf(Member owner) {
+      return told.computeIfAbsent(owner, _ -> new HashSet<>());
+    }
+
+    void tell(List<SentPart> sent) throws InterruptedException {
+      for (SentPart part : sent) {
+        PendingBlocks.keys(part, volume.blockBytes())
+            .forEach(block -> owners(block.index()).forEach(parts -> parts.add(part)));
+      }
+      WriteEnd common = end.build();
+      BoundedThreads.forEach(
+          CONCURRENT_MEMBERS,
+          List.copyOf(told.entrySet()),
+          one -> tell(one.getKey(), one.getValue(), common.toBuilder()));
+      if (missing.sum() > 0 && !common.getFillsGaps() && !common.hasSource()) {
+        failures.increment();
       }
     }
-  }
 
-  /** Returns whether the owner has the block now. */
-  private boolean offer(Member owner, BlockRange block) throws ControlException {
-    OfferedBlock offered =
-        ControlWire.offered(block.key())
-            .setLength(block.length())
-            .setPlacementHash(block.placementHash())
-            .setVolume(block.version().name().volume().digest().high())
-            .build();
-    var outcome =
-        control
-            .offer(owner.control(), view.get().selfId(), List.of(offered), STEP_DEADLINE)
-            .getOutcomes(0);
-    return outcome == BlockOfferReply.Outcome.MOVED || outcome == BlockOfferReply.Outcome.HAD;
-  }
-
-  private void fill(Member owner, BlockRange block) throws IOException {
-    StringBuilder failure = new StringBuilder();
-    control.fill(
-        owner.control(),
-        block.version(),
-        List.of(block.blockIndex()),
-        step(),
-        result -> failure.append(result.getReason()));
-    if (!failure.isEmpty()) {
-      throw new IOException(block + " on " + owner.id() + ": " + failure);
+    private void tell(Member owner, Set<SentPart> parts, WriteEnd.Builder message) {
+      parts.stream()
+          .sorted(Comparator.comparingLong(SentPart::getOffset))
+          .forEach(
+              part ->
+                  (kept.contains(part) ? message.addKeptBuilder() : message.addDroppedBuilder())
+                      .mergeFrom(part)
+                      .clearEtag());
+      try {
+        missing.add(
+            -(owner.isSelf()
+                ? own.end(message.build())
+                : control.endWrite(owner.control(), message.build(), STEP_DEADLINE)));
+      } catch (ControlException e) {
+        LOG.debug("{} has not heard of a write's end", owner.id(), e);
+      }
     }
-  }
-
-  private static ReadScope step() {
-    return ReadScope.of(TrafficClass.WARM_UP, STEP_DEADLINE);
   }
 
   @Override
   public void close() {
     queue.shutdownNow();
-    smallQueue.shutdownNow();
   }
 }

@@ -1,17 +1,20 @@
 package io.blockring.node.write;
 
-import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.flow.BoundedThreads;
-import io.blockring.client.names.ObjectName;
+import io.blockring.client.flow.Permits;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.Volume;
 import io.blockring.origin.IdentityMode;
+import io.blockring.origin.LentBytes;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.OriginWriter.Conditional;
@@ -19,14 +22,14 @@ import io.blockring.origin.OriginWriter.Operation;
 import io.blockring.origin.OriginWriter.Stored;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.CopySource;
+import io.blockring.wire.v1.SentPart;
+import io.blockring.wire.v1.UploadName;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,19 +43,10 @@ import org.jspecify.annotations.Nullable;
  * One change that a mount has asked for. It works with any {@link OriginWriter}, always has a
  * condition, and caches what it has written, except after an append to a large object.
  */
-public final class ConditionalWrite {
+final class ConditionalWrite {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
-  /** A large object takes a while to reach its owners, and a mount waits for that. */
-  private static final Duration CACHE_WAIT = Duration.ofMinutes(10);
-
-  /** The wait for the cache ends this long before the caller gives up. */
-  private static final Duration REPLY_TIME = Duration.ofSeconds(10);
-
-  /**
-   * The id of an upload with CRCs begins like this for the mount. A node of version 0.3 cannot
-   * continue such an upload. It finds none with this id, so the mount begins another.
-   */
+  /** The id of an upload with CRCs begins like this for the mount. */
   private static final String WITH_CRCS = "crc32c-";
 
   private static final String OTHER_NODES = "the other nodes";
@@ -64,13 +58,6 @@ public final class ConditionalWrite {
           new Conditional(Operation.COMPLETE, false),
           new Conditional(Operation.COMPLETE, true));
 
-  /** The verified bytes that follow a change. */
-  @FunctionalInterface
-  public interface Pieces {
-    /** Waits for the next piece, and fills the array with it. */
-    void next(byte[] target) throws IOException;
-  }
-
   private interface Request {
     /** Returns null for a deletion. */
     @Nullable Stored send() throws OriginException;
@@ -81,18 +68,18 @@ public final class ConditionalWrite {
   private final OriginWriter origin;
   private final Change change;
   private final String key;
-  private final long cachedByNanos;
+  private final Permits.Holder holder;
   private final WriteProgress progress;
   private final OriginWriter.Upload upload;
 
   /**
    * @param volume is writable, and the caller may write the change's keys
-   * @param timeout how long the caller waits for the reply
+   * @param holder whose share of the buffers the change uses
    */
-  public ConditionalWrite(
-      Writes writes, Volume volume, Change change, Duration timeout, WriteProgress progress) {
+  ConditionalWrite(
+      Writes writes, Volume volume, Change change, Permits.Holder holder, WriteProgress progress) {
     this.progress = progress;
-    this.cachedByNanos = System.nanoTime() + timeout.minus(REPLY_TIME).toNanos();
+    this.holder = holder;
     this.writes = writes;
     this.volume = volume;
     this.origin = Objects.requireNonNull(volume.origin().writer()).reporting(progress::advanced);
@@ -102,23 +89,23 @@ public final class ConditionalWrite {
   }
 
   /** Returns a change's upload as the origin knows it. */
-  public static OriginWriter.Upload upload(Change change) {
+  static OriginWriter.Upload upload(Change change) {
     String id = change.getUploadId();
     boolean hasCrcs = id.startsWith(WITH_CRCS);
     return new OriginWriter.Upload(
         change.getKey(), hasCrcs ? id.substring(WITH_CRCS.length()) : id, hasCrcs);
   }
 
-  public static WriteReply.Builder reply(Status status, @Nullable String message) {
+  static WriteReply.Builder reply(Status status, @Nullable String message) {
     return WriteReply.newBuilder().setStatus(status).setMessage(String.valueOf(message));
   }
 
   /** Makes the change. Every failure is a reply. */
-  public WriteReply run(Pieces pieces) throws InterruptedException {
+  WriteReply run(WriteBytes bytes) throws InterruptedException {
     try {
       awaitBucket();
       WriteReply.Builder refusal = ifIgnored(neededConditions());
-      return (refusal != null ? refusal : answer(pieces)).build();
+      return (refusal != null ? refusal : answer(bytes)).build();
     } catch (IOException e) {
       return reply(Status.TRY_AGAIN, e.getMessage()).setNodeIsCutOff(true).build();
     } catch (OriginException e) {
@@ -130,8 +117,7 @@ public final class ConditionalWrite {
             case NO_BUCKET, ARCHIVED, BROKEN -> Status.REFUSED;
             case THROTTLED, UNAVAILABLE -> Status.TRY_AGAIN;
           };
-      // One closed connection must not move the upload away from the node that has spooled its
-      // parts.
+      // One closed connection says nothing about this node.
       return reply(status, e.getMessage())
           .setNodeIsCutOff(
               e.getCause() instanceof ConnectException
@@ -140,7 +126,7 @@ public final class ConditionalWrite {
     }
   }
 
-  private WriteReply.Builder answer(Pieces pieces)
+  private WriteReply.Builder answer(WriteBytes bytes)
       throws IOException, OriginException, InterruptedException {
     return switch (change.getKind()) {
       case CHECK -> done();
@@ -150,7 +136,7 @@ public final class ConditionalWrite {
             2, List.of(Operation.PUT_WITH_CRC, Operation.PARTS_WITH_CRC), this::usesCrc);
         yield done();
       }
-      case PUT -> put(pieces);
+      case PUT -> put(bytes);
       case DELETE -> delete();
       case BEGIN_UPLOAD -> {
         writes.requireOrigin(volume);
@@ -160,7 +146,9 @@ public final class ConditionalWrite {
         String id = origin.begin(key, change.getWriteId(), headers, hasCrcs).id();
         yield done().setUploadId(hasCrcs ? WITH_CRCS + id : id);
       }
-      case PUT_PART -> change.hasSource() ? done().setEtag(copyPart()) : putPart(pieces);
+      case PUT_PART ->
+          (change.hasSource() ? done().setEtag(copyPart()) : putPart(bytes))
+              .setMember(writes.nodeId());
       case COMPLETE_UPLOAD -> complete();
       case ABORT_UPLOAD -> abort();
       case UNRECOGNIZED -> reply(Status.REFUSED, "this node does not know the kind of change");
@@ -168,7 +156,7 @@ public final class ConditionalWrite {
   }
 
   private boolean usesCrc(Operation operation) throws OriginException {
-    return change.hasCrc() && writes.honours(volume, new Conditional(operation, false), key);
+    return writes.honours(volume, new Conditional(operation, false), key);
   }
 
   /** Returns the mount's checksum for the store; null if it has sent none of the kind. */
@@ -228,19 +216,19 @@ public final class ConditionalWrite {
     };
   }
 
-  private WriteReply.Builder put(Pieces pieces) throws IOException, OriginException {
+  private WriteReply.Builder put(WriteBytes bytes) throws IOException, OriginException {
     writes.requireOrigin(volume);
     ObjectChecksum checksum = checksum(usesCrc(Operation.PUT_WITH_CRC));
-    if (checksum == null && change.hasCrc()) {
+    if (checksum == null) {
       return reply(Status.NEEDS_MD5, "");
     }
     Map<String, String> headers = headers();
     WriteMarks.Mark mark = mark(false);
-    Body body = new Body(pieces, mark);
+    Body body = new Body(bytes, mark);
     try {
       return commit(
           mark,
-          () -> body.left == 0,
+          () -> body.isReleased,
           () -> {
             requireLog();
             return origin.put(
@@ -250,9 +238,9 @@ public final class ConditionalWrite {
                 change.getExpectedEtag(),
                 new OriginWriter.Bytes(body, change.getLength(), checksum));
           },
-          stored -> cache(stored, List.of(body.take()), null));
+          stored -> cache(stored, body));
     } finally {
-      body.discard();
+      body.end();
     }
   }
 
@@ -293,33 +281,29 @@ public final class ConditionalWrite {
         _ -> {});
   }
 
-  private WriteReply.Builder putPart(Pieces pieces) throws OriginException, IOException {
+  private WriteReply.Builder putPart(WriteBytes bytes) throws OriginException, IOException {
     ObjectChecksum checksum = checksum(upload.hasCrcs());
-    if (checksum == null && change.hasCrc()) {
+    if (checksum == null) {
       return reply(Status.NEEDS_MD5, "");
     }
 
     writes.requireOrigin(volume);
-    Body body = new Body(pieces, null);
+    Body body = new Body(bytes, null);
     try {
       String etag =
           origin.putPart(
               upload,
               change.getPartNumber(),
               new OriginWriter.Bytes(body, change.getLength(), checksum));
-      writes.spool().keep(spooledPart(change.getPartNumber(), etag), body.take());
+      body.blocks.becomePart(name(upload), change.getPartNumber(), etag);
       return done().setEtag(etag);
     } finally {
-      body.discard();
+      body.end();
     }
   }
 
-  private UploadSpool.Upload spooled(OriginWriter.Upload one) {
-    return new UploadSpool.Upload(new ObjectName(volume.id(), key), one.id());
-  }
-
-  private UploadSpool.Part spooledPart(int number, String etag) {
-    return new UploadSpool.Part(spooled(upload), Integer.toString(number), etag.replace("\"", ""));
+  private UploadName name(OriginWriter.Upload one) {
+    return Uploads.name(volume.info(), key, one.id());
   }
 
   private String copyPart() throws OriginException {
@@ -333,11 +317,15 @@ public final class ConditionalWrite {
             source.getOffset(),
             change.getLength());
     writes
-        .spool()
+        .uploads()
         .copied(
-            spooledPart(change.getPartNumber(), etag),
-            new UploadSpool.Copied(
-                source.getKey(), source.getEtag(), source.getOffset(), change.getLength()));
+            name(upload),
+            SentPart.newBuilder()
+                .setNumber(change.getPartNumber())
+                .setEtag(etag.replace("\"", ""))
+                .setLength(change.getLength())
+                .setSource(source)
+                .build());
     return etag;
   }
 
@@ -356,8 +344,10 @@ public final class ConditionalWrite {
       throw new OriginException(Kind.CHANGED, change.getSource().getKey() + " has changed");
     }
     List<String> etags = change.getPartEtagsList();
-    List<UploadSpool.Part> parts =
-        IntStream.range(0, etags.size()).mapToObj(i -> spooledPart(i + 1, etags.get(i))).toList();
+    List<CacheOnWrite.Listed> parts =
+        IntStream.range(0, etags.size())
+            .mapToObj(i -> new CacheOnWrite.Listed(i + 1, etags.get(i).replace("\"", "")))
+            .toList();
     OpenObject source = isAppend ? null : source();
     Map<String, String> headers = origin.takesHeadersLast() ? headers() : Map.of();
     return commit(
@@ -365,30 +355,21 @@ public final class ConditionalWrite {
         () -> true,
         () ->
             origin.complete(upload, etags, change.getExpectedEtag(), change.getWriteId(), headers),
-        stored ->
-            cache(
-                stored, writes.spool().end(spooled(upload), parts), isCopy(parts) ? source : null));
-  }
-
-  /** Whether this node has seen that the parts are the source's bytes, in their order. */
-  private boolean isCopy(List<UploadSpool.Part> parts) {
-    CopySource source = change.getSource();
-    long offset = 0;
-    for (UploadSpool.Part part : parts) {
-      UploadSpool.Copied copied = writes.spool().copyOf(part);
-      if (copied == null
-          || !copied.equals(
-              new UploadSpool.Copied(source.getKey(), source.getEtag(), offset, copied.length()))) {
-        return false;
-      }
-      offset += copied.length();
-    }
-    return true;
+        stored -> {
+          if (isAppend) { // The next append would make these blocks useless.
+            writes.cache().abort(volume.info(), name(upload), change.getPartMembersList());
+          } else {
+            writes
+                .cache()
+                .complete(
+                    written(stored), name(upload), parts, change.getPartMembersList(), source);
+          }
+        });
   }
 
   private WriteReply.Builder abort() throws OriginException {
     for (OriginWriter.Upload one : upload.id().isEmpty() ? origin.uploads(key) : List.of(upload)) {
-      writes.spool().end(spooled(one), List.of());
+      writes.cache().abort(volume.info(), name(one), null);
       origin.abort(one);
     }
     return done();
@@ -435,8 +416,9 @@ public final class ConditionalWrite {
         stored == null ? Outcome.DELETED : Outcome.WRITTEN,
         stored != null && isPlainPut
             ? Writes.entry(change.getLength(), stored.etag(), identityId())
+                .withIdentityText(Objects.toString(identity(stored), ""))
             : null);
-    if (stored != null) {
+    if (stored != null && isAnswered) { // Only the answer proves that the object has these bytes.
       cache.accept(stored);
     }
     return done().setEtag(etag(stored)).setWriteId(stored == null ? "" : change.getWriteId());
@@ -476,28 +458,31 @@ public final class ConditionalWrite {
         : "";
   }
 
-  private void cache(Stored stored, List<UploadSpool.Body> bodies, @Nullable OpenObject source) {
-    // An empty file has no blocks, but its reader would ask the bucket for its version.
-    // The owners of a large log would fetch all of it after each append.
-    if (key.endsWith("/") || change.getSource().getKey().equals(key)) {
-      bodies.forEach(UploadSpool.Body::discard);
-      return;
+  private void cache(Stored stored, Body body) {
+    Identity identity = identity(stored);
+    if (identity != null && change.getLength() > 0) {
+      writes
+          .cache()
+          .put(
+              new Version(
+                  body.blocks.name, identity, change.getLength(), volume.info().blockBytes()),
+              body.blocks);
     }
-    String etag = stored.etag().replace("\"", "");
-    var written =
-        new CacheOnWrite.Written(
-            volume.info(), key, etag, stored.versionId(), identityId(), bodies, source);
-    progress.awaits("the cache");
-    // The object is saved, so the mount must not give up on it.
-    Duration longest =
-        change.getTimeoutMillis() > 0
-            ? Duration.ofMillis(Math.min(change.getTimeoutMillis() / 2, CACHE_WAIT.toMillis()))
-            : CACHE_WAIT;
-    writes
-        .cache()
-        .keep(
-            written,
-            Duration.ofNanos(Math.clamp(cachedByNanos - System.nanoTime(), 0, longest.toNanos())));
+  }
+
+  /** Returns the identity that readers will find for an object of this write. */
+  private @Nullable Identity identity(Stored stored) {
+    return volume.settings().identity().identify(stored.versionId(), identityId(), stored.etag());
+  }
+
+  private CacheOnWrite.Written written(Stored stored) {
+    return new CacheOnWrite.Written(
+        volume.info(),
+        key,
+        stored.etag().replace("\"", ""),
+        stored.versionId(),
+        identityId(),
+        false);
   }
 
   private Map<String, String> headers() throws OriginException {
@@ -522,63 +507,53 @@ public final class ConditionalWrite {
     }
   }
 
-  /** The bytes on their way to the origin. The spool gets a copy. */
-  private final class Body extends InputStream {
-    private final Pieces pieces;
-    private final WriteMarks.@Nullable Mark mark;
-    private final UploadSpool.Body spooled = writes.spool().begin(change.getLength());
-    private ByteBuffer piece = ByteBuffer.allocate(0);
-    private byte[] next = new byte[0];
-    private long left = change.getLength();
-    private boolean isTaken;
+  /** The bytes on their way to the origin. The last ones leave only if the mount's CRC is right. */
+  private final class Body extends LentBytes {
+    final Uploads.Body blocks =
+        writes.uploads().begin(volume.info(), key, change.getOffset(), change.getLength(), holder);
 
-    Body(Pieces pieces, WriteMarks.@Nullable Mark mark) {
-      this.pieces = pieces;
+    /** Whether the origin may have got all bytes. */
+    boolean isReleased = change.getLength() == 0;
+
+    private final WriteBytes sent;
+    private final WriteMarks.@Nullable Mark mark;
+
+    Body(WriteBytes sent, WriteMarks.@Nullable Mark mark) {
+      this.sent = sent;
       this.mark = mark;
     }
 
-    /** Hands the spooled copy over. */
-    UploadSpool.Body take() {
-      isTaken = true;
-      return spooled;
-    }
-
     @Override
-    public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xFF;
-    }
-
-    @Override
-    public int read(byte[] target, int offset, int length) throws IOException {
-      if (!piece.hasRemaining()) {
-        if (left == 0) {
-          return -1;
+    public @Nullable Loaded next() throws IOException {
+      if (blocks.left() == 0) {
+        return null;
+      }
+      Loaded piece = blocks.next(sent);
+      try {
+        if (blocks.left() == 0) {
+          if (blocks.crc() != change.getCrc()) {
+            throw new IOException("the bytes were damaged on their way to the node");
+          }
+          if (mark != null) {
+            mark.renew();
+          }
+          isReleased = true;
         }
-        advance();
+        return piece;
+      } catch (IOException e) {
+        piece.close();
+        throw e;
       }
-      int count = Math.min(length, piece.remaining());
-      piece.get(target, offset, count);
-      return count;
     }
 
-    private void advance() throws IOException {
-      next = WriteClient.room(next, left);
-      pieces.next(next);
+    @Override
+    public void advanced() {
       progress.advanced();
-      if (next.length == left && mark != null) {
-        mark.renew();
-      }
-      spooled.append(next);
-      left -= next.length;
-      piece = ByteBuffer.wrap(next);
     }
 
-    /** Gives the spooled copy up, unless it was taken. */
-    void discard() {
-      if (!isTaken) {
-        spooled.discard();
-      }
+    void end() {
+      close();
+      writes.cache().release(blocks);
     }
   }
 }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class Writes {
   private static final Duration LEARN_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_CONCURRENT = 16;
-  private static final int MAX_WRITES = 128;
+  static final int MAX_WRITES = 128;
   private static final Pattern DOT_SEGMENT = Pattern.compile("(^|[/\\\\])\\.\\.?([/\\\\]|$)");
 
   /** A store may be upgraded or replaced behind its address. */
@@ -51,7 +51,7 @@ public final class Writes {
 
   private final VolumeTable volumes;
   private final WriteMarks marks;
-  private final UploadSpool spool;
+  private final Uploads uploads;
   private final CacheOnWrite cache;
   private final Namespace namespace;
   private final Supplier<String> nodeId;
@@ -66,14 +66,14 @@ public final class Writes {
   public Writes(
       VolumeTable volumes,
       WriteMarks marks,
-      UploadSpool spool,
+      Uploads uploads,
       CacheOnWrite cache,
       Namespace namespace,
       Supplier<String> nodeId) {
     this.nodeId = nodeId;
     this.volumes = volumes;
     this.marks = marks;
-    this.spool = spool;
+    this.uploads = uploads;
     this.cache = cache;
     this.namespace = namespace;
   }
@@ -83,12 +83,16 @@ public final class Writes {
     return permits;
   }
 
-  public UploadSpool spool() {
-    return spool;
+  public Uploads uploads() {
+    return uploads;
   }
 
   public CacheOnWrite cache() {
     return cache;
+  }
+
+  String nodeId() {
+    return nodeId.get();
   }
 
   public Namespace namespace() {

@@ -186,10 +186,6 @@ limits:
   # each of two nodes. Beyond the limit, the pages that were not used for longest are evicted.
   metadata: 4GiB
 
-  # What uploads to volumes with cacheOnWrite may take of the same disk until they are complete. An object that does not
-  # fit is read back from the bucket.
-  uploadSpool: 32GiB
-
 # Deadlines.
 timeouts:
   # Longest silence of a peer between two keep-alives. A first byte within a tenth of it is never late.

@@ -98,12 +98,7 @@ class MemoryPlanTest {
       boolean isHeapGiven) {
     LimitSettings limits =
         new LimitSettings(
-            Amount.parse(memory),
-            Amount.parse(inFlight),
-            0,
-            100,
-            ByteSize.parse("1GiB"),
-            new ByteSize(0));
+            Amount.parse(memory), Amount.parse(inFlight), 0, 100, ByteSize.parse("1GiB"));
     return MemoryPlan.divide(
         limits,
         new NodeSettings.Memory(Amount.parse(size), new ByteSize(256 << 10)),

@@ -142,7 +142,7 @@ class SettingsTest {
             "limits: {nic: 1Gbit}\nvolumes:\n  sd:\n    placement: zone\n"
                 + "    origin: {url: s3://bb, linkCompression: auto}\n");
     assertThat(refused(List.of("--config=" + file), Map.of()).problems())
-        .anyMatch(problem -> problem.contains("limits.nic is not a setting; it was removed in 0.2"))
+        .anyMatch(problem -> problem.contains("limits.nic is not a setting; it was removed"))
         .anyMatch(problem -> problem.contains("sd.placement is not a setting; it was removed"))
         .anyMatch(problem -> problem.contains("linkCompression is not a setting; it was removed"));
   }

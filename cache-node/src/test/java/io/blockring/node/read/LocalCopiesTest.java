@@ -34,6 +34,7 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.store.StoreSettings;
+import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -108,6 +109,7 @@ class LocalCopiesTest {
                 volumes,
                 new ReadCounters(_ -> _ -> {}),
                 (_, _) -> null),
+            (_, _, _) -> WriteReply.getDefaultInstance(),
             () -> "",
             _ -> {});
     parts.push(port);

@@ -2,13 +2,11 @@ package io.blockring.origin.remote;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.PrematureChannelClosureException;
-import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
@@ -16,13 +14,13 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.timeout.IdleStateEvent;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Base64;
@@ -31,12 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One HTTP/1.1 connection of {@link Http}. It carries one request at a time. */
 final class Connection extends SimpleChannelInboundHandler<HttpObject> {
-  private static final int PIECE_BYTES = 128 * 1024;
 
   /** Some servers ignore {@code Expect: 100-continue}, and wait for the body. */
   private static final long CONTINUE_NANOS = Duration.ofSeconds(3).toNanos();
-
-  private static final long MAX_WRITE_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** The scheme, the host and the port that this connection leads to. */
   final String server;
@@ -82,13 +77,18 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
         throw new ConnectException("the server has closed the connection");
       }
       channel.write(request);
-      ByteBuf last = content == null ? Unpooled.EMPTY_BUFFER : sendBody(request, content, own);
-      if (last != null) {
-        boolean isLast =
-            !HttpUtil.isKeepAlive(request) || request.method().equals(HttpMethod.CONNECT);
-        channel.writeAndFlush(
-            new DefaultLastHttpContent(last),
-            channel.newPromise().addListener(sent -> isReusable = sent.isSuccess() && !isLast));
+      boolean isLast =
+          !HttpUtil.isKeepAlive(request) || request.method().equals(HttpMethod.CONNECT);
+      ChannelPromise sent =
+          channel.newPromise().addListener(end -> isReusable = end.isSuccess() && !isLast);
+      if (content == null || content.length() == 0) {
+        channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
+      } else {
+        if (HttpUtil.is100ContinueExpected(request)) {
+          channel.flush();
+          own.await(own::isContinued, CONTINUE_NANOS);
+        }
+        new BodySender(channel, own, content, sent).run();
       }
       ResponseHead head = own.awaitHead();
       if (head.status() == HttpResponseStatus.PROXY_AUTHENTICATION_REQUIRED.code()) {
@@ -100,35 +100,6 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
       own.close();
       throw e;
     }
-  }
-
-  /** Sends all but the last piece, and returns that one; null when the server wants no more. */
-  private @Nullable ByteBuf sendBody(HttpRequest request, Http.Content content, Exchange own)
-      throws IOException {
-    if (HttpUtil.is100ContinueExpected(request)) {
-      channel.flush();
-      own.await(own::isContinued, CONTINUE_NANOS);
-    }
-    byte[] piece = new byte[(int) Math.min(PIECE_BYTES, content.length())];
-    for (long left = content.length(); !own.isRefused(); ) {
-      int count =
-          left == 0 ? 0 : content.bytes().read(piece, 0, (int) Math.min(piece.length, left));
-      if (count < 0) {
-        throw new IOException("the request's body ended " + left + " bytes early");
-      }
-      ByteBuf bytes = channel.alloc().directBuffer(count).writeBytes(piece, 0, count);
-      left -= count;
-      if (left == 0) {
-        return bytes;
-      }
-      channel.writeAndFlush(bytes);
-      if (!own.await(
-          () -> channel.isWritable() || own.isRefused(),
-          Math.min(MAX_WRITE_NANOS, own.timeoutNanos()))) {
-        throw new SocketTimeoutException("the server takes no more of the request's body");
-      }
-    }
-    return null;
   }
 
   @Override
@@ -176,11 +147,6 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
     if (own != null) {
       own.wake();
     }
-  }
-
-  @Override
-  public void channelWritabilityChanged(ChannelHandlerContext context) {
-    channelReadComplete(context);
   }
 
   @Override

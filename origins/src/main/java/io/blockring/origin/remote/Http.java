@@ -15,7 +15,6 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -31,6 +30,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateHandler;
+import io.netty.util.ReferenceCounted;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ImmediateEventExecutor;
@@ -118,9 +118,6 @@ public final class Http implements AutoCloseable {
             .option(ChannelOption.ALLOCATOR, BUFFERS)
             // A server that refuses a body and closes may still have sent its reason.
             .option(ChannelOption.AUTO_CLOSE, false)
-            .option(
-                ChannelOption.WRITE_BUFFER_WATER_MARK,
-                new WriteBufferWaterMark(MAX_READ_BYTES / 2, MAX_READ_BYTES))
             .option(
                 ChannelOption.RECVBUF_ALLOCATOR,
                 new AdaptiveRecvByteBufAllocator(
@@ -287,6 +284,9 @@ public final class Http implements AutoCloseable {
               .newHandler(
                   channel.alloc(), uri.getHost().replaceAll("^\\[|[].]$", ""), Proxies.port(uri));
       tls.setHandshakeTimeoutMillis(0);
+      if (tls.engine() instanceof ReferenceCounted) {
+        tls.setWrapDataSize(0); // BoringSSL makes one buffer of whole records from each write.
+      }
       channel.pipeline().addBefore(CODEC, null, tls);
       // A handshake that has failed has closed the connection too, and it knows why.
       if (!channel.isActive() && !tls.handshakeFuture().isDone()) {

@@ -37,20 +37,7 @@ record S3Identities(IdentityMode mode) {
     long modified = response.epochMillis("last-modified");
     String versionId = response.header("x-amz-version-id");
     String etag = etag(response);
-    Identity byVersion =
-        // "null" is the version of every write to a bucket whose versioning is off or suspended.
-        versionId.isEmpty() || versionId.equals("null")
-            ? null
-            : new Identity(Identity.Kind.VERSION_ID, versionId);
-    Identity byEtag =
-        etag.isEmpty() || etag.startsWith("W/") ? null : Identity.ofWrite(writeId(response), etag);
-    Identity identity =
-        switch (mode) {
-          case AUTO -> byVersion != null ? byVersion : byEtag;
-          case VERSION_ID -> byVersion;
-          case ETAG -> byEtag;
-          case NONE -> null;
-        };
+    Identity identity = mode.identify(versionId, writeId(response), etag);
     if (identity == null
         && mode == IdentityMode.AUTO
         && modified > 0

@@ -38,9 +38,10 @@ public final class EdgeMeters {
     }
   }
 
-  public static void bindWrites(Metrics metrics, LongSupplier spooledBytes, LongSupplier uncached) {
+  public static void bindWrites(
+      Metrics metrics, LongSupplier pendingBlocks, LongSupplier uncached) {
 
-    metrics.gauge(NodeMeter.WRITE_SPOOL_BYTES, spooledBytes::getAsLong);
+    metrics.gauge(NodeMeter.WRITE_PENDING_BLOCKS, pendingBlocks::getAsLong);
     metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
   }
 

@@ -270,11 +270,8 @@ public enum NodeMeter {
       Type.COUNTER, "Times that a write of this node fenced an owner that did not answer."),
   WRITE_LEASES_WAITED_OUT(
       Type.COUNTER, "Times that a write waited here for the end of a silent holder's lease."),
-  WRITE_SPOOL_BYTES(
-      Type.GAUGE,
-      "Room that uploads to volumes with cacheOnWrite hold, which limits.uploadSpool bounds."),
-  WRITE_UNCACHED(
-      Type.COUNTER, "Objects written to volumes with cacheOnWrite that did not become resident."),
+  WRITE_PENDING_BLOCKS(Type.GAUGE, "Blocks of unfinished writes that wait here for their commit."),
+  WRITE_UNCACHED(Type.COUNTER, "Written objects whose owners have not got all their blocks."),
   S3_REQUESTS(Type.COUNTER, "Requests read by the S3 endpoint."),
   S3_ERRORS(
       Type.COUNTER,

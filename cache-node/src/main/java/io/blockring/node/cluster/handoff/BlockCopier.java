@@ -73,13 +73,6 @@ public record BlockCopier(BlockStore store, ByteBudget buffers) {
     }
   }
 
-  /** Stores a block whose bytes the caller has. Waits for the disks until the deadline. */
-  public Result storeOwned(Block block, ByteBuffer bytes, ReadScope scope)
-      throws InterruptedException {
-    Room room = () -> reserveOwned(block, scope);
-    return write(block, bytes, room.reserve(), room, 1);
-  }
-
   private interface Room {
     @Nullable Reservation reserve() throws InterruptedException;
   }

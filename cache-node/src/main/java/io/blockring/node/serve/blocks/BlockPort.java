@@ -62,28 +62,31 @@ public final class BlockPort implements AutoCloseable {
       BlockPortSettings settings,
       PeerAdmission admission,
       ServedBlocks service,
+      ServedWrites writes,
       Supplier<String> ringFingerprint,
       Consumer<String> otherRing) {
     this(
         settings,
         admission,
         service,
+        writes,
         ringFingerprint,
         otherRing,
-        Epoll.isAvailable(),
-        PooledByteBufAllocator.DEFAULT);
+        new Transport(Epoll.isAvailable(), PooledByteBufAllocator.DEFAULT));
   }
+
+  record Transport(boolean isEpoll, ByteBufAllocator allocator) {}
 
   BlockPort(
       BlockPortSettings settings,
       PeerAdmission admission,
       ServedBlocks service,
+      ServedWrites writes,
       Supplier<String> ringFingerprint,
       Consumer<String> otherRing,
-      boolean isEpoll,
-      ByteBufAllocator allocator) {
+      Transport transport) {
     this.settings = settings;
-    this.isEpoll = isEpoll;
+    this.isEpoll = transport.isEpoll;
     this.engines =
         admission instanceof PeerAdmission.ByCertificate(PeerTls tls)
             ? TlsEngines.ofBlockPort(tls)
@@ -94,6 +97,7 @@ public final class BlockPort implements AutoCloseable {
             settings,
             admission,
             service,
+            writes,
             counters,
             new SendQueue(settings.eventLoops(), settings.permitTimeout(), counters.queued),
             new ConnectionLimit("block", settings.maxConnections(), counters.shed),
@@ -104,7 +108,7 @@ public final class BlockPort implements AutoCloseable {
         new HttpPort<>(
             new EventLoops("blockport", settings.eventLoops(), isEpoll),
             context.connections(),
-            allocator,
+            transport.allocator,
             SEND_BUFFER_BYTES,
             this::accept);
   }

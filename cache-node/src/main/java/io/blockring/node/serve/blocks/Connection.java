@@ -4,6 +4,7 @@ import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.client.credentials.TokenHandshake;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.LocalSocket;
 import io.blockring.client.peer.Refusal;
@@ -15,14 +16,20 @@ import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpPort;
+import io.blockring.node.write.WriteService;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Objects;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -34,18 +41,29 @@ final class Connection extends HttpConnection {
   /** DSCP CS1 in an IP header's traffic class. */
   static final int BACKGROUND = 0x20;
 
+  private static final int HEAD_READ_BYTES = 4096;
+
+  /** The completion of 10,000 parts fits into this. */
+  private static final int MAX_WRITE_REQUEST_BYTES = 2 << 20;
+
   private final PortContext port;
   private final long loginExpiresNanos =
       System.nanoTime() + PeerAdmission.MAX_CONNECTION_AGE.toNanos();
   private @Nullable Role role;
   private String credential = ApiKey.ANYONE.name();
   private @Nullable PortExchange exchange;
+  private @Nullable WriteExchange write;
   private @Nullable NamedVersion named;
+
+  /** The room of a write, while the socket is read straight into it. */
+  private @Nullable ByteBuf lent;
+
   private boolean isMarked;
 
   Connection(PortContext port, DuplexChannel channel) {
     super(channel, port.settings().ofConnection(), port.connections());
     this.port = port;
+    channel.config().setRecvByteBufAllocator(new Reads());
     port.counters().openConnections.increment();
     port.counters().connections.increment();
   }
@@ -96,6 +114,8 @@ final class Connection extends HttpConnection {
     port.counters().openConnections.decrement();
     if (exchange != null) {
       exchange.abandon();
+    } else if (write != null) {
+      write.abandon();
     }
   }
 
@@ -132,6 +152,7 @@ final class Connection extends HttpConnection {
   /** The last byte of a reply has been handed to the kernel. */
   void exchangeEnded(boolean isLast) {
     exchange = null;
+    write = null;
     replied(isLast);
   }
 
@@ -141,6 +162,10 @@ final class Connection extends HttpConnection {
       HttpHead head = HttpHead.parse(bytes, bytes.length);
       Role caller = requireRole();
       requireKnownHost(head);
+      if (head.startLine().equals(BlockWire.WRITE_LINE)) {
+        beginWrite(head, caller);
+        return;
+      }
 
       BlockRequest request =
           BlockRequest.parse(head, named, new Permits.Holder(credential, address()));
@@ -159,6 +184,72 @@ final class Connection extends HttpConnection {
       }
     } catch (RefusedException e) {
       refuse(e.trouble());
+    }
+  }
+
+  private void beginWrite(HttpHead head, Role caller)
+      throws RefusedException, HttpHead.MalformedHeadException {
+    // A browser sends no such header to another site, so no web page can write.
+    long size = head.number(BlockWire.SIZE);
+    if (size <= 0 || size > MAX_WRITE_REQUEST_BYTES) {
+      throw new RefusedException(
+          Refusal.MALFORMED,
+          "%s is %d, and must be 1 to %d".formatted(BlockWire.SIZE, size, MAX_WRITE_REQUEST_BYTES));
+    }
+    if (!admit(caller, credential)) {
+      throw new RefusedException(Refusal.BUSY, port.connections().refusal());
+    }
+    String token = Objects.requireNonNullElse(head.value(BlockWire.WRITE_TOKEN), "");
+    write =
+        new WriteExchange(
+            this,
+            port.writes(),
+            new WriteService.Caller(token, caller == Role.MEMBER, address(), (int) size));
+  }
+
+  @Override
+  @SuppressWarnings("ReferenceEquality") // Only the very buffer has its bytes in their place.
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    ByteBuf bytes = (ByteBuf) message;
+    if (write == null) {
+      super.channelRead(context, bytes);
+      return;
+    }
+    ByteBuffer room = write.room();
+    int count = bytes.readableBytes();
+    if (count > room.remaining()) {
+      reset(); // Nobody has asked for these bytes.
+    } else {
+      if (bytes != lent) {
+        bytes.readBytes(room.slice(room.position(), count));
+      }
+      write.received(count);
+    }
+    bytes.release();
+  }
+
+  /** Reads heads into small buffers. The plain bytes of a write go straight to their place. */
+  private final class Reads extends DefaultMaxMessagesRecvByteBufAllocator {
+    @Override
+    public ExtendedHandle newHandle() {
+      return new MaxMessageHandle() {
+        @Override
+        public int guess() {
+          return HEAD_READ_BYTES
+              + (write == null
+                  ? 0
+                  : Math.min(write.room().remaining(), BlockWire.LARGE_FRAME_BYTES));
+        }
+
+        @Override
+        public ByteBuf allocate(ByteBufAllocator allocator) {
+          if (write == null || isEncrypted() || !write.room().isDirect()) {
+            return super.allocate(allocator);
+          }
+          lent = Unpooled.wrappedBuffer(write.room().slice()).clear();
+          return lent;
+        }
+      };
     }
   }
 

@@ -18,6 +18,7 @@ record PortContext(
     BlockPortSettings settings,
     PeerAdmission admission,
     ServedBlocks service,
+    ServedWrites writes,
     BlockPortCounters counters,
     SendQueue queue,
     ConnectionLimit connections,

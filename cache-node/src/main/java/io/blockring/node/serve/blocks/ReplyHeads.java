@@ -6,9 +6,11 @@ import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.TierName;
+import io.blockring.wire.v1.WriteReply;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the heads of replies. */
@@ -70,6 +72,24 @@ final class ReplyHeads {
         .append('/')
         .append(range.blockIndex());
     end(out, head, request.scope().traceId(), reply.port.ring().get(), reply.exchange.isLast());
+  }
+
+  /** Returns a head with a word about a write. */
+  static ByteBuf ofWrite(Connection connection, WriteReply reply, boolean isLast) {
+    StringBuilder head =
+        new StringBuilder(
+            reply.getIsWorking() ? "HTTP/1.1 102 Processing" : "HTTP/1.1 204 No Content");
+    String message =
+        reply
+            .getMessage()
+            .substring(0, Math.min(reply.getMessage().length(), 2 * BlockWire.MAX_REASON_BYTES));
+    field(head, BlockWire.WRITE_REPLY)
+        .append(
+            Base64.getEncoder()
+                .encodeToString(reply.toBuilder().setMessage(message).build().toByteArray()));
+    ByteBuf out = connection.buffer(HEAD_BYTES);
+    end(out, head, "", "", isLast);
+    return out;
   }
 
   /** Writes the answer to a hint. */

@@ -2,7 +2,6 @@ package io.blockring.node.serve.control;
 
 import com.google.protobuf.Message;
 import io.blockring.client.cluster.TokenNegotiator;
-import io.blockring.client.cluster.WriteClient;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.flow.Permits;
@@ -17,7 +16,6 @@ import io.blockring.wire.v1.OriginAnswer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.SweepReply;
 import io.blockring.wire.v1.WriteMarkReply;
-import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -55,12 +53,6 @@ final class CallCheck implements ServerInterceptor {
   /** Whose share of the node's pools the current call uses. */
   static final Context.Key<Permits.Holder> HOLDER =
       Context.keyWithDefault("holder", Permits.Holder.SELF);
-
-  /** The token of a writer's key that the current call has shown; empty when it has shown none. */
-  static final Context.Key<String> WRITE_TOKEN = Context.keyWithDefault("writeToken", "");
-
-  /** A reader's credential opens this stream. {@link WriteService} then checks and bounds it. */
-  private static final String WRITE = WritesGrpc.getWriteMethod().getFullMethodName();
 
   private static final String LIST = NamesGrpc.getListMethod().getFullMethodName();
 
@@ -150,7 +142,7 @@ final class CallCheck implements ServerInterceptor {
           call, ofMember, Permits.Holder.SELF, () -> {}, opened -> next.startCall(opened, headers));
     }
     // Without credentials, only the method tells who calls.
-    boolean isForReaders = FOR_READERS.contains(method) || method.equals(WRITE);
+    boolean isForReaders = FOR_READERS.contains(method);
     Role role = isForReaders ? Role.READER : Role.MEMBER;
     String name = ApiKey.ANYONE.name();
     if (needsRole) {
@@ -175,10 +167,6 @@ final class CallCheck implements ServerInterceptor {
         Context.current()
             .withValues(CALLER, caller.getAddress(), HOLDER, holder)
             .withValue(IS_READER, needsRole && role != Role.MEMBER);
-    if (method.equals(WRITE)) {
-      String token = Objects.requireNonNullElse(headers.get(WriteClient.TOKEN), "");
-      return Contexts.interceptCall(context.withValue(WRITE_TOKEN, token), call, headers, next);
-    }
     return start(
         call,
         role == Role.MEMBER ? ofMember : ofReader,

@@ -1,6 +1,6 @@
 package io.blockring.node.serve.s3;
 
-import io.blockring.node.write.UploadSpool;
+import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
@@ -19,19 +19,19 @@ import org.jspecify.annotations.Nullable;
 final class RelayedBody extends InputStream {
   private final CheckedBody body;
   private final WriteMarks.Mark mark;
-  private final UploadSpool.@Nullable Body spooled;
+  private final Uploads.@Nullable Body blocks;
   private final boolean isFramed;
   private final Deque<ByteBuffer> ready = new ArrayDeque<>();
   private boolean isReleased;
   private @Nullable S3Exception refusal;
 
   /**
-   * @param spooled gets a copy of the bytes
+   * @param blocks gets a copy of the bytes
    */
-  RelayedBody(CheckedBody body, WriteMarks.Mark mark, UploadSpool.@Nullable Body spooled) {
+  RelayedBody(CheckedBody body, WriteMarks.Mark mark, Uploads.@Nullable Body blocks) {
     this.body = body;
     this.mark = mark;
-    this.spooled = spooled;
+    this.blocks = blocks;
     this.isFramed = !body.trailer().isEmpty() && body.length() > 0;
   }
 
@@ -113,8 +113,8 @@ final class RelayedBody extends InputStream {
   }
 
   private void queue(byte[] piece) throws S3Exception {
-    if (spooled != null) {
-      spooled.append(piece);
+    if (blocks != null) {
+      blocks.append(piece);
     }
     if (body.isAtEnd()) {
       try {

@@ -1,8 +1,8 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
@@ -11,13 +11,14 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.CacheOnWrite;
-import io.blockring.node.write.UploadSpool;
+import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
+import io.blockring.wire.v1.UploadName;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -49,9 +50,6 @@ final class Write {
 
   private static final Duration HEAD_DEADLINE = Duration.ofSeconds(10);
 
-  /** How long the answer waits until the object is resident. Clients give up after 30 s or more. */
-  private static final Duration CACHE_WAIT = Duration.ofSeconds(20);
-
   private static final Pattern SOURCE = Pattern.compile("([^?]+)(?:\\?versionId=([^&]+))?");
 
   private final Writes writes;
@@ -74,8 +72,8 @@ final class Write {
   /** Whether a DeleteObjects has a condition. */
   private boolean namesEtags;
 
-  /** The spooled body belongs to this write until the spool or the cache takes it over. */
-  private UploadSpool.@Nullable Body spooled;
+  /** Sends the blocks of the body to their owners. */
+  private Uploads.@Nullable Body blocks;
 
   /**
    * @throws S3Exception when the head of the request is reason enough to refuse it
@@ -132,7 +130,21 @@ final class Write {
     }
     requireConditionsHonoured();
     boolean isCached = volume.settings().cacheOnWrite();
-    spooled = isCached && request.isUpload() ? writes.spool().begin(body.length()) : null;
+    if (isCached && request.isUpload()) {
+      long offset =
+          operation == WriteOperation.UPLOAD_PART
+              ? writes.uploads().guessOffset(upload(), partNumber(), body.length())
+              : 0;
+      blocks =
+          writes
+              .uploads()
+              .begin(
+                  volume.info(),
+                  request.key(),
+                  offset,
+                  body.length(),
+                  new Permits.Holder(writer.name(), "the S3 port"));
+    }
     try {
       WriteResult answer = send(body, document, head -> keepAlive(head, reply));
       if (isCached && answer.isSuccess()) {
@@ -141,7 +153,9 @@ final class Write {
       answer.passOn(volume, request, reply);
       return answer;
     } finally {
-      takeSpooled().forEach(UploadSpool.Body::discard);
+      if (blocks != null) {
+        writes.cache().release(blocks);
+      }
     }
   }
 
@@ -204,7 +218,7 @@ final class Write {
       CheckedBody body, byte[] document, Consumer<S3Relay.Response> onKeepAlive)
       throws S3Exception {
     WriteMarks.Mark mark = mark();
-    RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, spooled) : null;
+    RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, blocks) : null;
     try {
       long length = upload != null ? upload.prepare(headers) : document.length;
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
@@ -297,53 +311,55 @@ final class Write {
 
   private void cache(WriteResult answer, byte[] document) {
     switch (operation) {
-      case PUT_OBJECT -> cacheObject(answer, writeId, takeSpooled());
+      case PUT_OBJECT -> writes.cache().put(written(answer, writeId), blocks);
       case CREATE_UPLOAD -> {
         String id = answer.document() == null ? "" : answer.document().textOf("UploadId");
-        writes.spool().created(new UploadSpool.Upload(upload().name(), id), writeId);
+        writes.uploads().created(Uploads.name(volume.info(), request.key(), id), writeId);
       }
       case COMPLETE_UPLOAD ->
-          cacheObject(
-              answer,
-              writes.spool().writeId(upload()),
-              writes.spool().end(upload(), parts(document, answer.etag())));
+          writes
+              .cache()
+              .complete(
+                  written(answer, writes.uploads().writeId(upload())),
+                  upload(),
+                  parts(document, answer.etag()),
+                  List.of(),
+                  null);
       case UPLOAD_PART -> {
-        var part =
-            new UploadSpool.Part(upload(), request.parameterOr("partNumber", ""), answer.etag());
-        takeSpooled().forEach(body -> writes.spool().keep(part, body));
+        if (blocks != null) {
+          blocks.becomePart(upload(), partNumber(), answer.etag());
+        }
       }
-      case ABORT_UPLOAD -> writes.spool().end(upload(), List.of());
+      case ABORT_UPLOAD -> writes.cache().abort(volume.info(), upload(), null);
       case DELETE_OBJECT, DELETE_OBJECTS, LIST_PARTS, LIST_UPLOADS, PUT_TAGS, DELETE_TAGS -> {}
     }
   }
 
-  private void cacheObject(WriteResult answer, String id, List<UploadSpool.Body> bodies) {
-    writes
-        .cache()
-        .keep(
-            new CacheOnWrite.Written(
-                volume.info(), request.key(), answer.etag(), answer.versionId(), id, bodies, null),
-            CACHE_WAIT);
+  private CacheOnWrite.Written written(WriteResult answer, String id) {
+    return new CacheOnWrite.Written(
+        volume.info(), request.key(), answer.etag(), answer.versionId(), id, true);
   }
 
-  private List<UploadSpool.Body> takeSpooled() {
-    List<UploadSpool.Body> taken = spooled == null ? List.of() : List.of(spooled);
-    spooled = null;
-    return taken;
+  private int partNumber() {
+    return number(request.parameterOr("partNumber", ""));
   }
 
-  private UploadSpool.Upload upload() {
-    return new UploadSpool.Upload(
-        new ObjectName(volume.id(), request.key()), request.parameterOr("uploadId", ""));
+  /** Returns 0 for what the bucket will refuse. */
+  private static int number(String text) {
+    return text.matches("\\d{1,5}") ? Integer.parseInt(text) : 0;
+  }
+
+  private UploadName upload() {
+    return Uploads.name(volume.info(), request.key(), request.parameterOr("uploadId", ""));
   }
 
   /**
    * Returns the parts that the client listed, if the object's ETag proves that the bucket joined
    * these parts in this order; else none. Some buckets sort the list, or ignore its ETags.
    */
-  private List<UploadSpool.Part> parts(byte[] document, String etagOfObject) {
+  private List<CacheOnWrite.Listed> parts(byte[] document, String etagOfObject) {
     XmlElement root = XmlElement.parse(document);
-    List<UploadSpool.Part> parts = new ArrayList<>();
+    List<CacheOnWrite.Listed> parts = new ArrayList<>();
     MessageDigest md5 = Digest.algorithm("MD5");
     for (XmlElement part : root == null ? List.<XmlElement>of() : root.all("Part")) {
       String etag = part.textOf("ETag").replace("\"", "");
@@ -351,7 +367,7 @@ final class Write {
         return List.of();
       }
       md5.update(HexFormat.of().parseHex(etag));
-      parts.add(new UploadSpool.Part(upload(), part.textOf("PartNumber"), etag));
+      parts.add(new CacheOnWrite.Listed(number(part.textOf("PartNumber")), etag));
     }
     String expected = HexFormat.of().formatHex(md5.digest()) + "-" + parts.size();
     return expected.equals(etagOfObject) ? parts : List.of();

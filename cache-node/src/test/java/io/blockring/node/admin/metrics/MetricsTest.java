@@ -61,6 +61,7 @@ import io.blockring.store.StoreCounters;
 import io.blockring.store.StoreStatistics;
 import io.blockring.store.StoreStatistics.DiskState;
 import io.blockring.wire.v1.BlockOfferReply;
+import io.blockring.wire.v1.WriteReply;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -101,6 +102,7 @@ class MetricsTest {
                 BlockPortSettings.defaults(),
                 new PeerAdmission.Everyone(),
                 new NoBlocks(),
+                (_, _, _) -> WriteReply.getDefaultInstance(),
                 () -> "",
                 ring -> {})) {
       PeerMeters.bind(metrics, peers);

@@ -33,6 +33,7 @@ import io.blockring.store.BlockWalk;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.store.StoreSettings;
 import io.blockring.store.VolumeKeeping;
+import io.blockring.wire.v1.WriteReply;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,6 +96,7 @@ final class HandoffNode implements AutoCloseable {
             BlockPortSettings.defaults(),
             new PeerAdmission.Everyone(),
             new HeldBlocks(store),
+            (_, _, _) -> WriteReply.getDefaultInstance(),
             () -> "",
             ring -> {});
     int blockPort = port.bind("127.0.0.1", 0);

@@ -8,6 +8,7 @@ import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.Answer;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -393,6 +394,7 @@ class BlockPortWireTest {
             BlockPortSettings.defaults(),
             new PeerAdmission.Everyone(),
             fixture.blocks,
+            (_, _, _) -> WriteReply.getDefaultInstance(),
             () -> "",
             ring -> {})) {
       assertThatThrownBy(() -> second.bind("127.0.0.1", fixture.number))

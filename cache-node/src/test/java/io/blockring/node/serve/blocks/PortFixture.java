@@ -7,6 +7,7 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.WireText;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.wire.v1.WriteReply;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -47,10 +48,10 @@ final class PortFixture implements AutoCloseable {
             change.apply(settings(4096, 60_000, 30_000, 30_000)),
             admission,
             blocks,
+            (_, _, _) -> WriteReply.getDefaultInstance(),
             () -> "ring-a",
             otherRings::add,
-            isEpoll,
-            allocator);
+            new BlockPort.Transport(isEpoll, allocator));
     number = port.bind("127.0.0.1", 0);
   }
 

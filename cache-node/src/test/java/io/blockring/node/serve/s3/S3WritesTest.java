@@ -3,9 +3,20 @@ package io.blockring.node.serve.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.CacheClient;
+import io.blockring.client.CacheClientSettings;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.TestedNode;
+import io.blockring.node.cluster.MemberClient;
+import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
@@ -13,6 +24,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,8 +36,10 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -50,6 +64,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.roaringbitmap.RoaringBitmap;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
@@ -90,6 +105,7 @@ class S3WritesTest {
   private static S3Client bucket;
   private static S3Client one;
   private static S3Client two;
+  private static CacheClient cache;
   private static int imports;
 
   @BeforeAll
@@ -113,7 +129,7 @@ class S3WritesTest {
         SecretFile.recreate(folder.resolve("keys")),
         """
         keys:
-          writer: {role: writer, accessKeyId: WRITER, secretAccessKey: %1$s}
+          writer: {role: writer, token: w-%1$s, accessKeyId: WRITER, secretAccessKey: %1$s}
           team: {role: writer, accessKeyId: TEAM, secretAccessKey: %1$s, paths: [/data/team]}
           reader: {accessKeyId: READER, secretAccessKey: %1$s}
           oncall: {role: operator, token: %1$s}
@@ -125,6 +141,7 @@ class S3WritesTest {
     awaitOnBoth("blockring_members\\{state=\"alive\"} 2");
     one = client(first.address.s3Port(), "WRITER");
     two = client(second.address.s3Port(), "WRITER");
+    cache = closing(CacheClient.connect(CacheClientSettings.of(first.control())));
   }
 
   private static TestedNode node(Path folder, String id, String... more) throws Exception {
@@ -619,7 +636,7 @@ class S3WritesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void a_multipart_upload_is_resident_when_it_is_saved(boolean isThroughOneNode) throws Exception {
+  void a_multipart_upload_becomes_resident(boolean isThroughOneNode) throws Exception {
     String key = "parts-" + isThroughOneNode;
     byte[] whole = content(6_000_000);
     int cut = 5_300_000;
@@ -638,28 +655,68 @@ class S3WritesTest {
 
     one.completeMultipartUpload(
         c -> c.bucket("kept").key(key).uploadId(id).multipartUpload(m -> m.parts(head, tail)));
-    await(first, "blockring_write_spool_bytes 0");
-    if (!isThroughOneNode) {
-      line.requests.clear();
-    }
+    awaitResident(key);
+    assertThat(line.requests)
+        .as("the blocks that do not lie within the first part")
+        .filteredOn(("GET /bucket/kept/" + key)::equals)
+        .hasSize(2);
+    line.requests.clear();
     assertEverywhere("kept", key, whole);
     assertThat(line.requests).doesNotContain("GET /bucket/kept/" + key);
     assertThat(get(bucket, "bucket", "kept/" + key)).isEqualTo(whole);
   }
 
   @Test
-  void an_aborted_upload_leaves_the_spool() throws Exception {
+  @Order(0) // No other write has left blocks.
+  void an_aborted_upload_leaves_no_block() throws Exception {
     String id = one.createMultipartUpload(c -> c.bucket("kept").key("given-up")).uploadId();
-    part(one, "given-up", id, 1, content(1234));
-    await(first, "blockring_write_spool_bytes 1234");
-    one.abortMultipartUpload(a -> a.bucket("kept").key("given-up").uploadId(id));
-    await(first, "blockring_write_spool_bytes 0");
+
+    part(one, "given-up", id, 1, content(2_000_000));
+    awaitTrue(() -> pendingBlocks() == 4);
+    two.abortMultipartUpload(a -> a.bucket("kept").key("given-up").uploadId(id));
+    awaitTrue(() -> pendingBlocks() == 0);
+  }
+
+  @Test
+  void a_mounts_put_is_cached_without_a_second_request_and_damaged_bytes_go_nowhere()
+      throws Exception {
+    byte[] bytes = content(3_000_000);
+    Change.Builder put =
+        Change.newBuilder()
+            .setKind(Change.Kind.PUT)
+            .setVolumeId(cache.volumeOf("/kept/any").id().toString())
+            .setWriteId("0123456789abcdef")
+            .setLength(bytes.length)
+            .setCrc(Crcs.of(ByteBuffer.wrap(bytes)))
+            .setMd5(Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(bytes)));
+    assertThat(save(put.setKey("mounted"), bytes, "wrong").getStatus())
+        .isEqualTo(WriteReply.Status.DENIED);
+    assertThat(save(put, bytes, "w-" + SECRET).getStatus()).isEqualTo(WriteReply.Status.DONE);
+    assertThat(line.requests).filteredOn(request -> request.endsWith("/mounted")).hasSize(1);
+    awaitResident("mounted");
+    assertEverywhere("kept", "mounted", bytes);
+    assertThat(line.requests).doesNotContain("GET /bucket/kept/mounted");
+
+    bytes[7]++;
+    assertThat(save(put.setKey("damaged"), bytes, "w-" + SECRET).getMessage())
+        .contains("damaged on their way to the node");
+    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "kept/damaged"));
+  }
+
+  private static WriteReply save(Change.Builder change, byte[] bytes, String token)
+      throws IOException {
+    return cache
+        .writes(() -> token)
+        .send(
+            change.build(),
+            (offset, target) -> target.put(bytes, (int) offset, target.remaining()),
+            TIMEOUT::toNanos);
   }
 
   @Test
   void written_bytes_are_kept_only_under_their_own_version() throws Exception {
     put(one, "kept", "race", content(999));
-    await(first, "blockring_write_spool_bytes 0");
+    awaitResident("race");
     assertEverywhere("kept", "race", content(999));
     assertThat(line.requests).doesNotContain("GET /bucket/kept/race");
 
@@ -710,6 +767,31 @@ class S3WritesTest {
     assertThat(one.listObjectsV2(l -> l.bucket("data").prefix("p")).contents())
         .extracting(S3Object::size)
         .containsExactly(3L);
+  }
+
+  private static void awaitResident(String key) throws Exception {
+    ReadScope scope = ReadScope.of(TrafficClass.READ, TIMEOUT);
+    Version version =
+        Objects.requireNonNull(
+            cache.open(cache.volumeOf("/kept/any"), key, Namespace.Intent.STAT, scope).version());
+    try (MemberClient members = new MemberClient(PeerCredentials.none())) {
+      awaitTrue(
+          () ->
+              RoaringBitmap.orCardinality(
+                      members.residency(first.control(), version, TIMEOUT),
+                      members.residency(second.control(), version, TIMEOUT))
+                  == version.blockCount());
+    }
+  }
+
+  private static long pendingBlocks() throws IOException {
+    long sum = 0;
+    for (TestedNode node : List.of(first, second)) {
+      sum +=
+          Long.parseLong(
+              metrics(node).replaceFirst("(?s).*\\nblockring_write_pending_blocks (\\d+).*", "$1"));
+    }
+    return sum;
   }
 
   private static void importData() throws Exception {
@@ -795,11 +877,17 @@ class S3WritesTest {
   }
 
   private static void await(TestedNode node, String metric) throws Exception {
+    awaitTrue(() -> Pattern.compile(metric).matcher(metrics(node)).find());
+  }
+
+  private static String metrics(TestedNode node) throws IOException {
+    return new String(node.get(node.address.adminPort(), "/metrics"), StandardCharsets.UTF_8);
+  }
+
+  private static void awaitTrue(Callable<Boolean> condition) throws Exception {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (!Pattern.compile(metric)
-        .matcher(new String(node.get(node.address.adminPort(), "/metrics"), StandardCharsets.UTF_8))
-        .find()) {
-      assertThat(System.nanoTime()).as(metric).isLessThan(deadline);
+    while (!condition.call()) {
+      assertThat(System.nanoTime()).as("the end of the wait").isLessThan(deadline);
       Thread.sleep(200);
     }
   }

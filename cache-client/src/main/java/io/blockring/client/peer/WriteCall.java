@@ -1,0 +1,141 @@
+package io.blockring.client.peer;
+
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes.Loaded;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteRequest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+
+/**
+ * One write on its way to one block port. The node asks for bytes when it has room for them, so
+ * only a node that is gone lets this side wait in a send. The call ends early when it stands still,
+ * or the node is silent.
+ */
+final class WriteCall {
+  private static final Duration LONGEST = Duration.ofMinutes(25);
+
+  /** Lends the bytes of a write, at most {@link WriteClient#PIECE_BYTES} at a time. */
+  interface Body {
+    Loaded piece(long offset, int length) throws IOException;
+  }
+
+  /** See {@link WriteClient.Bytes#transferTo}. */
+  interface Transfer {
+    Transfer NONE = (offset, count, socket) -> 0;
+
+    long to(long offset, long count, WritableByteChannel socket) throws IOException;
+  }
+
+  private final byte[] request;
+  private final long length;
+  private final Body body;
+  private final Transfer transfer;
+  private final WriteClient.Progress progress;
+  private final ReadScope scope = ReadScope.of(TrafficClass.READ, LONGEST);
+  private boolean isRequestSent;
+  private boolean mayBeKept;
+  private boolean isNodeGone;
+  private long sent;
+
+  WriteCall(WriteRequest request, Body body, Transfer transfer, WriteClient.Progress progress) {
+    this.request = request.toByteArray();
+    this.length =
+        request.hasBlock()
+            ? request.getBlock().getLength()
+            : WriteClient.bodyLength(request.getChange());
+    this.body = body;
+    this.transfer = transfer;
+    this.progress = progress;
+  }
+
+  /** See {@link WriteClient#send}. */
+  WriteReply send(PeerConnections node, String token) throws IOException {
+    for (boolean isFirst = true; ; isFirst = false) {
+      try {
+        PeerConnection connection = isFirst ? node.take(scope) : node.takeNew(scope);
+        connection.begin(scope);
+        try {
+          return exchange(connection, token);
+        } finally {
+          connection.end(mayBeKept);
+        }
+      } catch (PeerFault fault) {
+        if (fault.kind() != PeerFault.Kind.STALE || !isFirst || isRequestSent) {
+          isNodeGone = true;
+          return unanswered(node.peer, "does not answer: " + fault.getMessage());
+        }
+      }
+    }
+  }
+
+  /** Whether the call has ended without a word from the node. */
+  boolean isNodeGone() {
+    return isNodeGone;
+  }
+
+  private WriteReply exchange(PeerConnection connection, String token)
+      throws PeerFault, IOException {
+    StringBuilder text = new StringBuilder(BlockWire.WRITE_LINE).append("\r\n");
+    BlockExchange.field(text, "host", connection.peer().toString());
+    BlockExchange.field(text, BlockWire.SIZE, Integer.toString(request.length));
+    if (!token.isEmpty()) {
+      BlockExchange.field(text, BlockWire.WRITE_TOKEN, WireText.escapeValue(token));
+    }
+    connection.sendWrite(
+        ByteBuffer.wrap(text.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII)));
+    while (true) {
+      ReplyHead head = ReplyHead.read(connection);
+      WriteReply reply = head.writeReply();
+      if (reply == null) {
+        return unanswered(
+            connection.peer(),
+            "takes no writes: " + head.readRefusal(connection).message().strip());
+      } else if (!reply.getIsWorking()) {
+        mayBeKept = !head.isLast();
+        return reply;
+      } else if (reply.getWantedBytes() > 0) {
+        sendNext(connection, reply.getWantedBytes());
+      } else if (reply.getHasAdvanced()) {
+        progress.advanced();
+      } else if (progress.remainingNanos() <= 0) {
+        return unanswered(connection.peer(), "waits for " + reply.getMessage());
+      }
+    }
+  }
+
+  private void sendNext(PeerConnection connection, int wanted) throws PeerFault, IOException {
+    if (isRequestSent ? wanted > length - sent : wanted != request.length) {
+      throw PeerFault.broken("it wants " + wanted + " bytes that the write does not have");
+    }
+    if (!isRequestSent) {
+      isRequestSent = true;
+      connection.sendWrite(ByteBuffer.wrap(request));
+      return;
+    }
+    for (long end = sent + wanted; sent < end; ) {
+      int count =
+          connection.sendFile(transfer, sent, Math.min(4 * WriteClient.PIECE_BYTES, end - sent));
+      if (count == 0) {
+        count = (int) Math.min(WriteClient.PIECE_BYTES, end - sent);
+        try (Loaded piece = body.piece(sent, count)) {
+          connection.sendWrite(piece.bytes());
+        }
+      }
+      sent += count;
+      progress.advanced();
+    }
+  }
+
+  private WriteReply unanswered(PeerAddress node, String why) {
+    return WriteReply.newBuilder()
+        .setIsWorking(isRequestSent)
+        .setNodeIsCutOff(true)
+        .setMessage("the node at " + node + " " + why)
+        .build();
+  }
+}

@@ -1,0 +1,139 @@
+package io.blockring.client.peer;
+
+import io.blockring.client.flow.HostShare;
+import io.blockring.client.flow.Permits;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.Routes;
+import io.blockring.client.read.StoredBytes.Loaded;
+import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteRequest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * Sends changes to the block ports of the nodes, one attempt for each call. A change goes to the
+ * owner of its first block, so the parts of a large file spread over the ring. Safe for many
+ * threads.
+ */
+public final class WriteClient {
+  /**
+   * The most bytes that are read at a time. They stay in the processor's cache until they leave.
+   */
+  public static final int PIECE_BYTES = 256 << 10;
+
+  /** A node that has not answered is asked last for this time. */
+  private static final Duration AVOIDED = Duration.ofMinutes(1);
+
+  /** The bytes of one change. */
+  @FunctionalInterface
+  public interface Bytes {
+    /** Fills the buffer with the bytes from this offset on. */
+    void read(long offset, ByteBuffer target) throws IOException;
+
+    /**
+     * Has the kernel send some bytes from a file, as {@code transferTo} does. Returns 0 if it
+     * cannot.
+     */
+    default long transferTo(long offset, long count, WritableByteChannel socket)
+        throws IOException {
+      return 0;
+    }
+  }
+
+  /** The clock of one attempt. */
+  public interface Progress {
+    /** Notes that the attempt has got further. */
+    default void advanced() {}
+
+    /** Returns how much longer the attempt may stand still. */
+    long remainingNanos();
+  }
+
+  private final PeerClient peers;
+  private final Routes routes;
+  private final Supplier<String> token;
+  private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
+  private final ByteBudget pieces =
+      new ByteBudget(HostShare.current().bufferBytes() / 4, PIECE_BYTES);
+
+  /**
+   * @param token gives the token of a writer's key; empty for nodes without keys
+   */
+  public WriteClient(PeerClient peers, Routes routes, Supplier<String> token) {
+    this.peers = peers;
+    this.routes = routes;
+    this.token = token;
+  }
+
+  /**
+   * Returns the node's answer. When no node answers, the status is TRY_AGAIN, and {@code
+   * is_working} says that the change may still happen.
+   *
+   * @throws IOException what {@code bytes} throws; the change has not happened
+   */
+  public WriteReply send(Change change, Bytes bytes, Progress progress) throws IOException {
+    long now = System.nanoTime();
+    silentSinceNanos.values().removeIf(since -> now - since > AVOIDED.toNanos());
+    Routes.Member node =
+        routes.candidates(placementHash(change)).stream()
+            .min(
+                Comparator.comparingLong(
+                    member -> silentSinceNanos.getOrDefault(member.id(), Long.MIN_VALUE)))
+            .orElse(null);
+    if (node == null) {
+      return WriteReply.newBuilder().setMessage("no node takes writes").build();
+    }
+    WriteRequest request = WriteRequest.newBuilder().setChange(change).build();
+    WriteCall.Body body = (offset, length) -> read(bytes, offset, length, progress);
+    WriteReply reply =
+        new WriteCall(request, body, bytes::transferTo, progress)
+            .send(peers.writesTo(node), token.get());
+    if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
+      silentSinceNanos.put(node.id(), System.nanoTime());
+    }
+    return reply;
+  }
+
+  /**
+   * With another size of blocks the parts spread as well, but fewer blocks stay where they land.
+   */
+  private static long placementHash(Change change) {
+    String key = change.getKey().isEmpty() ? "/" : change.getKey();
+    return new ObjectName(VolumeId.parse(change.getVolumeId()), key)
+        .placement()
+        .hash((int) (change.getOffset() / Blocks.DEFAULT_BLOCK_BYTES));
+  }
+
+  private Loaded read(Bytes bytes, long offset, int length, Progress progress) throws IOException {
+    ByteBudget.Loan loan =
+        pieces.borrow(Permits.Holder.SELF, progress.remainingNanos() / 1_000_000);
+    if (loan == null) {
+      throw new IOException("other saves have kept all " + pieces.buffers() + " buffers");
+    }
+    try {
+      bytes.read(offset, loan.buffer().limit(length));
+      return new Loaded(loan.buffer().flip(), loan::close);
+    } catch (IOException | RuntimeException e) {
+      loan.close();
+      throw e;
+    }
+  }
+
+  /** Returns how many bytes follow a change. */
+  public static long bodyLength(Change change) {
+    boolean hasBody =
+        change.getKind() == Change.Kind.PUT
+            || (change.getKind() == Change.Kind.PUT_PART && !change.hasSource());
+    return hasBody ? change.getLength() : 0;
+  }
+}

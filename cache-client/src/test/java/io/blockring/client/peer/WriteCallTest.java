@@ -1,0 +1,93 @@
+package io.blockring.client.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.read.Routes;
+import io.blockring.client.read.StoredBytes;
+import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteRequest;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A call without an answer ends, and names the part that stands still. */
+@Timeout(120)
+class WriteCallTest {
+  private static final WriteRequest PUT =
+      WriteRequest.newBuilder()
+          .setChange(Change.newBuilder().setKind(Change.Kind.PUT).setLength(1 << 30))
+          .build();
+  private static final Duration PATIENT = Duration.ofSeconds(30);
+
+  @Test
+  void a_call_that_has_used_up_its_time_names_what_the_node_waits_for() throws Exception {
+    WriteReply reply = send(PATIENT, wants(PUT.getSerializedSize()) + wants(0));
+    assertThat(reply.getIsWorking()).isTrue();
+    assertThat(reply.getMessage()).endsWith("waits for the bucket");
+  }
+
+  @Test
+  void a_frozen_node_is_given_up_before_the_body_and_within_it() throws Exception {
+    Duration silence = Duration.ofMillis(250);
+    assertThat(send(silence, "").getMessage()).contains("the node at", "does not answer");
+    assertThat(send(silence, wants(PUT.getSerializedSize()) + wants(1 << 30)).getMessage())
+        .contains("does not answer");
+  }
+
+  @Test
+  void a_node_gets_no_byte_beyond_the_body() throws Exception {
+    assertThat(
+            send(PATIENT, wants(PUT.getSerializedSize()) + wants(Integer.MAX_VALUE)).getMessage())
+        .contains("that the write does not have");
+  }
+
+  @Test
+  void a_node_of_version_0_3_has_done_nothing_and_is_left_for_another() throws Exception {
+    WriteReply reply =
+        send(PATIENT, "HTTP/1.1 405 No\r\nx-blockring-reason: method\r\ncontent-length: 0\r\n\r\n");
+    assertThat(reply.getStatus()).isEqualTo(WriteReply.Status.TRY_AGAIN);
+    assertThat(reply.getIsWorking()).isFalse();
+    assertThat(reply.getNodeIsCutOff()).isTrue();
+  }
+
+  private static String wants(int bytes) {
+    WriteReply reply =
+        WriteReply.newBuilder()
+            .setIsWorking(true)
+            .setMessage("the bucket")
+            .setWantedBytes(bytes)
+            .build();
+    return "HTTP/1.1 102 Processing\r\n%s: %s\r\n\r\n"
+        .formatted(BlockWire.WRITE_REPLY, Base64.getEncoder().encodeToString(reply.toByteArray()));
+  }
+
+  /** The node says this much, and reads nothing. The call has no time left to stand still. */
+  private static WriteReply send(Duration silence, String said) throws Exception {
+    try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        PeerClient client =
+            new PeerClient(PeerSettings.of(silence), PeerCredentials.none(), (peer, ring) -> {})) {
+      var member = new Routes.Member("a", "127.0.0.1", node.getLocalPort(), 0, false, true);
+      WriteCall call =
+          new WriteCall(
+              PUT,
+              (offset, length) -> new StoredBytes.Loaded(ByteBuffer.allocate(length), () -> {}),
+              WriteCall.Transfer.NONE,
+              () -> 0);
+      FutureTask<WriteReply> reply = new FutureTask<>(() -> call.send(client.writesTo(member), ""));
+      Thread.startVirtualThread(reply);
+      try (Socket socket = node.accept()) {
+        socket.getOutputStream().write(said.getBytes(StandardCharsets.US_ASCII));
+        return reply.get();
+      }
+    }
+  }
+}

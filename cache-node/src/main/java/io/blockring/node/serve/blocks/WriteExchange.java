@@ -1,0 +1,128 @@
+package io.blockring.node.serve.blocks;
+
+import io.blockring.client.peer.BlockWire;
+import io.blockring.node.write.WriteProgress;
+import io.blockring.node.write.WriteService;
+import io.blockring.wire.v1.WriteReply;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One write on a connection of the block port. A virtual thread does the work, and asks the caller
+ * for bytes when it has room for them. Only the event loop touches that room meanwhile, and all
+ * fields.
+ */
+final class WriteExchange {
+  /**
+   * A caller has this long for each step of its bytes, and a write to end after its caller has
+   * left.
+   */
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static final int STEP_BYTES = 256 << 10;
+  private static final ByteBuffer NO_ROOM = ByteBuffer.allocate(0);
+
+  private final Connection connection;
+  private final WriteProgress progress = new WriteProgress();
+  private final Thread worker;
+  private final Future<?> keepAlives;
+  private ByteBuffer room = NO_ROOM;
+  private CompletableFuture<Boolean> isFilled = CompletableFuture.completedFuture(true);
+  private long askedNanos;
+
+  WriteExchange(Connection connection, ServedWrites service, WriteService.Caller caller) {
+    this.connection = connection;
+    this.keepAlives =
+        connection
+            .channel()
+            .eventLoop()
+            .scheduleWithFixedDelay(
+                this::keepAlive,
+                BlockWire.KEEP_ALIVE_MILLIS,
+                BlockWire.KEEP_ALIVE_MILLIS,
+                TimeUnit.MILLISECONDS);
+    this.worker =
+        Thread.ofVirtual()
+            .name("write")
+            .start(
+                () -> {
+                  WriteReply reply = service.write(caller, this::receive, progress);
+                  connection.onLoop(() -> end(reply));
+                });
+  }
+
+  private void receive(ByteBuffer target) throws IOException {
+    CompletableFuture<Boolean> filled = new CompletableFuture<>();
+    connection.onLoop(
+        () -> {
+          room = target;
+          isFilled = filled;
+          askedNanos = System.nanoTime();
+          send(
+              WriteReply.newBuilder()
+                  .setIsWorking(true)
+                  .setWantedBytes(target.remaining())
+                  .build());
+        });
+    if (!filled.join()) { // The loop keeps the deadline, because it writes into the target.
+      throw new IOException("the rest of the write has not come");
+    }
+  }
+
+  /** Returns where the next bytes belong. Call {@link #received} after putting some there. */
+  ByteBuffer room() {
+    return room;
+  }
+
+  void received(int bytes) {
+    if (room.position() / STEP_BYTES != (room.position() + bytes) / STEP_BYTES) {
+      askedNanos = System.nanoTime();
+    }
+    if (!room.position(room.position() + bytes).hasRemaining()) {
+      giveRoomBack(true);
+    }
+  }
+
+  private void giveRoomBack(boolean isWhole) {
+    room = NO_ROOM;
+    isFilled.complete(isWhole);
+  }
+
+  private void keepAlive() {
+    if (room.hasRemaining() && System.nanoTime() - askedNanos > TIMEOUT.toNanos()) {
+      connection.reset();
+    } else if (connection.channel().isWritable()) {
+      send(progress.keepAlive());
+    }
+  }
+
+  private void send(WriteReply interim) {
+    connection.write(
+        ReplyHeads.ofWrite(connection, interim, false),
+        true,
+        isSent -> {
+          if (!isSent) {
+            giveRoomBack(false);
+          }
+        });
+  }
+
+  private void end(WriteReply reply) {
+    keepAlives.cancel(false);
+    boolean isLast = connection.isDraining();
+    connection.write(
+        ReplyHeads.ofWrite(connection, reply, isLast), true, _ -> connection.exchangeEnded(isLast));
+  }
+
+  /** The caller has left. The write gets some time to end its mark. */
+  void abandon() {
+    keepAlives.cancel(false);
+    giveRoomBack(false);
+    CompletableFuture.delayedExecutor(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+        .execute(worker::interrupt);
+  }
+}

@@ -1,0 +1,225 @@
+package io.blockring.node.write;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Scheduler;
+import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.HostShare;
+import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.WorkerPool;
+import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
+import io.blockring.node.cluster.handoff.BlockCopier;
+import io.blockring.node.read.BlockTiers;
+import io.blockring.node.read.fill.Fills;
+import io.blockring.store.BlockStore;
+import io.blockring.store.CellChecksums;
+import io.blockring.store.SsdBlockStore;
+import io.blockring.wire.v1.PendingBlock;
+import io.blockring.wire.v1.SentPart;
+import io.blockring.wire.v1.WriteEnd;
+import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteReply.Status;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/**
+ * An owner's side of a write. Its blocks wait in the store under the digests of their parts, which
+ * no reader knows. The commit gives them the keys of their version. Safe for many threads. See ADR
+ * 0071.
+ */
+public final class PendingBlocks implements AutoCloseable {
+  /** The blocks of an upload that has not ended by then are dropped. */
+  static final Duration ABANDONED_AFTER = Duration.ofHours(6);
+
+  private static final int MAX_BLOCKS = HostShare.scale(100_000, HostShare.current().processors());
+  private static final Duration STEP_DEADLINE = Duration.ofSeconds(30);
+  private static final int CONCURRENT_OBJECTS = 4;
+  private static final int CONCURRENT_BLOCKS = 4;
+  private static final int MAX_WAITING = 10_000;
+
+  private final SsdBlockStore store;
+  private final ByteBudget buffers;
+  private final BlockTiers tiers;
+  private final Fills fills;
+
+  /** Each block, and whether the disk has taken it. */
+  private final Cache<BlockKey, CompletableFuture<Boolean>> pending;
+
+  private final WorkerPool gaps =
+      WorkerPool.onVirtualThreads("write-gaps", CONCURRENT_OBJECTS, MAX_WAITING);
+
+  public PendingBlocks(SsdBlockStore store, ByteBudget buffers, BlockTiers tiers, Fills fills) {
+    this.store = store;
+    this.buffers = buffers;
+    this.tiers = tiers;
+    this.fills = fills;
+    this.pending =
+        Caffeine.newBuilder()
+            .maximumSize(MAX_BLOCKS)
+            .expireAfterWrite(ABANDONED_AFTER)
+            .scheduler(Scheduler.systemScheduler())
+            .executor(Runnable::run)
+            .<BlockKey, CompletableFuture<Boolean>>removalListener(
+                (key, stored, _) ->
+                    drop(Objects.requireNonNull(key), Objects.requireNonNull(stored)))
+            .build();
+  }
+
+  private void drop(BlockKey key, CompletableFuture<Boolean> stored) {
+    var _ = stored.thenRun(() -> store.drop(key, BlockStore.DropReason.ASKED));
+  }
+
+  /** Returns the number of blocks that wait for the end of their write. */
+  public long count() {
+    return pending.estimatedSize();
+  }
+
+  /**
+   * Takes a block from another member if a buffer is free now. The reply does not wait for the
+   * disk.
+   */
+  WriteReply receive(PendingBlock block, WriteBytes sent) throws IOException {
+    ByteBudget.Loan loan =
+        block.getLength() > 0 ? buffers.borrowIfQuiet(Permits.Holder.SELF) : null;
+    if (loan == null) {
+      return ConditionalWrite.reply(Status.TRY_AGAIN, "no buffer is free").build();
+    }
+    try {
+      ByteBuffer bytes = loan.buffer().limit(block.getLength());
+      sent.receive(bytes);
+      CellChecksums cells = new CellChecksums(block.getLength());
+      if (cells.ofRange(0, bytes.flip()) != block.getCrc()) {
+        throw new IOException("a block was damaged on its way");
+      }
+      var _ = keep(block, bytes, cells).whenComplete((_, _) -> loan.close());
+      return ConditionalWrite.reply(Status.DONE, "").build();
+    } catch (IOException | RuntimeException e) {
+      loan.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Stores a block if the store has room now. The bytes must not change until the future is done.
+   */
+  CompletableFuture<Boolean> keep(PendingBlock block, ByteBuffer bytes, CellChecksums cells) {
+    BlockKey key = new BlockKey(Digest.parse(block.getDigest()), block.getIndex());
+    try (BlockStore.Reservation room =
+        store.reserve(
+            key,
+            VolumeId.parse(block.getVolumeId()),
+            block.getPlacementHash(),
+            block.getLength())) {
+      if (room == null) {
+        return CompletableFuture.completedFuture(false);
+      }
+      // The page cache takes a burst, because a save does not wait for a disk that is flushing.
+      CompletableFuture<Boolean> stored = room.commit(bytes.duplicate(), cells, false);
+      pending.put(key, stored);
+      return stored;
+    }
+  }
+
+  /** Names or drops the blocks of a write, and returns how many the version has got. */
+  public int end(WriteEnd end) {
+    end.getDroppedList().forEach(part -> pending.invalidateAll(keys(part, end.getBlockBytes())));
+    if (!end.hasVersion()) {
+      return 0;
+    }
+    Version version = ControlWire.version(end.getVersion());
+    int named = 0;
+    for (SentPart part : end.getKeptList()) {
+      for (BlockKey key : keys(part, version.blockBytes())) {
+        named += name(key, version) ? 1 : 0;
+      }
+    }
+    if (end.hasSource()) {
+      tiers.copied(ControlWire.version(end.getSource()), version);
+    }
+    if (end.hasSource() || end.getFillsGaps()) {
+      boolean _ = gaps.tryExecute(() -> closeGaps(version, end.getFillsGaps()));
+    }
+    return named;
+  }
+
+  /** Returns the keys of the blocks that begin in a part. */
+  static List<BlockKey> keys(SentPart part, int blockBytes) {
+    if (part.getDigest().isEmpty()) {
+      return List.of();
+    }
+    Digest digest = Digest.parse(part.getDigest());
+    return LongStream.range(
+            Math.ceilDiv(part.getOffset(), blockBytes),
+            Math.ceilDiv(part.getOffset() + part.getLength(), blockBytes))
+        .mapToObj(index -> new BlockKey(digest, (int) index))
+        .toList();
+  }
+
+  /** A block that goes on in the next part is too short, so the store refuses its name. */
+  private boolean name(BlockKey key, Version version) {
+    CompletableFuture<Boolean> stored = pending.getIfPresent(key);
+    if (stored == null) {
+      return false;
+    }
+    BlockKey named = version.block(key.index());
+    try {
+      stored
+          .thenCompose(_ -> store.rename(key, named, version.blockLength(key.index())))
+          .completeOnTimeout(false, STEP_DEADLINE.toNanos(), TimeUnit.NANOSECONDS)
+          .join();
+      return store.contains(named);
+    } finally {
+      pending.invalidate(key);
+    }
+  }
+
+  /**
+   * Brings in the blocks that this node owns and lacks, from the bucket or from a copy's source.
+   */
+  private void closeGaps(Version version, boolean mayAskBucket) {
+    BlockCopier copier = new BlockCopier(store, buffers);
+    List<BlockRange> owned =
+        IntStream.range(0, version.blockCount())
+            .mapToObj(index -> BlockRange.whole(version, index))
+            .filter(block -> tiers.isOwner(block) && !store.contains(block.key()))
+            .toList();
+    try {
+      BoundedThreads.forEach(
+          CONCURRENT_BLOCKS,
+          owned,
+          block -> {
+            ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, STEP_DEADLINE);
+            if (mayAskBucket) {
+              fills.bringIn(version, block.blockIndex(), scope).join();
+            } else if (!fills.isRunning(block.key())) {
+              copier.copyOwned(
+                  BlockCopier.Block.of(block),
+                  sink -> tiers.readSources(block, sink, scope),
+                  scope);
+            }
+          });
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  @Override
+  public void close() {
+    gaps.shutdownNow();
+  }
+}
