@@ -8,7 +8,9 @@
 #     fill     three servers with TLS: one cold stream through a mount, and a warm-up of 1 GiB a round, each in turns with the probe
 #     cold-small   cold files of 110 KB, 500 in a folder: 16 threads read 1,500 a round, shuffled and unlisted, through a mount on one machine,
 #              beside JuiceFS; then three servers with TLS warm 6,000 a round, beside the probe with 2,000 on 16 connections
-#     save     1 GiB saved through a writable mount on one machine, until close returns and until the bucket has it, beside the same two
+#     save     1 GiB saved through a writable mount on one machine beside JuiceFS, and its rename beside s3fs
+#     save-tls the same save on three nodes with TLS beside the bare work, and a load on another host right after a rename
+#     save-small  cp -r of 300 files of 10 KB beside JuiceFS, and rm -r beside s3fs
 #     probe    the bare work of one transfer under TLS: a fill and a save by a program that does nothing else; tls includes it
 #     tls      three servers with TLS: the first read from the warm cluster, through a mount and through the S3 port, after a restart
 #     local    one machine: a mount reads from the node's SSD, beside JuiceFS reading from its own cache
@@ -17,7 +19,7 @@
 #     ssd      one GET of an object from the SSD of one machine, beside nginx
 #     start    a start on sparse stores: 8 disks of 7.68 TB whose budgets of 80 % are full, and 30 million small blocks
 # Each server has namespaces of its own, so the files of `init` are used unchanged. The page cache is dropped before each read.
-# A figure is the median of three rounds, after 4 GiB have passed (save: 1 GiB). CPU is that of the serving processes, until they are idle again.
+# A figure is the median of three rounds, after 4 GiB have passed (rename: one round; save-small: 5,100 files). CPU is that of the serving processes, until they are idle again.
 # In cold-small, one round passes on each side. Before it, the rest of 39,500 files (4 GiB) passes through our mount on 128 threads, through
 # the three servers in one warm-up, and through the probe on 26 connections. JuiceFS has no compiler to wait for, and gets only the one round.
 # A warm-up's time includes the start of cachectl, whose own CPU is printed and does not count.
@@ -31,14 +33,14 @@ profiles=
 . "$(dirname "$0")/java.sh"
 [ "${1-}" != --profile ] || { profiles=$folder/profiles; shift; }
 
-[ $# -gt 0 ] || set -- flight window stop cold fill cold-small save tls local small busy ssd start
+[ $# -gt 0 ] || set -- flight window stop cold fill cold-small save save-tls save-small tls local small busy ssd start
 for row; do
   case $row in
-    flight | window | stop | save | busy | start) ;;
-    cold | fill | probe | tls | ssd) needs perf ;;
+    flight | window | stop | busy | start) ;;
+    cold | fill | save-tls | probe | tls | ssd) needs perf ;;
     cold-small) needs juicefs ;;
-    local | small) needs perf juicefs ;;
-    *) fail 64 "'$row' is none of flight, window, stop, cold, fill, cold-small, save, probe, tls, local, small, busy, ssd and start" ;;
+    local | small | save | save-small) needs perf juicefs ;;
+    *) fail 64 "'$row' is none of flight, window, stop, cold, fill, cold-small, save, save-tls, save-small, probe, tls, local, small, busy, ssd and start" ;;
   esac
 done
 [ -x "$launcher" ] || fail 64 "RELEASE must be the folder of an unpacked release"

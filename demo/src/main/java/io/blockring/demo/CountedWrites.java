@@ -4,6 +4,7 @@ import io.blockring.client.flow.TokenBucket;
 import io.blockring.demo.GeneratedBucket.Reply;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -14,24 +15,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a {@link GeneratedBucket} take puts, uploads in parts and deletions as a distant bucket
- * does, with their conditions. It counts their bytes and keeps none, so a write costs it little. A
- * written object has its size and metadata, and generated content. Safe for many threads.
+ * Lets a {@link GeneratedBucket} take puts, copies, uploads in parts and deletions as a distant
+ * bucket does, with their conditions. It counts their bytes and keeps none, so a write costs it
+ * little. A written object has its size and metadata, and generated content. Safe for many threads.
  */
 public final class CountedWrites {
   /** A sleep ends late, and a stream may make up for this much of that. */
   private static final Duration CREDIT = Duration.ofMillis(10);
 
+  /** All copies within the bucket share this rate. */
+  private static final long COPIED_BYTES_PER_SECOND = 2_000_000_000;
+
   private static final int STEP_BYTES = 512 << 10;
   private static final Reply NO_CONTENT = new Reply("204 No Content", "", "");
-
-  /**
-   * What the bucket has stored so far.
-   *
-   * @param bytes of all objects that were written; a part counts when its upload is complete
-   * @param lastNanos {@link System#nanoTime} at the answer for the last object that has bytes
-   */
-  public record Stored(long bytes, long lastNanos) {}
 
   private record Upload(List<String> metadata, Map<String, Long> partBytes) {}
 
@@ -41,7 +37,9 @@ public final class CountedWrites {
   private final AtomicLong ids = new AtomicLong();
   private final Map<String, Upload> uploads = new ConcurrentHashMap<>();
   private final Map<String, List<String>> metadata = new ConcurrentHashMap<>();
-  private Stored stored = new Stored(0, 0);
+  private final TokenBucket copies =
+      new TokenBucket(() -> COPIED_BYTES_PER_SECOND, CREDIT, System::nanoTime);
+  private long storedBytes;
 
   /**
    * @param delay passes between the last byte of a request and its answer
@@ -54,8 +52,9 @@ public final class CountedWrites {
     bucket.receiveWrites(this::receive, file -> metadata.getOrDefault(file.path(), List.of()));
   }
 
-  public synchronized Stored stored() {
-    return stored;
+  /** Returns the bytes of all written objects. A part counts when its upload is complete. */
+  public synchronized long storedBytes() {
+    return storedBytes;
   }
 
   private void receive(String key, HttpHead head, HttpInput in, OutputStream out)
@@ -73,17 +72,40 @@ public final class CountedWrites {
     }
     Thread.sleep(delay);
     String decoded = head.header("x-amz-decoded-content-length");
-    Reply reply = apply(key, head, decoded == null ? length : Long.parseLong(decoded));
+    String source = head.header("x-amz-copy-source");
+    Reply reply =
+        source != null
+            ? copy(key, head, source)
+            : apply(key, head, decoded == null ? length : Long.parseLong(decoded));
     String etag = reply.etag().isEmpty() ? "" : "ETag: " + reply.etag() + "\r\n";
     GeneratedBucket.head(out, reply.status(), reply.document().length(), etag);
     out.write(reply.document().getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private Reply copy(String key, HttpHead head, String source)
+      throws IOException, InterruptedException {
+    SampleFile from =
+        bucket.find(
+            URLDecoder.decode(source, StandardCharsets.UTF_8).replaceFirst("^/?[^/]+/", ""));
+    if (from == null) {
+      return error("404 Not Found", "NoSuchKey");
+    }
+    String range = head.header("x-amz-copy-source-range");
+    String[] ends = (range == null ? "bytes=0-" + (from.size() - 1) : range).split("[=-]", 3);
+    long length = Long.parseLong(ends[2]) + 1 - Long.parseLong(ends[1]);
+    copies.take(length);
+    copies.await(0);
+    Reply put = apply(key, head, length);
+    return put.etag().isEmpty()
+        ? put
+        : result(range == null ? "CopyObjectResult" : "CopyPartResult", "ETag", put.etag());
   }
 
   private synchronized Reply apply(String key, HttpHead head, long length) throws IOException {
     String method = head.word(0);
     Map<String, String> query = GeneratedBucket.query(head.word(1));
     String id = query.get("uploadId");
-    if (head.isChunked() || head.header("x-amz-copy-source") != null) {
+    if (head.isChunked()) {
       return error("501 Not Implemented", "NotImplemented");
     }
     // This is a node's probe. A bucket that seems to check no CRC32C gets MD5s, which cost more.
@@ -148,9 +170,7 @@ public final class CountedWrites {
     SampleFile file = SampleFile.ofBytes(key, size, ids.incrementAndGet());
     metadata.put(key, lines);
     bucket.put(file);
-    if (size > 0) {
-      stored = new Stored(stored.bytes + size, System.nanoTime());
-    }
+    storedBytes += size;
     return GeneratedBucket.etag(file);
   }
 

@@ -414,10 +414,11 @@ public final class GeneratedBucket implements CountedBucket {
     return """
     <?xml version="1.0" encoding="UTF-8"?>
     <ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">\
-    <Name>%s</Name><MaxKeys>%d</MaxKeys>%s<IsTruncated>%s</IsTruncated>%s%s</ListBucketResult>\
+    <Name>%s</Name><Prefix>%s</Prefix><MaxKeys>%d</MaxKeys>%s<IsTruncated>%s</IsTruncated>%s%s</ListBucketResult>\
     """
         .formatted(
             name,
+            isEncoded ? URLEncoder.encode(prefix, StandardCharsets.UTF_8) : prefix,
             most,
             isEncoded ? "<EncodingType>url</EncodingType>" : "",
             isMore,

@@ -27,7 +27,9 @@ public final class AsInstalledBenchmark {
           case "cold" -> new BucketRows(bench).coldStream();
           case "fill" -> new FillRow(bench).run();
           case "cold-small" -> new ColdSmallRow(bench).run();
-          case "save" -> new BucketRows(bench).save();
+          case "save" -> new SaveRows(bench).oneNode();
+          case "save-tls" -> new SaveRows(bench).threeNodes();
+          case "save-small" -> new SaveRows(bench).smallFiles();
           case "probe" -> new TlsRow(bench).probe();
           case "tls" -> new TlsRow(bench).run();
           case "local" -> new SsdRows(bench).throughMount();

@@ -1,25 +1,16 @@
 package io.blockring.benchmarks.installed;
 
 import static io.blockring.benchmarks.installed.Bench.GIB;
-import static io.blockring.benchmarks.installed.Bench.MIB;
 
 import io.blockring.benchmarks.Goal;
-import io.blockring.benchmarks.Spread;
-import io.blockring.demo.CountedWrites;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
-/** The rows {@code cold} and {@code save}, whose bytes come from the bucket or go there. */
+/** The row {@code cold}, whose bytes come from the bucket. */
 record BucketRows(Bench bench) {
-  private static final int PASSING_SAVES = 1;
 
   void coldStream() throws Exception {
     List<String> keys = bench.objects("cold-", Rounds.PASSING);
@@ -73,74 +64,7 @@ record BucketRows(Bench bench) {
     }
   }
 
-  /** The close of the other mounts also waits for the bucket. */
-  void save() throws Exception {
-    try (Installation lone = bench.lone(Installation.DISK)) {
-      lone.first().allowWrites();
-      List<Process> node = lone.restart("");
-      Server.Mount ours = lone.first().mountWritable();
-      OtherMounts others = new OtherMounts(bench.bucket(), lone);
-      List<Double> untilStored = new ArrayList<>();
-      List<Side> sides = new ArrayList<>();
-      sides.add(
-          new Side(
-              "save, blockring",
-              ours.with(node),
-              GIB,
-              round -> untilStored.add(write(ours, round))));
-      sides.add(saving(others.s3fs("parallel_count=16,multipart_size=16")));
-      if (OtherMounts.hasJuicefs()) {
-        sides.add(saving(others.writableJuicefs()));
-      }
-      List<Rounds> all = bench.measure(PASSING_SAVES, sides);
-      Spread stored =
-          new Spread(untilStored.subList(PASSING_SAVES, PASSING_SAVES + Rounds.COUNTED));
-      System.out.println(
-          "save, blockring, until the bucket has the object and before it is cached: "
-              + stored.format("%.2f")
-              + " GB/s");
-      Goal.atLeast(
-          "save, speed until close returns / the best other",
-          all.getFirst().speed() / fastestOther(all),
-          1);
-      Goal.atLeast(
-          "save, speed until the bucket has it / the best other",
-          stored.median() / fastestOther(all),
-          1);
-    }
-  }
-
-  private Side saving(Server.Mount other) {
-    return new Side(
-        "save, " + other.name(), List.of(other.process()), GIB, round -> write(other, round));
-  }
-
   private static double fastestOther(List<Rounds> all) {
     return all.stream().skip(1).mapToDouble(Rounds::speed).max().orElseThrow();
-  }
-
-  /** Writes 1 GiB in order, 1 MiB at a time. Returns the GB/s until the bucket had all of it. */
-  private double write(Server.Mount mount, int round) throws IOException {
-    Path file = mount.directory().resolve("saved-" + mount.name() + "-" + round);
-    byte[] random = new byte[(int) MIB];
-    new SplittableRandom(1).nextBytes(random);
-    ByteBuffer piece = ByteBuffer.allocateDirect(random.length).put(random);
-    long before = bench.bucket().stored().bytes();
-    long start = System.nanoTime();
-    try (FileChannel out =
-        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      for (long at = 0; at < GIB; ) {
-        at += out.write(piece.clear().position((int) (at % MIB)));
-      }
-    }
-    CountedWrites.Stored stored = bench.bucket().stored();
-    if (stored.bytes() - before < GIB) {
-      throw new IOException(
-          file
-              + " is closed, but the bucket has only "
-              + (stored.bytes() - before)
-              + " bytes of it");
-    }
-    return (double) GIB / (stored.lastNanos() - start);
   }
 }

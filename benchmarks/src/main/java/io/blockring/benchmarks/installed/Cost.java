@@ -29,12 +29,13 @@ record Cost(
    * Drops the page cache and reads. The processor time includes the programs' compilers and
    * collectors, and all that the programs do after the read until they are idle.
    */
-  static Cost of(List<Process> programs, long bytes, Read read)
-      throws IOException, InterruptedException {
+  static Cost of(Side side, Read read) throws IOException, InterruptedException {
+    List<Process> programs = side.programs();
+    long bytes = side.bytes();
     awaitIdle(programs);
     dropPageCache();
     Counts before = new Counts(programs);
-    touchFreeMemory(2 * bytes);
+    touchFreeMemory(side.touchedBytes());
     double cpu = cpuSeconds(programs);
     long start = System.nanoTime();
     read.run();

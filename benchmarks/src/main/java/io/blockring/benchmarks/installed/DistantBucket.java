@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,6 +54,7 @@ final class DistantBucket implements AutoCloseable {
   private final LoopbackServer server;
   private final CountedWrites writes;
   private final byte[] content = new byte[PERIOD_BYTES];
+  private final ByteBuffer twice = ByteBuffer.allocateDirect(2 * PERIOD_BYTES);
   private final LongAdder sent = new LongAdder();
   private final Map<Thread, Block> trickling = new ConcurrentHashMap<>();
   private volatile long trickleFrom = Long.MAX_VALUE;
@@ -60,6 +62,7 @@ final class DistantBucket implements AutoCloseable {
   /** Makes an authority and its own certificate in a folder. */
   DistantBucket(Path folder) throws IOException {
     new SplittableRandom(1).nextBytes(content);
+    twice.put(content).put(content);
     bucket = GeneratedBucket.start(NAME, List.of());
     bucket.answerAfter(DELAY);
     bucket.sendBodies(this::send);
@@ -112,6 +115,11 @@ final class DistantBucket implements AutoCloseable {
     return crc.getValue();
   }
 
+  /** Returns the bytes that all objects repeat, twice in a row. */
+  ByteBuffer contentTwice() {
+    return twice.duplicate().clear();
+  }
+
   /** The bytes of all bodies so far. */
   long sentBytes() {
     return sent.sum();
@@ -122,8 +130,8 @@ final class DistantBucket implements AutoCloseable {
     return bucket.traffic().allRequests();
   }
 
-  CountedWrites.Stored stored() {
-    return writes.stored();
+  long storedBytes() {
+    return writes.storedBytes();
   }
 
   /** Lets bodies trickle if they begin at this offset or later, so that their requests pile up. */

@@ -18,7 +18,7 @@ record FillRow(Bench bench) {
 
   private void throughMount(List<String> keys) throws Exception {
     try (Installation fleet = bench.fleet();
-        Probe probe = Probe.start(bench)) {
+        Probe probe = Probe.start(bench, fleet.first())) {
       List<Process> nodes = fleet.restart("");
       Server.Mount mount = fleet.first().mount("");
       Side ours =
@@ -37,7 +37,7 @@ record FillRow(Bench bench) {
 
   private void warmUp(List<String> keys) throws Exception {
     try (Installation fleet = bench.fleet();
-        Probe probe = Probe.start(bench)) {
+        Probe probe = Probe.start(bench, fleet.first())) {
       Side ours =
           new Side("fill, warm-up", fleet.restart(""), GIB, round -> fleet.warm(keys.get(round)));
       List<Rounds> both = bench.measure(Rounds.PASSING, List.of(ours, probe.side("fill", GIB)));

@@ -6,23 +6,38 @@ import io.blockring.demo.Programs;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** A process that runs {@link BareWork}, and the file that it fills. Closing removes both. */
 record Probe(Process process, Path file) implements AutoCloseable {
+  /** Starts a probe that reaches the bucket over loopback, as a lone node does. */
   static Probe start(Bench bench) throws IOException {
+    return start(bench, List.of());
+  }
+
+  /** Starts a probe that pays for a server's link and the bridge, as that server's node does. */
+  static Probe start(Bench bench, Server server) throws IOException {
+    return start(bench, server.inNetwork());
+  }
+
+  private static Probe start(Bench bench, List<String> before) throws IOException {
     DistantBucket bucket = bench.bucket();
     String url = bucket.endpoint() + "/" + DistantBucket.NAME + "/" + bucket.put("probe", GIB);
     Path file = bench.work().resolve("probe");
-    Process process =
-        Programs.startJava(
+    List<String> java =
+        Programs.java(
             List.of(
                 "--enable-native-access=ALL-UNNAMED",
                 "-Dlogback.configurationFile=demo-logback.xml"),
-            BareWork.class,
+            BareWork.class.getName(),
             "" + bucket.ca(),
             url,
             url + "-part-",
             "" + file);
+    Process process =
+        new ProcessBuilder(Stream.concat(before.stream(), java.stream()).toList())
+            .redirectError(ProcessBuilder.Redirect.INHERIT)
+            .start();
     Probe probe = new Probe(process, file);
     probe.awaitReady();
     return probe;

@@ -77,7 +77,7 @@ final class Profiler {
     for (Jvm jvm : jvms) {
       tell(jvm, "start,quiet,event=cpu,interval=1ms,threads");
     }
-    Cost.touchFreeMemory(2 * side.bytes());
+    Cost.touchFreeMemory(side.touchedBytes());
     side.work().run(round);
     Cost.awaitIdle(side.programs());
     Map<String, Path> files = new LinkedHashMap<>();

@@ -40,7 +40,7 @@ final class Rounds {
     if (round == 0 || round >= passing) {
       long sent = bucket.sentBytes();
       long asked = bucket.requests();
-      timed.add(Cost.of(side.programs(), side.bytes(), read));
+      timed.add(Cost.of(side, read));
       bucketBytes += round == 0 ? 0 : bucket.sentBytes() - sent;
       bucketRequests += round == 0 ? 0 : bucket.requests() - asked;
       return;
@@ -76,6 +76,13 @@ final class Rounds {
     return Math.max(
         perByte(Counts.Kind.DISK_READ),
         (double) Objects.requireNonNull(calls).readBytes() / side.bytes());
+  }
+
+  /** What the disk took or what the calls wrote, whichever is more. */
+  double fileWritesPerByte() {
+    return Math.max(
+        perByte(Counts.Kind.DISK_WRITTEN),
+        (double) Objects.requireNonNull(calls).writtenBytes() / side.bytes());
   }
 
   /** What the bucket sent in all counted rounds. */

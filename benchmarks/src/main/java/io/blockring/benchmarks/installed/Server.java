@@ -159,10 +159,11 @@ final class Server implements AutoCloseable {
     SecretFile.create(etc().resolve("write.token"), WRITE_TOKEN);
   }
 
-  /** Needs a node that has started after {@link #allowWrites}. */
+  /** Needs a node that has started after {@link #allowWrites}. The mode is that of {@code init}. */
   Mount mountWritable() throws IOException, InterruptedException {
     return mountWith(
-        "", "--writable --staging-dir=CACHE --write-token-file=/etc/blockring/write.token");
+        "",
+        "--writable --mode=0666 --staging-dir=CACHE --write-token-file=/etc/blockring/write.token");
   }
 
   private Mount mountWith(String javaOptions, String options)
@@ -221,6 +222,11 @@ final class Server implements AutoCloseable {
   /** Returns the words that run a shell command on this server. */
   String[] inside(String command) {
     return new String[] {"nsenter", "-t", "" + namespaces.pid(), "-m", "-n", "sh", "-c", command};
+  }
+
+  /** Returns the words that put a program into this server's network. */
+  List<String> inNetwork() {
+    return List.of("nsenter", "-t", "" + namespaces.pid(), "-n");
   }
 
   /** Stops all programs, the youngest first. */
