@@ -43,6 +43,10 @@ final class Fill {
   private final Executor afterLag;
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger followers = new AtomicInteger();
+
+  /** The reader of a hinted block may have all of it before the filling thread runs again. */
+  private final AtomicInteger everFollowed = new AtomicInteger();
+
   private final CompletableFuture<FillEnd> end = new CompletableFuture<>();
   private final AtomicReference<TrafficClass> trafficClass;
   private final List<Tier> fillers;
@@ -134,7 +138,9 @@ final class Fill {
    */
   boolean needsNoPageCache() {
     return budget.isQuiet()
-        && (trafficClass() == TrafficClass.WARM_UP || (fillers.isEmpty() && followers.get() == 1));
+        && (trafficClass() == TrafficClass.WARM_UP
+            || (fillers.isEmpty()
+                && (followers.get() == 1 || (isHinted && everFollowed.get() == 1))));
   }
 
   BlockStore.@Nullable Reservation reservation() {
@@ -169,6 +175,7 @@ final class Fill {
 
     private View() {
       followers.incrementAndGet();
+      everFollowed.incrementAndGet();
     }
 
     /** Reports the SSD if the block has arrived and only waits for its write. */

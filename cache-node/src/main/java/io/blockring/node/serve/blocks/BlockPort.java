@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class BlockPort implements AutoCloseable {
   /** See {@link HttpPort}. */
-  private static final int SEND_BUFFER_BYTES = 256 * 1024;
+  static final int SEND_BUFFER_BYTES = 256 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(BlockPort.class);
 

@@ -14,6 +14,7 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
+import io.blockring.node.serve.http.BlockTransfer;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpPort;
 import io.blockring.node.write.WriteService;
@@ -59,6 +60,7 @@ final class Connection extends HttpConnection {
   private @Nullable ByteBuf lent;
 
   private boolean isMarked;
+  private boolean takesWholePieces;
 
   Connection(PortContext port, DuplexChannel channel) {
     super(channel, port.settings().ofConnection(), port.connections());
@@ -250,6 +252,18 @@ final class Connection extends HttpConnection {
           return lent;
         }
       };
+    }
+  }
+
+  /**
+   * Lets the socket take a whole piece in one call, or ends that. Stored blocks leave through a
+   * small buffer, so that the {@link SendQueue} notices a slow reader.
+   */
+  void takeWholePieces(boolean isWanted) {
+    if (isWanted != takesWholePieces && channel().isActive()) {
+      takesWholePieces = isWanted;
+      HttpPort.boundUnsent(
+          channel(), isWanted ? 2 * BlockTransfer.LARGE_CHUNK_BYTES : BlockPort.SEND_BUFFER_BYTES);
     }
   }
 

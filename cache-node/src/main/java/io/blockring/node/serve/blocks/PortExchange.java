@@ -7,6 +7,7 @@ import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.store.BlockLease;
@@ -135,6 +136,7 @@ final class PortExchange {
       }
     } else {
       TierName tier = isRead() ? port.service().tierOfResident(resolved.key()) : TierName.SSD;
+      connection.takeWholePieces(false);
       reply = new ResidentReply(this, resolved, lease, tier);
       reply.start();
     }
@@ -188,6 +190,7 @@ final class PortExchange {
     if (filling == null) {
       refuse(new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here"));
     } else {
+      connection.takeWholePieces(request.scope().trafficClass() == TrafficClass.READ_AHEAD);
       reply = new FillingReply(this, asked, filling);
       reply.start();
     }

@@ -99,7 +99,7 @@ public final class HttpPort<C extends HttpConnection> {
    * byte. Over a network it must hold a round trip's bytes, so the kernel tunes it. Only the unsent
    * bytes are bounded there, so that a slow reader still shows at once.
    */
-  private static void boundUnsent(Channel socket, int bytes) {
+  public static void boundUnsent(Channel socket, int bytes) {
     if (socket.remoteAddress() instanceof InetSocketAddress reader
         && socket.localAddress() instanceof InetSocketAddress own
         && !reader.getAddress().isLoopbackAddress()
