@@ -2,7 +2,6 @@ package io.blockring.client.flow;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
@@ -45,14 +44,14 @@ public final class BoundedThreads implements AutoCloseable {
       int maxConcurrent, Collection<T> items, Mapping<T, R, E> work)
       throws E, InterruptedException {
     List<R> results = new ArrayList<>();
-if (items.size() == 1
+    if (items.size() == 1
         && Thread.currentThread().isVirtual()
         && !Thread.currentThread().isInterrupted()) {
       results.add(work.of(items.iterator().next())); // This thread would only wait.
-return results;
-}
+      return results;
+    }
     List<Future<R>> begun = new ArrayList<>();
-    
+
     try (BoundedThreads threads = new BoundedThreads(maxConcurrent)) {
       for (T item : items) {
         FutureTask<R> task = new FutureTask<>(() -> work.of(item));

@@ -276,7 +276,8 @@ final class FileWrites {
       case FuseRequest.Flush asked -> {
         int thread = asked.header().processId();
         if (file.isWritableBy(asked.handle())
-            && file.isWrittenBy(process(thread))
+            && (writingThreads.getOrDefault(asked.handle(), Set.of()).contains(thread)
+                || file.isWrittenBy(process(thread)))
             && !isRedirection(file, thread)) {
           commits.close(file);
         }

@@ -1,19 +1,19 @@
 package io.blockring.mount.staging;
 
-import io.blockring.mount.kernel.Errno;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.nio.ByteBuffer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** What a mount sends after an answer that settles nothing. */

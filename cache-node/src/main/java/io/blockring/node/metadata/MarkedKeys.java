@@ -171,12 +171,12 @@ public final class MarkedKeys {
       end(id);
     } else if (!names.isEmpty()) {
       Map.Entry<String, Mark> added = add(id, names);
-      store.putMark(added.getKey(), stored(added.getValue()));
+      store.commitMark(added.getKey(), stored(added.getValue()));
       if (ended.getIfPresent(id) != null) {
         end(id);
       }
     }
-    store.commit();
+
     leases.revoke(revoked);
   }
 
@@ -317,9 +317,8 @@ public final class MarkedKeys {
 
   private void end(String id) {
     ended.put(id, true);
-    if (remove(id)) {
-      store.removeMark(id);
-    }
+    remove(id);
+    store.commitMark(id, null);
   }
 
   /** Returns the mark that covers the names now, with its id. */

@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -356,10 +357,27 @@ public final class PageStore implements AutoCloseable {
 
   /** Writes all changes to the file, so that they survive the end of this process. */
   void commit() {
+    commitWith(_ -> {});
+  }
+
+  /** Stores a mark, or removes it for null, and commits. */
+  void commitMark(String id, @Nullable StoredMark mark) {
+    commitWith(
+        now -> {
+          if (mark == null) {
+            now.marks().remove(id);
+          } else {
+            now.marks().put(id, mark.toByteArray());
+          }
+        });
+  }
+
+  private void commitWith(Consumer<Maps> change) {
     run(
         false,
         null,
         now -> {
+          change.accept(now);
           now.store().commit();
           if (now.store().isPersistent()) {
             // The store's own thread may have taken the changes, and may still be writing them.
@@ -552,10 +570,6 @@ public final class PageStore implements AutoCloseable {
               }
             });
     return marks;
-  }
-
-  void putMark(String id, StoredMark mark) {
-    run(false, null, now -> now.marks().put(id, mark.toByteArray()) == null);
   }
 
   void removeMark(String id) {

@@ -52,8 +52,7 @@ class KilledPageStoreTest {
   }
 
   private static void commit(PageStore store, long number) {
-    store.putMark("write", mark(number));
-    store.commit();
+    store.commitMark("write", mark(number));
   }
 
   /** The store's own thread may write meanwhile, so a file is copied until it has not changed. */

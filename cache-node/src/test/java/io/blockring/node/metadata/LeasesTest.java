@@ -1,12 +1,13 @@
 package io.blockring.node.metadata;
 
-import java.util.ArrayList;
-import java.util.List;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.VolumeId;
-import org.junit.jupiter.api.Test;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
 
 class LeasesTest {
   private static final Folder FOLDER = new Folder(VolumeId.of("test", "", 1 << 20, "etag"), "run/");
