@@ -65,7 +65,7 @@ class UpkeepTest {
     }
     disk.files.detach(place);
     disk.table.publish(fingerprint, place, 0, Tenants.OTHERS, false);
-    disk.commits.written(fingerprint, place);
+    disk.commits.written(fingerprint, place, place.length());
   }
 
   @Test

@@ -13,7 +13,9 @@ import io.blockring.client.metadata.Shard;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
@@ -37,12 +39,14 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
 import io.blockring.ring.Ring;
+import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -289,8 +293,22 @@ public final class CacheClient implements Namespace, AutoCloseable {
    *
    * @param token gives the token of a writer's key; empty for nodes without keys
    */
-  public WriteClient writes(Supplier<String> token) {
-    return new WriteClient(peers, cluster, token);
+  public WriteClient.Nodes writes(Supplier<String> token) {
+    WriteClient client = new WriteClient(peers, cluster, token);
+    Set<Change.Kind> commits =
+        Set.of(Change.Kind.PUT, Change.Kind.DELETE, Change.Kind.COMPLETE_UPLOAD);
+    return (change, bytes, progress) -> {
+      if (!commits.contains(change.getKind())) {
+        return client.send(change, bytes, progress);
+      }
+      Runnable end =
+          names.beginWrite(new ObjectName(VolumeId.parse(change.getVolumeId()), change.getKey()));
+      try {
+        return client.send(change.toBuilder().setHolder(names.holder()).build(), bytes, progress);
+      } finally {
+        end.run();
+      }
+    };
   }
 
   /** The ring as this client sees it. */

@@ -84,7 +84,7 @@ final class StagingOptions {
     if (!isWritable) {
       return null;
     }
-    Bucket bucket = new Bucket(cluster.writes(token())::send, timeout);
+    Bucket bucket = new Bucket(cluster.writes(token()), timeout);
     String name = target.toString().substring(1).replace("-", "\\x2d").replace('/', '-');
     Path path = Objects.requireNonNullElse(directory, DEFAULT_PARENT.resolve(name));
     try {

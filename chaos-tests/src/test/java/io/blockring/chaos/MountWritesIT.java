@@ -168,6 +168,22 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
+  void small_files_come_and_go_without_a_listing_for_each() throws Exception {
+    Files.createDirectory(here.path("many"));
+    OriginTraffic before = stage.settledTraffic();
+    for (int i = 0; i < 100; i++) {
+      Files.writeString(here.path("many/" + i), "x");
+    }
+    Ended removed = MountedDirectory.run(WITHIN, "rm", "-r", "" + here.path("many"));
+
+    assertThat(removed.status()).as(removed.output()).isZero();
+    assertThat(there.path("many")).doesNotExist();
+    assertThat(stage.settledTraffic().since(before).requests(OriginRequest.Operation.LIST))
+        .isLessThan(50);
+  }
+
+  @Test
   void a_saved_and_renamed_file_costs_its_readers_no_byte_from_the_bucket() throws Exception {
     double pending = sum("blockring_write_pending_blocks");
     double written = sum("blockring_store_written_bytes_total");

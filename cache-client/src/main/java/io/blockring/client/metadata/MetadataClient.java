@@ -114,7 +114,7 @@ public final class MetadataClient implements Folders {
     if (before != null
         && before.object().volume() == volume
         && before.object().name().key().equals(key)
-        && copies.isLeased(before.copy(), volume, now)
+        && copies.isLeased(before.copy(), volume, key, now)
         && before.copy().ageMicros(now) < before.leftMicros()) {
       return before.object();
     }
@@ -243,7 +243,7 @@ public final class MetadataClient implements Folders {
       return null;
     }
     copy.noteUse(name);
-    if (!copies.isLeased(copy, volume, now)) {
+    if (!copies.isLeased(copy, volume, name, now)) {
       return null;
     }
     Answer answer = answer(copy, name, needsDetails);
@@ -275,7 +275,7 @@ public final class MetadataClient implements Folders {
   private Answer known(VolumeInfo volume, Folder folder, String name, ReadScope scope)
       throws ReadException {
     Copy copy = scope.trafficClass().isForReader() ? copies.covering(folder, name) : null;
-    if (copy == null || !copies.isLeased(copy, volume, nanoTime.getAsLong())) {
+    if (copy == null || !copies.isLeased(copy, volume, name, nanoTime.getAsLong())) {
       PageRequest.Builder request = PageRequest.newBuilder().setNeed(Need.KNOWN).setName(name);
       copy = covering(ask(volume, folder, request, scope), name);
     }
@@ -447,7 +447,7 @@ public final class MetadataClient implements Folders {
     Copy copy = isForReader ? copies.covering(folder, Folder.justAfter(after)) : null;
     long now = nanoTime.getAsLong();
     return copy != null
-            && copies.isLeased(copy, volume, now)
+            && copies.isLeased(copy, volume, "", now)
             && !copy.terms().hasTrouble()
             && (need == Need.KNOWN_LISTING || copy.ageMicros(now) < leftOfListing(copy))
             && !copy.page.listed().isNever()
@@ -475,6 +475,21 @@ public final class MetadataClient implements Folders {
   /** The next question about a name in this folder goes to its owner. */
   public void endLeases(Folder folder) {
     copies.endLeases(folder);
+  }
+
+  /** Returns the number under which this process holds its leases. */
+  public long holder() {
+    return revocations.holder;
+  }
+
+  /**
+   * Notes that this process writes a key. No copy from before the write's end answers for that key,
+   * or lists its folder. So the owner need not revoke this process's lease on the folder.
+   *
+   * @return what the caller runs at the write's end
+   */
+  public Runnable beginWrite(ObjectName name) {
+    return copies.beginWrite(Folder.ofKey(name.volume(), name.key()), name.key());
   }
 
   /** The next question about any name goes to its owner. */

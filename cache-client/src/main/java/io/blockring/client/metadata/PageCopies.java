@@ -13,6 +13,7 @@ import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.LongSupplier;
@@ -30,6 +31,7 @@ final class PageCopies {
   private static final int BYTES_PER_PAGE = 1_000;
   private static final int BYTES_PER_FACT = 40;
   private static final int STRIPES = 1_024;
+  private static final int NAME_STRIPES = 4_096;
 
   /** Shuffled readers come back to a page after several leases. */
   private static final long RENEWED_UNUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -148,6 +150,11 @@ final class PageCopies {
   private final AtomicLong allEnded = new AtomicLong(-1);
   private final AtomicLongArray foldersEnded = new AtomicLongArray(STRIPES);
 
+  // The writes of this process, by the hashes of their names: how many run, and when the last one
+  // ended.
+  private final AtomicIntegerArray writesRunning = new AtomicIntegerArray(NAME_STRIPES);
+  private final AtomicLongArray writesEnded = new AtomicLongArray(NAME_STRIPES);
+
   PageCopies(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.startNanos = nanoTime.getAsLong() - 1;
@@ -174,9 +181,27 @@ final class PageCopies {
     return before != null && before.getValue().page.covers(name) ? before.getValue() : null;
   }
 
-  /** Whether a copy may answer without its owner. */
-  boolean isLeased(Copy copy, VolumeInfo volume, long nowNanos) {
-    return copy.ageMicros(nowNanos) < copy.terms().getLeaseMicros() && isUncontested(copy, volume);
+  /**
+   * Whether a copy may answer for a name without its owner. The empty name stands for a listing.
+   */
+  boolean isLeased(Copy copy, VolumeInfo volume, String name, long nowNanos) {
+    int stripe = stripe(copy.page.folder(), name);
+    return copy.ageMicros(nowNanos) < copy.terms().getLeaseMicros()
+        && isUncontested(copy, volume)
+        && writesRunning.get(stripe) == 0
+        && copy.askedNanos - startNanos > writesEnded.get(stripe);
+  }
+
+  /** See {@link MetadataClient#beginWrite}. */
+  Runnable beginWrite(Folder folder, String key) {
+    List<Integer> stripes = List.of(stripe(folder, key), stripe(folder, ""));
+    stripes.forEach(writesRunning::incrementAndGet);
+    return () ->
+        stripes.forEach(
+            stripe -> {
+              writesEnded.accumulateAndGet(stripe, nanoTime.getAsLong() - startNanos, Math::max);
+              writesRunning.decrementAndGet(stripe);
+            });
   }
 
   /** Whether nothing that this process has heard since speaks against a copy. */
@@ -206,6 +231,10 @@ final class PageCopies {
   /** Ends all leases that were asked for before this time. */
   void endLeasesBefore(long nanos) {
     allEnded.accumulateAndGet(nanos - startNanos, Math::max);
+  }
+
+  private static int stripe(Folder folder, String name) {
+    return Math.floorMod(name.isEmpty() ? folder.hashCode() : name.hashCode(), NAME_STRIPES);
   }
 
   private static int stripe(Folder folder) {

@@ -34,6 +34,12 @@ public final class WriteClient {
   /** A node that has not answered is asked last for this time. */
   private static final Duration AVOIDED = Duration.ofMinutes(1);
 
+  /** Makes one attempt: see {@link WriteClient#send}. */
+  @FunctionalInterface
+  public interface Nodes {
+    WriteReply send(Change change, Bytes bytes, Progress progress) throws IOException;
+  }
+
   /** The bytes of one change. */
   @FunctionalInterface
   public interface Bytes {

@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.WriteClient;
+import io.blockring.client.peer.WriteClient.Nodes;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -26,13 +27,6 @@ import org.jspecify.annotations.Nullable;
 public final class Bucket {
   /** The first check of a store takes many requests, and no program waits for it. */
   private static final Duration PROBE_TIME = Duration.ofSeconds(30);
-
-  /** Makes one attempt: see {@link WriteClient#send}. */
-  @FunctionalInterface
-  public interface Nodes {
-    WriteReply send(Change change, WriteClient.Bytes bytes, WriteClient.Progress progress)
-        throws IOException, InterruptedException;
-  }
 
   private final Nodes nodes;
   private final Duration timeout;
@@ -207,9 +201,6 @@ public final class Bucket {
       throw e.getCause() instanceof ErrnoException ofBytes
           ? ofBytes
           : new ErrnoException(Errno.EIO, String.valueOf(e.getMessage()));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ErrnoException(Errno.EIO, change.getKey() + ": interrupted");
     }
   }
 

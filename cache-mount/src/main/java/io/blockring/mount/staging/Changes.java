@@ -98,7 +98,7 @@ final class Changes {
    * @return whether the next daemon must hear of it
    */
   synchronized boolean write(long offset, ByteBuffer bytes, boolean isAppend, long size) {
-    Set<Trait> before = Set.copyOf(traits);
+    Set<Trait> before = EnumSet.copyOf(traits);
     long end = offset + bytes.remaining();
     // A write that the kernel sends to the next daemon again ends at the file's end.
     boolean isGrowth = offset <= size && end >= size;
@@ -129,6 +129,10 @@ final class Changes {
   private void cover(long from, long to) {
     Map.Entry<Long, Long> earlier = written.floorEntry(from);
     long start = earlier != null && earlier.getValue() >= from ? earlier.getKey() : from;
+    if (earlier != null && earlier.getValue() == from && written.higherKey(start) == null) {
+      written.put(start, to); // Most writes go on where the last one ended.
+      return;
+    }
     Map<Long, Long> touched = written.subMap(start, true, to, true);
     long end = touched.values().stream().reduce(to, Math::max);
     touched.clear();

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -182,7 +183,12 @@ final class StagedBytes implements Source {
     }
     FileChannel data = FileChannel.open(path, READ, WRITE);
     try {
-      Channels files = new Channels(data, FileChannel.open(sumsPath, CREATE, READ, WRITE));
+      Channels files =
+          new Channels(
+              data,
+              FileChannel.open(sumsPath, CREATE, READ, WRITE),
+              ByteBuffer.allocate(CELL_BYTES),
+              ByteBuffer.allocate(CELL_BYTES / 2));
       open = files;
       files.mend();
       return files;
@@ -206,7 +212,9 @@ final class StagedBytes implements Source {
     }
   }
 
-  private record Channels(FileChannel data, FileChannel sums) {
+  /** The two buffers belong to the holder of the write lock. */
+  private record Channels(
+      FileChannel data, FileChannel sums, ByteBuffer changedCell, ByteBuffer changedSums) {
     /** Returns the offset of the first damaged cell; -1 when there is none. */
     long read(long offset, ByteBuffer target) throws IOException {
       long end = Math.min(data.size(), offset + target.remaining());
@@ -234,7 +242,9 @@ final class StagedBytes implements Source {
 
     /** Returns the sums that a write will give its cells. */
     ByteBuffer sumsAfter(long offset, ByteBuffer bytes) throws IOException {
-      ByteBuffer after = ByteBuffer.allocate((bytes.remaining() / CELL_BYTES + 2) * Integer.BYTES);
+      int most = (bytes.remaining() / CELL_BYTES + 2) * Integer.BYTES;
+      ByteBuffer after =
+          most <= changedSums.capacity() ? changedSums.clear() : ByteBuffer.allocate(most);
       ByteBuffer view = bytes.duplicate();
       CRC32C crc = new CRC32C();
       for (int index = bytes.position(); index < bytes.limit(); ) {
@@ -247,7 +257,8 @@ final class StagedBytes implements Source {
           after.putInt((int) crc.getValue() ^ OF_ZEROS);
         } else {
           // A cell that differs from its sum goes on differing.
-          ByteBuffer cell = cellAt(at);
+          Arrays.fill(changedCell.array(), (byte) 0);
+          ByteBuffer cell = fill(data, at - skipped, changedCell.clear());
           int damage = sumsAt(at, 1).getInt() ^ sum(cell, 0);
           after.putInt(damage ^ sum(cell.put(skipped, bytes, index, count), 0));
         }

@@ -36,6 +36,7 @@ public final class StagedFile {
 
   private static final int NAME_DIGITS = 12;
   private static final int MAX_WRITERS = 64;
+  private static final long YOUNG_NANOS = 1_000_000_000;
 
   /** This handle stands for all that had opened the inode before this file took it over. */
   private static final long EARLIER_READERS = -1;
@@ -160,6 +161,7 @@ public final class StagedFile {
   /** Whether an earlier daemon has staged this file. */
   final boolean isInherited;
 
+  private final long madeNanos = System.nanoTime();
   private final StagingDirectory directory;
   final StagedBytes data;
 
@@ -209,7 +211,8 @@ public final class StagedFile {
     String boot = saved.getProperty("boot");
     if (boot == null || (!boot.equals(directory.boot) && !isSynced && changes.isLog())) {
       directory.delete(directory.sums(name));
-      if (boot != null && state != State.SAVED && !baseEtag.isEmpty()) {
+      // Even a new file may have an object that its state does not name yet.
+      if (boot != null && state != State.SAVED && !(baseEtag.isEmpty() && changes.isAppend())) {
         distrustSavedBytes();
       }
     }
@@ -278,7 +281,10 @@ public final class StagedFile {
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
     // The handles of a busy log come and go with each record, and a power loss ends them anyway.
     boolean isBusyLog = journaledSize >= 0 && state == State.CHANGED && changes.isAppend();
-    directory.save(name, saved, failedAt != 0, failedAt == 0 || isBusyLog);
+    // A write in place may reach the disk long after later deletions. Of a young file, nothing is
+    // there yet.
+    boolean isYoung = !isInherited && System.nanoTime() - madeNanos < YOUNG_NANOS;
+    directory.save(name, saved, failedAt != 0, (failedAt == 0 && isYoung) || isBusyLog);
   }
 
   /** Saves a state that the next daemon can do without: it would only repeat a step. */

@@ -235,13 +235,11 @@ public final class StagedFiles {
     }
   }
 
-  /** Like {@link #stage} for a key without an object, with the flags of its open. */
-  public StagedFile create(VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating)
-      throws ErrnoException {
-    return create(volume, key, isExclusive, isTruncating, false);
-  }
-
-  /** Creates a file whose handles may all pass by the kernel's page cache. */
+  /**
+   * Like {@link #stage} for a key without an object, with the flags of its open.
+   *
+   * @param isDirect whether its handles pass by the kernel's page cache
+   */
   public StagedFile create(
       VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating, boolean isDirect)
       throws ErrnoException {

@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.peer.WriteClient;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
@@ -69,7 +70,7 @@ class BucketTest {
           }
         };
     AtomicInteger refused = new AtomicInteger();
-    Bucket.Nodes refusing =
+    WriteClient.Nodes refusing =
         (_, bytes, _) -> {
           bytes.read(0, ByteBuffer.allocate(1));
           refused.incrementAndGet();
@@ -94,7 +95,7 @@ class BucketTest {
   }
 
   private WriteReply put(String key, WriteReply.Builder... script) throws ErrnoException {
-    Bucket.Nodes nodes =
+    WriteClient.Nodes nodes =
         (change, _, _) -> {
           sent.add(change);
           return script[sent.size() - 1].build();

@@ -148,6 +148,16 @@ class CommitsTest {
   }
 
   @Test
+  void a_new_text_file_waits_after_a_power_loss_because_the_bucket_may_have_more_of_it()
+      throws Exception {
+    here.open(1, "run/file", Mode.TRUNCATE).write("one\ntwo\n");
+    here.losePower("one\n");
+    here.journal.retryPending();
+    assertThat(bucket.objects).isEmpty();
+    assertThat(here.states()).hasSize(1);
+  }
+
+  @Test
   void a_retry_saves_the_newest_of_several_failed_versions() throws Exception {
     save(here, Mode.TRUNCATE, "good");
     bucket.fault = Fault.DENIED;

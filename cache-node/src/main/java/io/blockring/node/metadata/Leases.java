@@ -6,6 +6,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Validity;
+import io.blockring.client.names.VolumeId;
+import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.RevocationRequest;
 import io.blockring.wire.v1.Revoked;
 import java.util.ArrayList;
@@ -34,27 +36,12 @@ public final class Leases {
   /** A revocation that does not fit is not sent, so its write waits for the lease's end. */
   private static final int MAX_UNSENT = 1_000;
 
-  /**
-   * A program that makes or removes many files looks a name up before each write. Its leases are so
-   * short that they end by themselves, which spares the call that gives them back.
-   */
-  static final long BRIEF_MICROS = 6_000;
-
-  private static final long AT_ONCE_MICROS = 5 * BRIEF_MICROS;
-  private static final int BRIEF_AFTER = 3;
-
   private static final class Lease {
     final long holder;
     final Folder folder;
     final CountDownLatch givenBack = new CountDownLatch(1);
     volatile long until;
     boolean isRevoked;
-    long grantedAt;
-
-    /** How many leases of this holder in a row a write has followed at once. */
-    int streak;
-
-    boolean isFollowed;
 
     Lease(long holder, Folder folder) {
       this.holder = holder;
@@ -119,25 +106,20 @@ public final class Leases {
     if (lease == null ? count >= MAX_LEASES : lease.isRevoked && now < lease.until) {
       return 0;
     }
-    int streak = lease != null && lease.isFollowed ? Math.min(BRIEF_AFTER, lease.streak + 1) : 0;
-    long granted = streak == BRIEF_AFTER ? Math.min(micros, BRIEF_MICROS) : micros;
     if (lease == null || lease.isRevoked) {
       count += lease == null ? weight(folder) : 0;
       lease = new Lease(holder, folder);
       byFolder.computeIfAbsent(folder, _ -> new HashMap<>()).put(holder, lease);
     }
-    lease.until = Math.max(lease.until, now + granted);
-    lease.grantedAt = now;
-    lease.streak = streak;
-    lease.isFollowed = false;
-    return granted;
+    lease.until = Math.max(lease.until, now + micros);
+    return micros;
   }
 
-  /** Returns when all leases that exist on these folders now have ended. That takes 2 s at most. */
-  void revoke(Collection<Folder> folders) throws InterruptedException {
-    for (Lease lease : startRevoking(folders)) {
+  /** Returns when all other leases on these folders have ended. That takes 2 s at most. */
+  void revoke(Collection<Folder> folders, OwnLease spared) throws InterruptedException {
+    for (Lease lease : startRevoking(folders, spared)) {
       long left = lease.until - clock.uptimeMicros();
-      if (!lease.givenBack.await(left, TimeUnit.MICROSECONDS) && left > BRIEF_MICROS) {
+      if (!lease.givenBack.await(left, TimeUnit.MICROSECONDS)) {
         counters.leasesWaitedOut.increment();
       }
     }
@@ -146,19 +128,23 @@ public final class Leases {
     }
   }
 
-  private synchronized List<Lease> startRevoking(Collection<Folder> folders) {
+  private synchronized List<Lease> startRevoking(Collection<Folder> folders, OwnLease spared) {
     long now = clock.uptimeMicros();
     List<Lease> held = new ArrayList<>();
     for (Folder folder : folders) {
       held.addAll(byFolder.getOrDefault(folder, Map.of()).values());
     }
-    held.forEach(lease -> lease.isFollowed |= now - lease.grantedAt < AT_ONCE_MICROS);
     held.removeIf(lease -> now >= lease.until);
+    held.removeIf(
+        lease ->
+            lease.holder == spared.getHolder()
+                && lease.folder.equals(
+                    Folder.ofKey(
+                        VolumeId.parse(spared.getKey().getVolumeId()), spared.getKey().getKey())));
     for (Lease lease : held) {
       if (!lease.isRevoked) {
         lease.isRevoked = true;
-        boolean _ =
-            lease.until - now <= BRIEF_MICROS || holders.get(lease.holder).unsent.offer(lease);
+        boolean _ = holders.get(lease.holder).unsent.offer(lease);
       }
     }
     return held;
@@ -198,16 +184,7 @@ public final class Leases {
   /** Forgets the leases that have ended. */
   synchronized void expire() {
     long now = clock.uptimeMicros();
-    byFolder
-        .values()
-        .forEach(
-            leases ->
-                leases
-                    .values()
-                    .removeIf(
-                        lease ->
-                            lease.until <= now
-                                && (lease.streak == 0 || now - lease.grantedAt > MAX_MICROS)));
+    byFolder.values().forEach(leases -> leases.values().removeIf(lease -> lease.until <= now));
     byFolder.values().removeIf(Map::isEmpty);
     count =
         byFolder.entrySet().stream()

@@ -177,7 +177,7 @@ public final class MarkedKeys {
       }
     }
 
-    leases.revoke(revoked);
+    leases.revoke(revoked, mark.getOwnLease());
   }
 
   private boolean isKeptHere(Name name) {

@@ -22,6 +22,7 @@ import io.blockring.origin.OriginWriter.Operation;
 import io.blockring.origin.OriginWriter.Stored;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.CopySource;
+import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.SentPart;
 import io.blockring.wire.v1.UploadName;
 import io.blockring.wire.v1.WriteMark.Outcome;
@@ -171,7 +172,9 @@ final class ConditionalWrite {
 
   private WriteMarks.Mark mark(boolean mayDelete) throws IOException {
     progress.awaits(OTHER_NODES);
-    WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete);
+    OwnLease.Builder own = OwnLease.newBuilder().setHolder(change.getHolder());
+    own.getKeyBuilder().setVolumeId(change.getVolumeId()).setKey(key);
+    WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete, own.build());
     awaitBucket();
     return mark;
   }
@@ -420,6 +423,8 @@ final class ConditionalWrite {
             : null);
     if (stored != null && isAnswered) { // Only the answer proves that the object has these bytes.
       cache.accept(stored);
+    } else if (change.getKind() == Change.Kind.COMPLETE_UPLOAD) {
+      writes.cache().abort(volume.info(), name(upload), change.getPartMembersList());
     }
     return done().setEtag(etag(stored)).setWriteId(stored == null ? "" : change.getWriteId());
   }

@@ -48,6 +48,7 @@ public final class PendingBlocks implements AutoCloseable {
 
   private static final int MAX_BLOCKS = HostShare.scale(100_000, HostShare.current().processors());
   private static final Duration STEP_DEADLINE = Duration.ofSeconds(30);
+  private static final Duration NAMING_DEADLINE = Duration.ofMinutes(2);
   private static final int CONCURRENT_OBJECTS = 4;
   private static final int CONCURRENT_BLOCKS = 4;
   private static final int MAX_WAITING = 10_000;
@@ -143,9 +144,10 @@ public final class PendingBlocks implements AutoCloseable {
     }
     Version version = ControlWire.version(end.getVersion());
     int named = 0;
+    ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, NAMING_DEADLINE);
     for (SentPart part : end.getKeptList()) {
       for (BlockKey key : keys(part, version.blockBytes())) {
-        named += name(key, version) ? 1 : 0;
+        named += name(key, version, scope) ? 1 : 0;
       }
     }
     if (end.hasSource()) {
@@ -171,7 +173,7 @@ public final class PendingBlocks implements AutoCloseable {
   }
 
   /** A block that goes on in the next part is too short, so the store refuses its name. */
-  private boolean name(BlockKey key, Version version) {
+  private boolean name(BlockKey key, Version version, ReadScope scope) {
     CompletableFuture<Boolean> stored = pending.getIfPresent(key);
     if (stored == null) {
       return false;
@@ -180,7 +182,7 @@ public final class PendingBlocks implements AutoCloseable {
     try {
       stored
           .thenCompose(_ -> store.rename(key, named, version.blockLength(key.index())))
-          .completeOnTimeout(false, STEP_DEADLINE.toNanos(), TimeUnit.NANOSECONDS)
+          .completeOnTimeout(false, scope.remainingMillis(), TimeUnit.MILLISECONDS)
           .join();
       return store.contains(named);
     } finally {

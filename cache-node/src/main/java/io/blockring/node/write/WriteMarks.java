@@ -15,6 +15,7 @@ import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.MarkedKeys.Name;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.Roster;
+import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
@@ -77,8 +78,9 @@ public final class WriteMarks {
    * @throws IOException when this node is cut off from its cluster: the write must not be sent
    * @throws IllegalArgumentException when the keys lie in too many folders
    */
-  public Mark begin(List<ObjectName> keys, boolean mayDelete) throws IOException {
+  public Mark begin(List<ObjectName> keys, boolean mayDelete, OwnLease own) throws IOException {
     Mark mark = new Mark(Name.of(keys), mayDelete);
+    mark.message.setOwnLease(own);
     try {
       mark.send();
     } catch (IOException e) {

@@ -1,5 +1,6 @@
 package io.blockring.node.write;
 
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.WireText;
@@ -31,6 +32,7 @@ public final class WriteService {
   /** How long a call may wait for its turn. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+  private static final int MAX_PARTS = 10_000;
   private static final int SHORT_REQUEST_BYTES = 4096;
   static final long MAX_BODY_BYTES = 5L << 30;
   private static final Pattern WRITE_ID = Pattern.compile("([0-9a-f]{16})?");
@@ -104,7 +106,8 @@ public final class WriteService {
   private static WriteRequest receive(Caller caller, WriteBytes bytes) throws IOException {
     byte[] request = new byte[caller.requestBytes];
     bytes.receive(ByteBuffer.wrap(request));
-    return WriteRequest.parseFrom(request);
+    // Parts of a request are kept for hours, so it must not carry padding.
+    return DiscardUnknownFieldsParser.wrap(WriteRequest.parser()).parseFrom(request);
   }
 
   private @Nullable WriteReply refusal(Change change, Volume volume, ApiKey writer) {
@@ -150,6 +153,7 @@ public final class WriteService {
                 change.getSource().getEtag(),
                 change.getReceipt())
             .allMatch(text -> HEADER.matcher(text).matches())
+        && Math.max(change.getPartEtagsCount(), change.getPartMembersCount()) <= MAX_PARTS
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
   }

@@ -19,6 +19,7 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginWriter.Conditional;
+import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
 import java.time.Duration;
@@ -123,9 +124,14 @@ public final class Writes {
    */
   public WriteMarks.Mark begin(Volume volume, List<String> keys, boolean mayDelete)
       throws IOException {
+    return begin(volume, keys, mayDelete, OwnLease.getDefaultInstance());
+  }
+
+  WriteMarks.Mark begin(Volume volume, List<String> keys, boolean mayDelete, OwnLease own)
+      throws IOException {
     // A write that cannot succeed must not take the last known version from readers.
     requireOrigin(volume);
-    return marks.begin(names(volume, keys), mayDelete);
+    return marks.begin(names(volume, keys), mayDelete, own);
   }
 
   /** Refuses a write during an outage of its origin. */

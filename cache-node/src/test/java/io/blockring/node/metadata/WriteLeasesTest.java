@@ -13,6 +13,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.metadata.TestedCaches.Node;
 import io.blockring.node.write.WriteMarks;
+import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,7 +60,8 @@ class WriteLeasesTest {
 
   private WriteMarks.Mark begin(Node writer, Duration timeout) throws IOException {
     return new WriteMarks(writer.cluster::view, writer.cache, timeout)
-        .begin(List.of(new ObjectName(caches.volume.id(), KEY)), false);
+        .begin(
+            List.of(new ObjectName(caches.volume.id(), KEY)), false, OwnLease.getDefaultInstance());
   }
 
   private void end(WriteMarks.Mark mark, int version) throws IOException {
@@ -119,6 +121,29 @@ class WriteLeasesTest {
     awaitLease(deaf, version.get());
     write(otherThan(owner), 100);
     assertThat(open(deaf)).isEqualTo(100);
+  }
+
+  @Test
+  void a_mount_shows_its_own_write_although_its_lease_is_not_revoked() throws Exception {
+    start(1);
+    Node owner = caches.ownerOf(KEY);
+    owner.refused = Set.of("AwaitRevocations");
+    MetadataClient mount = owner.newClient();
+    awaitLease(mount, 1);
+    ObjectName name = new ObjectName(caches.volume.id(), KEY);
+    OwnLease.Builder own = OwnLease.newBuilder().setHolder(mount.holder());
+    own.getKeyBuilder().setVolumeId(name.volume().toString()).setKey(KEY);
+
+    Runnable end = mount.beginWrite(name);
+    assertThat(mount.openNonBlocking(caches.volume, KEY)).isNull();
+    end(
+        new WriteMarks(owner.cluster::view, owner.cache, WAIT)
+            .begin(List.of(name), false, own.build()),
+        2);
+    end.run();
+
+    assertThat(open(mount)).isEqualTo(2);
+    assertThat(caches.counters.leasesWaitedOut.sum()).isZero();
   }
 
   @Test
@@ -330,6 +355,7 @@ class WriteLeasesTest {
         IntStream.range(1_000 * number, 1_000 * (number + 1))
             .mapToObj(i -> new ObjectName(caches.volume.id(), key.apply(i)))
             .toList();
-    new WriteMarks(writer.cluster::view, writer.cache, WAIT).begin(keys, true);
+    new WriteMarks(writer.cluster::view, writer.cache, WAIT)
+        .begin(keys, true, OwnLease.getDefaultInstance());
   }
 }
