@@ -94,6 +94,23 @@ def a_memory_map_is_saved():
     assert seen("file")[5000:5005] == b"hello"
 
 
+def a_memory_map_overwrites_no_write_to_its_page():
+    with open("file", "wb", 0) as writer:
+        writer.write(bytes(4096))
+        with open("file", "r+b") as other, mmap.mmap(other.fileno(), 0) as mapped:
+            if (child := os.fork()) == 0:
+                while True:
+                    mapped[0] = 1
+            try:
+                for offset in range(1, 501):
+                    os.pwrite(writer.fileno(), b"x", offset)
+            finally:
+                os.kill(child, signal.SIGKILL)
+                os.waitpid(child, 0)
+        os.fsync(writer.fileno())
+    assert seen("file").count(b"x") == 500
+
+
 def a_redirection_keeps_the_old_object_until_its_command_ends():
     save("file", b"old")
     subprocess.run(["bash", "-ec", 'cat "$0/file" > file; : > empty', there], check=True)

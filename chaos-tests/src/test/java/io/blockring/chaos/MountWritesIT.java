@@ -124,6 +124,7 @@ class MountWritesIT {
         "an_open_file_shows_here_and_after_fsync_there",
         "writes_in_any_order_make_the_right_object",
         "a_memory_map_is_saved",
+        "a_memory_map_overwrites_no_write_to_its_page",
         "a_redirection_keeps_the_old_object_until_its_command_ends",
         "a_reader_keeps_its_version",
         "a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced",

@@ -126,10 +126,33 @@ public record Fact(
       return newer.completedBy(older);
     }
     if (older.span.answered() < newer.span.sent()) {
-      return newer;
+      return newer.withIdentityOf(older);
     }
     Span both = new Span(newer.span.sent(), Math.max(newer.span.answered(), older.span.answered()));
     return new Fact(newer.name, newer.entry, newer.details, newer.described, both, Trust.DOUBTED);
+  }
+
+  /**
+   * A listing does not show the identity under which a write was cached. With that identity, the
+   * first reader only asks whether it still holds, and fetches no block.
+   */
+  private Fact withIdentityOf(Fact written) {
+    ListPage.Entry theirs = written.entry;
+    if (entry == null
+        || details != null
+        || !isSettled()
+        || theirs == null
+        || written.details != null
+        || theirs.size() != entry.size()
+        || !theirs.etag().equals(entry.etag())
+        || written.isSettled()
+        || mayBeEqual(theirs.identity(), entry.identity())) {
+      return this;
+    }
+    var guess =
+        new ObjectMetadata(
+            theirs.identity(), entry.size(), entry.lastModifiedEpochMillis(), entry.etag(), "");
+    return new Fact(name, entry, guess, UNCONFIRMED, span, trust);
   }
 
   /** Compares two values by the strongest evidence that both have. */

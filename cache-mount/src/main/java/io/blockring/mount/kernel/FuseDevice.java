@@ -163,11 +163,6 @@ public final class FuseDevice implements KernelChannel, Passthrough {
         Libc.read(fd, request);
         FuseRequest next = RequestReader.read(request);
         FuseRequest.Header header = next.header();
-        // Before Linux 6.6, a handle that passes by the page cache cannot be mapped.
-        if (next instanceof FuseRequest.Create create
-            && (agreed & Protocol.DIRECT_IO_ALLOW_MMAP) != 0) {
-          next = new FuseRequest.Create(create.header(), create.name(), create.flags(), true);
-        }
         if (next instanceof FuseRequest.Open open && (agreed & Protocol.ATOMIC_O_TRUNC) == 0) {
           next = new FuseRequest.Open(header, open.flags(), true);
         }

@@ -123,12 +123,7 @@ public sealed interface FuseRequest {
   sealed interface Change extends FuseRequest {}
 
   /** Creates a file and opens it. */
-  record Create(Header header, @Nullable String name, int flags, boolean mayBeDirect)
-      implements Change {
-    public boolean isWriteOnly() {
-      return (flags & Libc.O_ACCMODE) == Libc.O_WRONLY;
-    }
-
+  record Create(Header header, @Nullable String name, int flags) implements Change {
     public boolean isExclusive() {
       return (flags & Libc.O_EXCL) != 0;
     }

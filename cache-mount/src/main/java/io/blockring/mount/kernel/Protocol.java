@@ -22,7 +22,6 @@ final class Protocol {
   static final long MAX_PAGES = 1L << 22;
   static final long HANDLE_KILLPRIV_V2 = 1L << 28;
   static final long INIT_EXT = 1L << 30;
-  static final long DIRECT_IO_ALLOW_MMAP = 1L << 36;
   static final long PASSTHROUGH = 1L << 37;
 
   /**
@@ -45,18 +44,10 @@ final class Protocol {
    * write. We leave out WRITEBACK_CACHE, so that a write gets its own error.
    */
   static final long WANTED_FOR_WRITES =
-      BIG_WRITES
-          | HANDLE_KILLPRIV_V2
-          | ATOMIC_O_TRUNC
-          | POSIX_LOCKS
-          | FLOCK_LOCKS
-          | DIRECT_IO_ALLOW_MMAP;
+      BIG_WRITES | HANDLE_KILLPRIV_V2 | ATOMIC_O_TRUNC | POSIX_LOCKS | FLOCK_LOCKS;
 
   /** The bytes of the largest write: 256 pages. */
   static final int MAX_WRITE_BYTES = 1 << 20;
-
-  /** Pass reads and writes by the page cache. */
-  static final int FOPEN_DIRECT_IO = 1;
 
   /** Send no FLUSH when a program closes this handle. */
   static final int FOPEN_NOFLUSH = 1 << 5;

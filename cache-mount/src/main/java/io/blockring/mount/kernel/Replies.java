@@ -81,13 +81,9 @@ public record Replies(Ownership owner) {
         .clear();
   }
 
-  /**
-   * Encodes the reply to OPEN of a file whose bytes can change.
-   *
-   * @param isDirect whether the handle passes by the page cache
-   */
-  public static ByteBuffer openedStaged(long handle, boolean isDirect) {
-    return buffer(16).putLong(handle).putInt(isDirect ? Protocol.FOPEN_DIRECT_IO : 0).clear();
+  /** Encodes the reply to OPEN of a file whose bytes can change. */
+  public static ByteBuffer openedStaged(long handle) {
+    return buffer(16).putLong(handle).clear();
   }
 
   /** Encodes the reply to GETLK, with the lock that is in the way, if any. */

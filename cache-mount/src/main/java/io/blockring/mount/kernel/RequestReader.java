@@ -120,7 +120,7 @@ final class RequestReader {
 
   private static FuseRequest change(FuseRequest.Header header, ByteBuffer body) {
     return switch (header.opcode()) {
-      case CREATE -> new FuseRequest.Create(header, name(from(body, 16)), body.getInt(0), false);
+      case CREATE -> new FuseRequest.Create(header, name(from(body, 16)), body.getInt(0));
       case WRITE ->
           new FuseRequest.Write(
               header,

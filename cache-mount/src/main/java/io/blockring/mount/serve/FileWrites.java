@@ -106,21 +106,10 @@ final class FileWrites {
     if (file == null) {
       writing.bucket().check(volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
-      file =
-          files.create(
-              volume,
-              key,
-              asked.isExclusive(),
-              asked.isTruncating(),
-              asked.mayBeDirect() && asked.isWriteOnly());
+      file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
     try {
-      open(
-          file,
-          true,
-          pending,
-          entry(file, pending),
-          Replies.openedStaged(asked.header().id(), file.isDirect()));
+      open(file, true, pending, entry(file, pending), Replies.openedStaged(asked.header().id()));
     } catch (ErrnoException e) {
       commits.undoCreation(file);
       throw e;
@@ -163,11 +152,7 @@ final class FileWrites {
       throws ErrnoException, IOException {
     long handle = asked.header().id();
     if (!asked.isForWriting()) {
-      open(
-          file,
-          false,
-          pending,
-          file.isDirect() ? Replies.openedStaged(handle, true) : Replies.opened(handle, 0));
+      open(file, false, pending, Replies.opened(handle, 0));
       return;
     }
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {
@@ -176,7 +161,7 @@ final class FileWrites {
     if (asked.isTruncating() && commits.leaveToReaders(file)) {
       throw new ErrnoException(Errno.ESTALE, file + " has a new inode");
     }
-    open(file, true, pending, Replies.openedStaged(handle, file.isDirect()));
+    open(file, true, pending, Replies.openedStaged(handle));
   }
 
   private void open(StagedFile file, boolean mayWrite, PendingRequest pending, ByteBuffer... reply)

@@ -82,6 +82,7 @@ public final class Patience {
   final class Wait implements WriteClient.Progress, AutoCloseable {
     private final Change change;
     private volatile long deadlineNanos;
+    private volatile boolean isOvertaken;
     private boolean isRepeated;
     private long attemptNanos;
     private long advancedNanos;
@@ -116,6 +117,11 @@ public final class Patience {
     @Override
     public long remainingNanos() {
       long now = nanoTime.getAsLong();
+      if (isOvertaken && !isRepeated && !change.hasSource()) {
+        // The bucket works, so this part's connection may be dead. Another one gets half of the
+        // time.
+        return deadlineNanos - now - timeout.toNanos() / 2;
+      }
       return Math.max(deadlineNanos - now, advancedNanos + attemptNanos - now);
     }
 
@@ -133,7 +139,11 @@ public final class Patience {
       if (!upload.isEmpty()) {
         running.stream()
             .filter(other -> other.change.getUploadId().equals(upload))
-            .forEach(Wait::renew);
+            .forEach(
+                other -> {
+                  other.renew();
+                  other.isOvertaken = true;
+                });
       }
     }
 

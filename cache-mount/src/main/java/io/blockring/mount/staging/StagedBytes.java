@@ -14,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -32,7 +31,8 @@ import org.slf4j.LoggerFactory;
  */
 final class StagedBytes implements Source {
   private static final int HEADER_BYTES = 2 * Long.BYTES;
-  private static final int OF_ZEROS = Crcs.of(ByteBuffer.allocate(CELL_BYTES));
+  private static final byte[] ZEROS = new byte[CELL_BYTES];
+  private static final int OF_ZEROS = Crcs.of(ByteBuffer.wrap(ZEROS));
 
   private interface Work<T> {
     T on(Channels files) throws IOException;
@@ -257,8 +257,8 @@ final class StagedBytes implements Source {
           after.putInt((int) crc.getValue() ^ OF_ZEROS);
         } else {
           // A cell that differs from its sum goes on differing.
-          Arrays.fill(changedCell.array(), (byte) 0);
-          ByteBuffer cell = fill(data, at - skipped, changedCell.clear());
+
+          ByteBuffer cell = fill(data, at - skipped, changedCell.clear().put(0, ZEROS));
           int damage = sumsAt(at, 1).getInt() ^ sum(cell, 0);
           after.putInt(damage ^ sum(cell.put(skipped, bytes, index, count), 0));
         }

@@ -128,12 +128,6 @@ public final class StagedFile {
   /** The ETag that the key had when a program's commit failed, as far as this mount knows. */
   volatile String etagAtFailure = "";
 
-  /**
-   * Whether all handles pass by the kernel's page cache, which would hold a second copy of a new
-   * file. A handle that used that cache beside them could miss their writes.
-   */
-  volatile boolean isDirect;
-
   // The other fields end with this daemon.
   volatile boolean isPublishing;
 
@@ -203,7 +197,7 @@ public final class StagedFile {
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     this.isInherited = true;
-    this.isDirect = Boolean.parseBoolean(saved.getProperty("isDirect"));
+
     this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
     this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
@@ -272,7 +266,6 @@ public final class StagedFile {
             Map.entry("failure", failure),
             Map.entry("changes", changes),
             Map.entry("user", user),
-            Map.entry("isDirect", isDirect),
             Map.entry("holdsBack", holdsBack),
             Map.entry("etagAtFailure", etagAtFailure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
@@ -408,10 +401,6 @@ public final class StagedFile {
 
   public boolean hasHandle(long handle) {
     return handles.containsKey(handle);
-  }
-
-  public boolean isDirect() {
-    return isDirect;
   }
 
   public boolean isNamed() {

@@ -235,15 +235,10 @@ public final class StagedFiles {
     }
   }
 
-  /**
-   * Like {@link #stage} for a key without an object, with the flags of its open.
-   *
-   * @param isDirect whether its handles pass by the kernel's page cache
-   */
-  public StagedFile create(
-      VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating, boolean isDirect)
+  /** Like {@link #stage} for a key without an object, with the flags of its open. */
+  public StagedFile create(VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating)
       throws ErrnoException {
-    StagedFile file = stage(volume, key, null, fresh -> fresh.isDirect = isDirect);
+    StagedFile file = stage(volume, key, null);
     if (file.baseEtag.isEmpty()) {
       file.changes.created(isExclusive, isTruncating);
       if (isExclusive) {

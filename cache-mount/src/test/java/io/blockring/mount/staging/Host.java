@@ -77,7 +77,7 @@ final class Host implements AutoCloseable {
       }
       file =
           object == null
-              ? files.create(VOLUME, key, mode == Mode.EXCLUSIVE, mode == Mode.TRUNCATE, false)
+              ? files.create(VOLUME, key, mode == Mode.EXCLUSIVE, mode == Mode.TRUNCATE)
               : files.stage(VOLUME, key, object);
     }
     files.open(file, ++handles, true, user);

@@ -37,7 +37,10 @@ class PatienceTest {
     now = 20 * SECOND;
     patience.begin(PART).succeeded();
 
-    assertThat(sibling.remainingNanos()).isEqualTo(30 * SECOND);
+    assertThat(sibling.deadlineNanos()).isEqualTo(50 * SECOND);
+    assertThat(sibling.remainingNanos())
+        .as("until it tries another connection")
+        .isEqualTo(15 * SECOND);
     assertThat(stranger.remainingNanos()).isEqualTo(10 * SECOND);
   }
 

@@ -95,12 +95,16 @@ public final class PendingBlocks implements AutoCloseable {
    * disk.
    */
   WriteReply receive(PendingBlock block, WriteBytes sent) throws IOException {
-    ByteBudget.Loan loan =
-        block.getLength() > 0 ? buffers.borrowIfQuiet(Permits.Holder.SELF) : null;
+    ByteBudget.Loan loan = buffers.borrowIfQuiet(Permits.Holder.SELF);
     if (loan == null) {
       return ConditionalWrite.reply(Status.TRY_AGAIN, "no buffer is free").build();
     }
     try {
+      if (block.getLength() < 1 || block.getLength() > loan.buffer().capacity()) {
+        throw new IllegalArgumentException(
+            "a block has 1 to %d bytes, not %d"
+                .formatted(loan.buffer().capacity(), block.getLength()));
+      }
       ByteBuffer bytes = loan.buffer().limit(block.getLength());
       sent.receive(bytes);
       CellChecksums cells = new CellChecksums(block.getLength());

@@ -9,6 +9,8 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
@@ -693,7 +695,16 @@ class S3WritesTest {
         .isEqualTo(WriteReply.Status.DENIED);
     assertThat(save(put, bytes, "w-" + SECRET).getStatus()).isEqualTo(WriteReply.Status.DONE);
     assertThat(line.requests).filteredOn(request -> request.endsWith("/mounted")).hasSize(1);
-    awaitResident("mounted");
+    awaitResident(
+        new Version(
+            new ObjectName(cache.volumeOf("/kept/any").id(), "mounted"),
+            Identity.ofWrite(
+                put.getWriteId(),
+                bucket.headObject(h -> h.bucket("bucket").key("kept/mounted")).eTag()),
+            bytes.length,
+            512 << 10));
+    two.listObjectsV2(l -> l.bucket("kept").delimiter("/")); // A listing shows no write id.
+
     assertEverywhere("kept", "mounted", bytes);
     assertThat(line.requests).doesNotContain("GET /bucket/kept/mounted");
 
@@ -771,9 +782,12 @@ class S3WritesTest {
 
   private static void awaitResident(String key) throws Exception {
     ReadScope scope = ReadScope.of(TrafficClass.READ, TIMEOUT);
-    Version version =
+    awaitResident(
         Objects.requireNonNull(
-            cache.open(cache.volumeOf("/kept/any"), key, Namespace.Intent.STAT, scope).version());
+            cache.open(cache.volumeOf("/kept/any"), key, Namespace.Intent.STAT, scope).version()));
+  }
+
+  private static void awaitResident(Version version) throws Exception {
     try (MemberClient members = new MemberClient(PeerCredentials.none())) {
       awaitTrue(
           () ->
