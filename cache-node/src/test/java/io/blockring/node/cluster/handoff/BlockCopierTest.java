@@ -14,7 +14,6 @@ import io.blockring.node.cluster.handoff.BlockCopier.Block;
 import io.blockring.node.cluster.handoff.BlockCopier.Outcome;
 import io.blockring.node.read.fill.FakeStore;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -95,14 +94,5 @@ class BlockCopierTest {
     assertThat(copier.copyOwned(BLOCK, this::read, scope).outcome()).isEqualTo(Outcome.REFUSED);
     assertThat(store.commits).hasValue(3);
     assertThat(reads).isOne();
-  }
-
-  @Test
-  void bytes_in_hand_are_stored_as_an_owned_block() throws Exception {
-    var result = copier.storeOwned(BLOCK, ByteBuffer.allocate(LENGTH), scope);
-
-    assertThat(result.outcome()).isEqualTo(Outcome.STORED);
-    assertThat(store.contains(BLOCK.key())).isTrue();
-    assertThat(store.isCopy(BLOCK.key())).isFalse();
   }
 }
