@@ -28,6 +28,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,8 @@ public final class BlockTiers implements FillTiers {
 
   /** A file may be renamed again, or its folder, before its blocks have followed. */
   private static final int MAX_SOURCES = 3;
+
+  private static final Duration COMMIT_WAIT = Duration.ofSeconds(3);
 
   private final Routes routes;
   private final PeerClient peers;
@@ -63,6 +67,15 @@ public final class BlockTiers implements FillTiers {
           .expireAfterWrite(Duration.ofHours(1))
           .executor(Runnable::run)
           .<Version, List<Version>>build()
+          .asMap();
+
+  /** The ends of the writes that have just sent a block here, by the block's placement hash. */
+  private final Map<Long, CompletableFuture<?>> commits =
+      Caffeine.newBuilder()
+          .maximumSize(20_000)
+          .expireAfterWrite(Duration.ofSeconds(15))
+          .executor(Runnable::run)
+          .<Long, CompletableFuture<?>>build()
           .asMap();
 
   public BlockTiers(
@@ -126,7 +139,7 @@ public final class BlockTiers implements FillTiers {
       return volumes.originTiers(block.version());
     }
     List<Tier> tiers = new ArrayList<>();
-    tiers.add(new Tier("own SSD", ownDisks::readIfWorthWaiting));
+    tiers.add(new Tier("own SSD", this::readOwnDisks));
     Set<String> seen = new HashSet<>();
     List<Routes.Member> others =
         Stream.concat(owners(block).stream(), routes.previousOwners(block.placementHash()).stream())
@@ -139,6 +152,24 @@ public final class BlockTiers implements FillTiers {
     tiers.addAll(sourceTiers(block, false));
     tiers.addAll(volume.tiers());
     return tiers;
+  }
+
+  /**
+   * A save does not wait for the cache, so its first reader may come before the block has its key.
+   */
+  public void expectCommit(long placementHash, CompletableFuture<?> ended) {
+    commits.put(placementHash, ended);
+  }
+
+  private Answer readOwnDisks(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
+    CompletableFuture<?> commit = commits.remove(range.placementHash());
+    if (commit != null) {
+      commit
+          .thenApply(_ -> true)
+          .completeOnTimeout(false, COMMIT_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+          .join();
+    }
+    return ownDisks.readIfWorthWaiting(range, sink, scope);
   }
 
   /** Notes that a version has the bytes of another, whose owners then come before the origin. */

@@ -58,8 +58,10 @@ public final class PendingBlocks implements AutoCloseable {
   private final BlockTiers tiers;
   private final Fills fills;
 
-  /** Each block, and whether the disk has taken it. */
-  private final Cache<BlockKey, CompletableFuture<Boolean>> pending;
+  /** A block is first stored, and ends when it is named or dropped. */
+  private record Pending(CompletableFuture<Boolean> stored, CompletableFuture<Boolean> ended) {}
+
+  private final Cache<BlockKey, Pending> pending;
 
   private final WorkerPool gaps =
       WorkerPool.onVirtualThreads("write-gaps", CONCURRENT_OBJECTS, MAX_WAITING);
@@ -75,14 +77,14 @@ public final class PendingBlocks implements AutoCloseable {
             .expireAfterWrite(ABANDONED_AFTER)
             .scheduler(Scheduler.systemScheduler())
             .executor(Runnable::run)
-            .<BlockKey, CompletableFuture<Boolean>>removalListener(
-                (key, stored, _) ->
-                    drop(Objects.requireNonNull(key), Objects.requireNonNull(stored)))
+            .<BlockKey, Pending>removalListener(
+                (key, block, _) -> drop(Objects.requireNonNull(key), Objects.requireNonNull(block)))
             .build();
   }
 
-  private void drop(BlockKey key, CompletableFuture<Boolean> stored) {
-    var _ = stored.thenRun(() -> store.drop(key, BlockStore.DropReason.ASKED));
+  private void drop(BlockKey key, Pending block) {
+    block.ended.complete(true);
+    var _ = block.stored.thenRun(() -> store.drop(key, BlockStore.DropReason.ASKED));
   }
 
   /** Returns the number of blocks that wait for the end of their write. */
@@ -135,7 +137,9 @@ public final class PendingBlocks implements AutoCloseable {
       }
       // The page cache takes a burst, because a save does not wait for a disk that is flushing.
       CompletableFuture<Boolean> stored = room.commit(bytes.duplicate(), cells, false);
-      pending.put(key, stored);
+      Pending waiting = new Pending(stored, new CompletableFuture<>());
+      tiers.expectCommit(block.getPlacementHash(), waiting.ended);
+      pending.put(key, waiting);
       return stored;
     }
   }
@@ -178,13 +182,14 @@ public final class PendingBlocks implements AutoCloseable {
 
   /** A block that goes on in the next part is too short, so the store refuses its name. */
   private boolean name(BlockKey key, Version version, ReadScope scope) {
-    CompletableFuture<Boolean> stored = pending.getIfPresent(key);
-    if (stored == null) {
+    Pending block = pending.getIfPresent(key);
+    if (block == null) {
       return false;
     }
     BlockKey named = version.block(key.index());
     try {
-      stored
+      block
+          .stored
           .thenCompose(_ -> store.rename(key, named, version.blockLength(key.index())))
           .completeOnTimeout(false, scope.remainingMillis(), TimeUnit.MILLISECONDS)
           .join();
