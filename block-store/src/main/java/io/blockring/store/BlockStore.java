@@ -143,6 +143,14 @@ public interface BlockStore extends AutoCloseable {
      */
     CompletableFuture<Boolean> commit(ByteBuffer block, CellChecksums cells, boolean isDirect);
 
+    /**
+     * Like a direct commit, for a block that is of no use before it gets another key. It seldom
+     * causes a flush, so a restart before then may forget it.
+     */
+    default CompletableFuture<Boolean> commitTemporary(ByteBuffer block, CellChecksums cells) {
+      return commit(block, cells, true);
+    }
+
     /** Gives the space back unless committed. Closing twice is harmless. */
     @Override
     void close();

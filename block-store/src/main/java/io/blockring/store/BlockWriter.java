@@ -23,6 +23,8 @@ final class BlockWriter {
   /** Beyond this many flushes' worth of bytes not yet durable, the disk cannot keep up. */
   private static final int MAX_FLUSHES_BEHIND = 2;
 
+  private static final int MAX_QUEUED_TEMPORARY = 4;
+
   /** Compression must save an eighth. A smaller saving does not pay for decoding at each read. */
   private static final int MIN_SAVED = 8;
 
@@ -138,6 +140,7 @@ final class BlockWriter {
     private final Incoming incoming;
     private final @Nullable Room room;
     private final @Nullable Place former;
+    private boolean isTemporary;
     private final AtomicBoolean isSpent = new AtomicBoolean();
 
     private Held(Incoming incoming, @Nullable Room room, @Nullable Place former) {
@@ -164,10 +167,29 @@ final class BlockWriter {
             refuse(room, false);
             isKept.complete(false);
           };
-      if (!disk.writers.tryRun(() -> write(new Bytes(block, cells, isDirect), isKept), refused)) {
+      if (!disk.writers.tryRun(
+          () -> write(new Bytes(block, cells, isDirect && !spills()), isKept), refused)) {
         refused.run();
       }
       return isKept;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> commitTemporary(ByteBuffer block, CellChecksums cells) {
+      isTemporary = true;
+      return commit(block, cells, true);
+    }
+
+    /**
+     * A save does not wait for the disk, so the page cache takes its burst. A long one is flushed.
+     */
+    private boolean spills() {
+      if (!isTemporary || disk.writers.queued() < MAX_QUEUED_TEMPORARY) {
+        return false;
+      }
+      isTemporary =
+          disk.commits.spilled(incoming.length) <= MAX_FLUSHES_BEHIND * disk.settings.flushBytes();
+      return true;
     }
 
     private void write(Bytes bytes, CompletableFuture<Boolean> isKept) {
@@ -179,7 +201,7 @@ final class BlockWriter {
         isKept.complete(
             taken != null
                 && BlockWriter.this.write(incoming, taken, bytes, stored)
-                && publish(incoming, taken, former, stored.remaining()));
+                && publish(incoming, taken, former, stored.remaining(), isTemporary));
       } catch (RuntimeException | Error e) {
         isKept.completeExceptionally(e);
         throw e;
@@ -296,7 +318,8 @@ final class BlockWriter {
   }
 
   /** Makes a written block visible. Returns true also when another writer stored it first. */
-  private boolean publish(Incoming block, Room room, @Nullable Place former, int storedBytes) {
+  private boolean publish(
+      Incoming block, Room room, @Nullable Place former, int storedBytes, boolean isTemporary) {
     Place place = room.place;
     synchronized (table) {
       boolean isReplaced = former != null && table.remove(block.fingerprint, former);
@@ -309,7 +332,9 @@ final class BlockWriter {
       }
       int slot = IndexRecord.slotOf(block.home.placementHash());
       table.publish(block.fingerprint, place, slot, block.share, block.isCopy);
-      disk.commits.written(block.fingerprint, place, place.length());
+      if (!isTemporary) {
+        disk.commits.written(block.fingerprint, place, place.length());
+      }
       disk.counters.writtenBytes.add(storedBytes);
       if (place.encoding() == Encoding.LZ4) {
         disk.counters.packedBytes.add(storedBytes);

@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Makes what was written durable, in batches: first the blocks' bytes, then the index that names
@@ -26,6 +27,7 @@ final class GroupCommit {
 
   private final BitSet touchedSegments = new BitSet();
   private long dirtyBytes;
+  private final AtomicLong spilledBytes = new AtomicLong();
 
   GroupCommit(BlockTable table, ExtentFiles files, IndexLog log) {
     this.table = table;
@@ -38,6 +40,13 @@ final class GroupCommit {
     batch.putLast(fingerprint, place);
     touchedSegments.set(files.segment(place.extent()));
     dirtyBytes += bytes;
+  }
+
+  /**
+   * Counts bytes of temporary blocks that enter the page cache. Returns all since the last flush.
+   */
+  long spilled(int bytes) {
+    return spilledBytes.addAndGet(bytes);
   }
 
   /** Bytes that a power cut would lose; read under the table's monitor. */
@@ -65,6 +74,7 @@ final class GroupCommit {
     try {
       for (int s = segments.nextSetBit(0); s >= 0; s = segments.nextSetBit(s + 1)) {
         files.sync(s);
+        spilledBytes.set(0);
       }
       Iterator<Map.Entry<Long, Place>> blocks = flushed.entrySet().iterator();
       while (blocks.hasNext()) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.names.BlockKey;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,6 +38,27 @@ class RenameTest {
     }
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       assertRenamed(store, old, length);
+    }
+  }
+
+  @Test
+  void a_temporary_block_outlasts_a_restart_only_with_a_new_key(@TempDir Path folder)
+      throws IOException {
+    StoreSettings settings = TestBlocks.settings(TestBlocks.disk(folder, 8));
+    int length = TestBlocks.EXTENT_BYTES;
+    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+      for (BlockKey key : List.of(key(1), key(2))) {
+        assertThat(
+                TestBlocks.reserve(store, key, length)
+                    .commitTemporary(TestBlocks.bytes(key, length), new CellChecksums(length))
+                    .join())
+            .isTrue();
+      }
+      TestBlocks.put(store, key(8), 500);
+      assertThat(store.rename(key(2), key(9), length).join()).isTrue();
+    }
+    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+      assertRenamed(store, key(2), length);
     }
   }
 

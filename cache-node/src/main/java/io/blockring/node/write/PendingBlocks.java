@@ -135,8 +135,7 @@ public final class PendingBlocks implements AutoCloseable {
       if (room == null) {
         return CompletableFuture.completedFuture(false);
       }
-      // The page cache takes a burst, because a save does not wait for a disk that is flushing.
-      CompletableFuture<Boolean> stored = room.commit(bytes.duplicate(), cells, false);
+      CompletableFuture<Boolean> stored = room.commitTemporary(bytes.duplicate(), cells);
       Pending waiting = new Pending(stored, new CompletableFuture<>());
       tiers.expectCommit(block.getPlacementHash(), waiting.ended);
       pending.put(key, waiting);
