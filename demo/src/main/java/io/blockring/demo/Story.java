@@ -155,6 +155,7 @@ final class Story {
     say(
         "%s, %s, was in the bucket after %s."
             .formatted(saved.path(), Human.bytes(saved.size()), time(System.nanoTime() - start)));
+    awaitCached();
     S3Reader other = new S3Reader(cluster.node(2).s3Endpoint());
     Pass pass =
         reads.read(
@@ -168,6 +169,30 @@ final class Story {
                 Human.bytes(pass.bytes()),
                 time(pass.nanos()),
                 Human.bytes(origin.sentBytes() - sentBefore)));
+  }
+
+  /** A save does not wait for the cache, which may lag on a busy machine. */
+  private void awaitCached() throws IOException {
+    try {
+      for (LocalNode node : List.of(cluster.node(1), cluster.node(2), cluster.node(3))) {
+        Await.until(
+            node.name() + " has cached the save",
+            Demo.TIMEOUT,
+            () -> {
+              var connection = node.adminEndpoint().resolve("/metrics").toURL().openConnection();
+              connection.setReadTimeout(Math.toIntExact(Demo.TIMEOUT.toMillis()));
+              try (InputStream metrics = connection.getInputStream()) {
+                return new String(metrics.readAllBytes(), StandardCharsets.UTF_8)
+                        .contains("\nblockring_write_pending_blocks 0")
+                    ? null
+                    : "blocks wait for their commit";
+              }
+            });
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
   }
 
   private static void put(URI target, SampleFile content) throws IOException {
