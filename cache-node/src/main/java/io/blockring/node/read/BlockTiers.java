@@ -61,22 +61,13 @@ public final class BlockTiers implements FillTiers {
           .asMap();
 
   /** The earlier names of renamed versions, the latest first. */
-  private final Map<Version, List<Version>> sources =
-      Caffeine.newBuilder()
-          .maximumSize(20_000)
-          .expireAfterWrite(Duration.ofHours(1))
-          .executor(Runnable::run)
-          .<Version, List<Version>>build()
-          .asMap();
+  private final Map<Version, List<Version>> sources = expiring(Duration.ofHours(1));
 
   /** The ends of the writes that have just sent a block here, by the block's placement hash. */
-  private final Map<Long, CompletableFuture<?>> commits =
-      Caffeine.newBuilder()
-          .maximumSize(20_000)
-          .expireAfterWrite(Duration.ofSeconds(15))
-          .executor(Runnable::run)
-          .<Long, CompletableFuture<?>>build()
-          .asMap();
+  private final Map<Long, CompletableFuture<?>> commits = expiring(Duration.ofSeconds(15));
+
+  /** A version whose reader has waited for a commit in vain is older than the running write. */
+  private final Map<Version, Boolean> older = expiring(Duration.ofHours(1));
 
   public BlockTiers(
       Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store, ByteBudget budget) {
@@ -85,6 +76,15 @@ public final class BlockTiers implements FillTiers {
     this.volumes = volumes;
     this.store = store;
     this.ownDisks = new StoreSource(store, budget);
+  }
+
+  private static <K, V> Map<K, V> expiring(Duration lifetime) {
+    return Caffeine.newBuilder()
+        .maximumSize(20_000)
+        .expireAfterWrite(lifetime)
+        .executor(Runnable::run)
+        .<K, V>build()
+        .asMap();
   }
 
   /**
@@ -162,12 +162,14 @@ public final class BlockTiers implements FillTiers {
   }
 
   private Answer readOwnDisks(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
-    CompletableFuture<?> commit = commits.remove(range.placementHash());
-    if (commit != null) {
-      commit
-          .thenApply(_ -> true)
-          .completeOnTimeout(false, COMMIT_WAIT.toMillis(), TimeUnit.MILLISECONDS)
-          .join();
+    CompletableFuture<?> commit = commits.get(range.placementHash());
+    if (commit != null
+        && !older.containsKey(range.version())
+        && !commit
+            .thenApply(_ -> true)
+            .completeOnTimeout(false, COMMIT_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+            .join()) {
+      older.put(range.version(), true);
     }
     return ownDisks.readIfWorthWaiting(range, sink, scope);
   }

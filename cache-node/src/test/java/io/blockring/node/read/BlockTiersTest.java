@@ -11,6 +11,8 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
 import io.blockring.node.config.VolumeSettings.Freshness;
@@ -18,9 +20,14 @@ import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -122,5 +129,33 @@ class BlockTiersTest {
     assertThat(tiers(1, SELF, B).own(block))
         .extracting(Tier::name)
         .containsExactly("own SSD", "bucket");
+  }
+
+  @Test
+  void a_reader_of_the_old_version_waits_only_once_for_a_long_overwrite() throws IOException {
+    AtomicInteger waits = new AtomicInteger();
+    CompletableFuture<Boolean> never =
+        new CompletableFuture<>() {
+          @Override
+          public <U> CompletableFuture<U> thenApply(Function<? super Boolean, ? extends U> next) {
+            waits.incrementAndGet();
+            return super.thenApply(next);
+          }
+        };
+    BlockTiers tiers = tiers(1, SELF);
+
+    for (int read = 0; read < 2; read++) {
+      tiers.expectCommit(block.placementHash(), never);
+      tiers
+          .own(block)
+          .getFirst()
+          .source()
+          .read(
+              block,
+              new ByteSink.IntoBuffer(ByteBuffer.allocate(BLOCK)),
+              ReadScope.forReader(10_000));
+    }
+
+    assertThat(waits).hasValue(1);
   }
 }
