@@ -242,8 +242,13 @@ final class Server implements AutoCloseable {
   }
 
   @Override
-  public void close() throws InterruptedException {
+  public void close() throws IOException, InterruptedException {
     stopPrograms();
+    if (!host.equals(LOCALHOST)) {
+      // Closed sockets keep the namespace for a minute, and it would answer for the next server.
+      Programs.run("ip", "link", "delete", "s" + namespaces.pid());
+    }
+
     namespaces.destroy();
   }
 }
