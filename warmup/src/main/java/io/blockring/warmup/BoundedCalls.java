@@ -27,6 +27,8 @@ final class BoundedCalls {
   /** This keeps 128 owners busy with a batch of small objects each. */
   private static final int DEFAULT_MAX_REQUESTS = 8_192;
 
+  private static final int MIN_BLOCKS_IN_CALL = 8;
+  private static final int MAX_BLOCKS_IN_CALL = 32;
   private static final int MIN_BATCH = 64;
   private static final int MAX_ATTEMPTS = 4;
   private static final Backoff BACKOFF =
@@ -38,6 +40,7 @@ final class BoundedCalls {
   private final WarmupClock clock;
   private final String traceId = ReadScope.newTraceId();
   private final boolean isLow;
+  private final boolean isPaced;
   private final int maxRequests;
   private final Semaphore requests;
   private final LongAdder sent = new LongAdder();
@@ -47,6 +50,7 @@ final class BoundedCalls {
   BoundedCalls(WarmSet set, WarmupClock clock) {
     this.clock = clock;
     this.isLow = set.getPriority().equals("low");
+    this.isPaced = isLow || set.getBytesPerSecond() != 0 || set.getMaxOriginRequests() != 0;
     this.maxRequests =
         set.getMaxOriginRequests() == 0 ? DEFAULT_MAX_REQUESTS : set.getMaxOriginRequests();
     this.requests = new Semaphore(maxRequests, true);
@@ -59,7 +63,9 @@ final class BoundedCalls {
 
   /** Notes how many bytes an owner fills at once. Call it before the first {@link #fetch}. */
   void limit(String owner, long bytes) {
-    shares.put(owner, share(bytes));
+    // One more call waits at the owner, which begins its blocks as those before it end.
+    long waiting = Math.min(bytes, (long) MAX_BLOCKS_IN_CALL * Blocks.DEFAULT_BLOCK_BYTES);
+    shares.put(owner, share(isPaced ? bytes : bytes + waiting));
   }
 
   private Share share(long bytes) {
@@ -71,6 +77,12 @@ final class BoundedCalls {
   int blocksInFlight() {
     long bytes = shares.values().stream().mapToLong(share -> 1024L * share.kib()).sum();
     return Math.clamp(bytes / Blocks.DEFAULT_BLOCK_BYTES, 1, maxRequests);
+  }
+
+  /** Returns how many blocks of one object a call asks for. A call costs as much as a block. */
+  int blocksInCall() {
+    int atOwner = isPaced ? 0 : blocksInFlight() / Math.max(1, shares.size());
+    return batchSize(Math.clamp(atOwner / 2, MIN_BLOCKS_IN_CALL, MAX_BLOCKS_IN_CALL));
   }
 
   /** A call to the cluster. */

@@ -48,8 +48,6 @@ final class WarmupPass {
   /** A call has fewer objects if they are larger than this. */
   private static final int USUAL_OBJECT_BYTES = 1 << 20;
 
-  private static final int BLOCKS_IN_CALL = 8;
-
   enum Kind {
     LOOK,
     RENEW,
@@ -431,9 +429,10 @@ final class WarmupPass {
       }
       List<Integer> missing = missing(version);
       Queue<WarmupResult> results = new ConcurrentLinkedQueue<>();
+      int inCall = calls.blocksInCall();
       try (BoundedThreads threads =
-          new BoundedThreads(Math.max(MIN_CALLS_FOR_OBJECT, blocksInFlight / BLOCKS_IN_CALL))) {
-        for (Batch batch : batches(version, missing, calls.batchSize(BLOCKS_IN_CALL))) {
+          new BoundedThreads(Math.max(MIN_CALLS_FOR_OBJECT, blocksInFlight / inCall))) {
+        for (Batch batch : batches(version, missing, inCall)) {
           threads.submit(() -> results.add(fill(batch.owner(), version, batch.blocks())));
         }
         threads.join();

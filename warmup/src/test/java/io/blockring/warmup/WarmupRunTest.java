@@ -660,11 +660,11 @@ class WarmupRunTest {
 
   @ParameterizedTest
   @ValueSource(ints = {32, 512})
-  void an_owner_gets_as_many_blocks_at_once_as_it_can_fill(int blocks) {
+  void an_owner_gets_as_many_blocks_as_it_can_fill_and_as_many_that_wait(int blocks) {
     cluster.members = 1;
     cluster.fillBytes = (long) blocks * BLOCK;
     cluster.put("/large/model", 2_048 * BLOCK);
-    CountDownLatch isFull = new CountDownLatch(blocks / 8);
+    CountDownLatch isFull = new CountDownLatch(2 * blocks / 8);
     cluster.faults =
         new Faults() {
           @Override
@@ -680,7 +680,18 @@ class WarmupRunTest {
         };
 
     assertThat(run(set("/large")).run().getState()).isEqualTo(State.COMPLETE);
-    assertThat(cluster.maxBlocksInFlight).isEqualTo(blocks);
+    assertThat(cluster.maxBlocksInFlight).isEqualTo(2 * blocks);
+  }
+
+  @Test
+  void only_a_set_without_limits_asks_for_many_blocks_in_a_call() {
+    BoundedCalls free = new BoundedCalls(set("/large").build(), clock);
+    BoundedCalls low = new BoundedCalls(set("/large").setPriority("low").build(), clock);
+    free.limit("node-0", 1L << 30);
+    low.limit("node-0", 1L << 30);
+
+    assertThat(List.of(free.blocksInCall(), free.blocksInFlight())).containsExactly(32, 256 + 32);
+    assertThat(List.of(low.blocksInCall(), low.blocksInFlight())).containsExactly(8, 256 / 4);
   }
 
   @Test

@@ -1,5 +1,8 @@
 package io.blockring.node.warm;
 
+import com.github.benmanes.caffeine.cache.CacheLoader;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
 import com.google.protobuf.ByteString;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.membership.Cluster;
@@ -50,6 +53,10 @@ public final class StoredWarmSets implements WarmSetRecords {
   private final Cluster cluster;
   private final ClusterState clusterState;
 
+  // Every node looks at all sets each second, so it parses each state of a record only once.
+  private final LoadingCache<StateRecord, WarmSetRecord> sets = parsed(StoredWarmSets::set);
+  private final LoadingCache<StateRecord, WarmSetState> states = parsed(StoredWarmSets::state);
+
   public StoredWarmSets(Cluster cluster, ClusterState clusterState) {
     this.cluster = cluster;
     this.clusterState = clusterState;
@@ -65,12 +72,17 @@ public final class StoredWarmSets implements WarmSetRecords {
     List<WarmSetEntry> all = new ArrayList<>();
     for (StateRecord record : clusterState.living(SET)) {
       String id = record.key().id();
-      WarmSetRecord set = set(record);
+      WarmSetRecord set = sets.get(record);
       if (set.getSet().getPathsCount() > 0) {
-        all.add(new WarmSetEntry(id, set, state(clusterState.get(new RecordKey(STATE, id)))));
+        StateRecord runs = clusterState.get(new RecordKey(STATE, id));
+        all.add(new WarmSetEntry(id, set, runs == null ? state(null) : states.get(runs)));
       }
     }
     return all;
+  }
+
+  private static <M> LoadingCache<StateRecord, M> parsed(CacheLoader<StateRecord, M> parser) {
+    return Caffeine.newBuilder().weakKeys().executor(Runnable::run).build(parser);
   }
 
   private static WarmSetRecord set(@Nullable StateRecord record) {
