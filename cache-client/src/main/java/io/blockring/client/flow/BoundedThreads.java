@@ -44,10 +44,12 @@ public final class BoundedThreads implements AutoCloseable {
       int maxConcurrent, Collection<T> items, Mapping<T, R, E> work)
       throws E, InterruptedException {
     List<R> results = new ArrayList<>();
-    if (items.size() == 1
+    if (items.size() <= 1
         && Thread.currentThread().isVirtual()
         && !Thread.currentThread().isInterrupted()) {
-      results.add(work.of(items.iterator().next())); // This thread would only wait.
+      for (T item : items) {
+        results.add(work.of(item)); // This thread would only wait.
+      }
       return results;
     }
     List<Future<R>> begun = new ArrayList<>();

@@ -28,8 +28,8 @@ public record Digest(long high, long low) {
     return new Digest(hash.getLong(), hash.getLong());
   }
 
-  /** Each read of a small file comes here, and a copy costs less than a search of the providers. */
-  private static MessageDigest newSha256() {
+  /** Returns a new SHA-256. It is a copy, which costs less than a search of the providers. */
+  public static MessageDigest newSha256() {
     try {
       return (MessageDigest) EMPTY_SHA_256.clone();
     } catch (CloneNotSupportedException e) {

@@ -44,7 +44,10 @@ public final class KernelSession {
   private final CountDownLatch ended = new CountDownLatch(1);
   private final MountWaits waits = new MountWaits(System::nanoTime);
 
-  /** These threads use the staging disk themselves. A virtual one hands each access to another. */
+  /**
+   * These threads wait for the staging disk and the node themselves. A virtual one hands each
+   * access to another.
+   */
   private final Executor stagers =
       new ThreadPoolExecutor(
           0,
@@ -125,11 +128,12 @@ public final class KernelSession {
         Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
       }
       Runnable work = () -> handleInTurn(pending);
-      boolean usesDisk =
+      boolean isWrite =
           pending.request() instanceof FuseRequest.Create
+              || pending.request() instanceof FuseRequest.Unlink
               || files.isAboutStagedFile(pending.request());
       try {
-        if (usesDisk) {
+        if (isWrite) {
           stagers.execute(work);
           return;
         }

@@ -141,6 +141,10 @@ final class Lookups {
    */
   boolean knowsOtherName(VolumeInfo volume, String prefix, String leaving, ReadScope scope)
       throws ErrnoException {
+    if (folders.openNonBlocking(volume, prefix) != null) {
+      noteWitness(volume, prefix); // The folder has its marker.
+      return true;
+    }
     List<String> candidates = new ArrayList<>();
     for (String after : List.of(leaving, Folder.justAfter(prefix))) {
       folders.following(volume, after, 2).forEach(entry -> candidates.add(entry.name()));
@@ -279,6 +283,9 @@ final class Lookups {
     String key = witnesses.getIfPresent(folder);
     if (key == null) {
       return null;
+    }
+    if (key.endsWith("/") && folders.openNonBlocking(volume, key) != null) {
+      return new Folders.Found(new ListPage.Entry(prefix, true, 0, "", 0), Duration.ZERO);
     }
     try {
       Folders.Found found = folders.find(volume, key, scope);

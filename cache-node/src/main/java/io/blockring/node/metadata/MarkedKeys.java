@@ -18,12 +18,18 @@ import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +50,12 @@ public final class MarkedKeys {
 
   /** This is longer than a node waits for the bucket's answer. */
   static final Duration LIFETIME = Origin.WRITE_TIMEOUT.plusMinutes(5);
+
+  /**
+   * Stores a step of an unlink when the next request is on its way, and nobody waits for a core.
+   */
+  private static final Executor BEHIND =
+      CompletableFuture.delayedExecutor(4, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
 
   private static final int MAX_ENDED = 10_000;
 
@@ -106,6 +118,8 @@ public final class MarkedKeys {
 
   private record Mark(Set<Name> names, long until) {}
 
+  private record Recording(Set<Folder> folders, CompletableFuture<?> done) {}
+
   private final PageStore store;
   private final OwnedPages pages;
   private final Leases leases;
@@ -123,6 +137,13 @@ public final class MarkedKeys {
   /** The end of a write may overtake a beginning that was late. */
   private final Cache<String, Boolean> ended =
       Caffeine.newBuilder().maximumSize(MAX_ENDED).executor(Runnable::run).build();
+
+  /** The ids of the unlinks whose marks lie on disk. */
+  @GuardedBy("this")
+  private final Set<String> storedUnlinks = new HashSet<>();
+
+  /** The ends that were answered and are not in the pages yet, by their ids. */
+  private final Map<String, Recording> recording = new ConcurrentHashMap<>();
 
   private volatile int weight;
 
@@ -142,6 +163,11 @@ public final class MarkedKeys {
           new Name(new Folder(VolumeId.parse(one.getVolumeId()), one.getFolder()), one.getName()));
     }
     put(id, new Mark(names, stored.getUntil()));
+    if (stored.getIsUnlink()) {
+      pages.keep(
+          doubts(names.stream().filter(name -> !name.isFolder()).toList(), Fact.Trust.DOUBTED));
+      store.commitMark(id, stored.toBuilder().clearIsUnlink().build());
+    }
   }
 
   /**
@@ -155,6 +181,9 @@ public final class MarkedKeys {
             .map(one -> new ObjectName(VolumeId.parse(one.getVolumeId()), one.getKey()))
             .toList();
     Set<Name> all = mark.getOutcome() == Outcome.KEPT ? Set.of() : Name.of(keys).keySet();
+    if (!isUnlink(mark)) {
+      awaitRecorded(folder -> all.stream().anyMatch(name -> name.folder().equals(folder)));
+    }
     Set<Name> names = new HashSet<>();
     Set<Folder> revoked = new HashSet<>();
     for (Name name : all) {
@@ -167,17 +196,92 @@ public final class MarkedKeys {
       }
     }
     if (mark.getOutcome() != Outcome.RUNNING) {
-      record(mark, keys, names);
-      end(id);
+      takeEnd(mark, keys, names, revoked);
     } else if (!names.isEmpty()) {
       Map.Entry<String, Mark> added = add(id, names);
-      store.commitMark(added.getKey(), stored(added.getValue()));
-      if (ended.getIfPresent(id) != null) {
-        end(id);
+      if (isUnlink(mark)) {
+        BEHIND.execute(() -> commit(id, added, true));
+      } else {
+        overtakeUnlinks(names).forEach(older -> commit(older.getKey(), older, false));
+        commit(id, added, false);
       }
     }
 
     leases.revoke(revoked, mark.getOwnLease());
+  }
+
+  /** A mount deletes one file after the other, so it would wait for the disk twice for each. */
+  private static boolean isUnlink(WriteMark mark) {
+    return mark.getMayDelete()
+        && mark.getOwnLease().getHolder() != 0
+        && !mark.getOwnLease().getKey().getKey().endsWith("/");
+  }
+
+  private void commit(String id, Map.Entry<String, Mark> added, boolean isUnlink) {
+    if (ended.getIfPresent(id) != null) {
+      remove(id);
+      return;
+    }
+    store.commitMark(added.getKey(), stored(added.getValue()).setIsUnlink(isUnlink).build());
+    synchronized (this) {
+      if (isUnlink && marks.containsKey(id)) {
+        storedUnlinks.add(id);
+      }
+    }
+    if (ended.getIfPresent(id) != null) {
+      end(id);
+    }
+  }
+
+  /**
+   * The stored mark of an unlink hides its name after a crash, so its end may follow the answer.
+   */
+  private void takeEnd(
+      WriteMark mark, List<ObjectName> keys, Set<Name> names, Set<Folder> folders) {
+    // The message may have waited while this node was paused, and must not undo a later write.
+    // Such a node has lapsed, so it trusts none of its older pages anyway.
+    long at = quorum.right().isHeld() ? clock.now() : Math.min(clock.now(), mark.getNow());
+    Runnable work =
+        () -> {
+          record(mark, keys, names, new Span(at, at));
+          end(mark.getId());
+        };
+    if (mark.getOutcome() == Outcome.DELETED && isStoredUnlink(mark.getId(), names)) {
+      CompletableFuture<?> done = CompletableFuture.runAsync(work, BEHIND);
+      recording.put(mark.getId(), new Recording(folders, done));
+      done.whenComplete((_, _) -> recording.remove(mark.getId()));
+    } else {
+      work.run();
+    }
+  }
+
+  /**
+   * Returns the unfinished unlinks of these keys. After a crash they must not hide a later write.
+   */
+  private synchronized List<Map.Entry<String, Mark>> overtakeUnlinks(Set<Name> names) {
+    List<Map.Entry<String, Mark>> overtaken = new ArrayList<>();
+    for (String id : List.copyOf(storedUnlinks)) {
+      Mark mark = Objects.requireNonNull(marks.get(id));
+      if (mark.names().stream().anyMatch(name -> !name.isFolder() && names.contains(name))) {
+        storedUnlinks.remove(id);
+        overtaken.add(Map.entry(id, mark));
+      }
+    }
+    return overtaken;
+  }
+
+  synchronized boolean isStoredUnlink(String id, Set<Name> names) {
+    return storedUnlinks.contains(id)
+        && Objects.requireNonNull(marks.get(id)).names().equals(names);
+  }
+
+  /** Waits until the pages of these folders have every end that was answered. */
+  void awaitRecorded(Predicate<Folder> wanted) {
+    for (Recording one : List.copyOf(recording.values())) {
+      if (one.folders().stream().anyMatch(wanted)) {
+        one.done().exceptionally(_ -> null).join(); // After a failure the mark stays.
+      }
+    }
   }
 
   private boolean isKeptHere(Name name) {
@@ -206,11 +310,7 @@ public final class MarkedKeys {
     return pages.readStored(shard, name.name(), "", 1).getFirst().fact(name.name());
   }
 
-  private void record(WriteMark mark, List<ObjectName> keys, Set<Name> names) {
-    // The message may have waited while this node was paused, and must not undo a later write.
-    // Such a node has lapsed, so it trusts none of its older pages anyway.
-    long at = quorum.right().isHeld() ? clock.now() : Math.min(clock.now(), mark.getNow());
-    Span span = new Span(at, at);
+  private void record(WriteMark mark, List<ObjectName> keys, Set<Name> names, Span span) {
     Evidence.Facts facts = new Evidence.Facts();
     for (Name name : names) {
       if (!name.isFolder()) {
@@ -286,22 +386,26 @@ public final class MarkedKeys {
     expired()
         .forEach(
             (id, mark) -> {
-              long now = clock.now();
-              Evidence.Facts facts = new Evidence.Facts();
-              for (Name name : mark.names()) {
-                if (!name.name().isEmpty() && !name.equals(Name.allOf(name.folder().volume()))) {
-                  Fact doubt = Fact.absent(name.name(), new Span(now, now));
-                  facts.add(name.folder(), doubt.with(Fact.Trust.QUESTIONED));
-                }
-              }
-              if (facts.pages().isEmpty()) {
+              List<Page> doubts = doubts(mark.names(), Fact.Trust.QUESTIONED);
+              if (doubts.isEmpty()) {
                 quorum.distrustPages(); // The mark no longer knows its names.
               }
-              pages.keep(facts.pages());
+              pages.keep(doubts);
               if (removeIfSame(id, mark)) {
                 store.removeMark(id);
               }
             });
+  }
+
+  private List<Page> doubts(Collection<Name> names, Fact.Trust trust) {
+    long now = clock.now();
+    Evidence.Facts facts = new Evidence.Facts();
+    for (Name name : names) {
+      if (!name.name().isEmpty() && !name.equals(Name.allOf(name.folder().volume()))) {
+        facts.add(name.folder(), Fact.absent(name.name(), new Span(now, now)).with(trust));
+      }
+    }
+    return facts.pages();
   }
 
   private synchronized Map<String, Mark> expired() {
@@ -351,6 +455,7 @@ public final class MarkedKeys {
   }
 
   private synchronized boolean remove(String id) {
+    storedUnlinks.remove(id);
     Mark mark = marks.remove(id);
     if (mark != null) {
       count(mark.names(), -1);
@@ -375,7 +480,7 @@ public final class MarkedKeys {
     return names.stream().mapToInt(Name::weight).sum();
   }
 
-  private static StoredMark stored(Mark mark) {
+  private static StoredMark.Builder stored(Mark mark) {
     StoredMark.Builder stored = StoredMark.newBuilder().setUntil(mark.until());
     for (Name one : mark.names()) {
       stored
@@ -384,6 +489,6 @@ public final class MarkedKeys {
           .setFolder(one.folder().prefix())
           .setName(one.name());
     }
-    return stored.build();
+    return stored;
   }
 }

@@ -228,6 +228,7 @@ public final class MetadataCache implements AutoCloseable {
     renewals.close();
     refresher.close();
     handoff.close();
+    marked.awaitRecorded(_ -> true);
     store.close();
   }
 }

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
  * Says which members keep which pages at one moment. It follows from the ring and from the splits
@@ -81,14 +80,16 @@ record Placement(ClusterView view, Map<Folder, NavigableSet<String>> splits) {
   /** Returns the members that the ring names for a shard, even those that are away. */
   Set<String> owners(Shard shard) {
     Ring ring = view.ring();
-    return ring.owners(ring.slotOf(shard.placementHash()), Shard.OWNERS).stream()
-        .map(RingMember::id)
-        .collect(Collectors.toSet());
+    Set<String> owners = new HashSet<>();
+    for (RingMember owner : ring.owners(ring.slotOf(shard.placementHash()), Shard.OWNERS)) {
+      owners.add(owner.id());
+    }
+    return owners;
   }
 
   /** Returns the {@link #owners}, and the members that stand in for those that are away. */
   Set<String> holders(Shard shard) {
-    Set<String> holders = new HashSet<>(owners(shard));
+    Set<String> holders = owners(shard);
     view.owners(shard.placementHash(), Shard.OWNERS).forEach(member -> holders.add(member.id()));
     return holders;
   }

@@ -123,6 +123,7 @@ public final class Resolver {
   private PageReply answerOne(PageRequest request, ReadScope scope) {
     Folder folder = new Folder(VolumeId.parse(request.getVolumeId()), request.getFolder());
     if (request.getNeed() == Need.STORED) {
+      rules.marked().awaitRecorded(folder::equals);
       Shard all = new Shard(folder, "", Folder.END);
       int maxNames = Math.clamp(request.getMaxNames(), 1, MetadataClient.LISTING_NAMES);
       List<Page> stored = pages.readStored(all, request.getName(), Folder.END, maxNames);
@@ -281,6 +282,7 @@ public final class Resolver {
         limitForWrites(terms, right);
         mustAsk = !right.isHeld() && (isOutage || mayStandIn);
       }
+      rules.marked().awaitRecorded(folder::equals);
       // A mark that ends meanwhile has left its doubt in the pages before they are read.
       MarkedKeys.Marked marked = rules.marked().in(folder);
       OwnedPages.Read read = pages.read(volume.info(), folder, position, end(), maxNames, mustAsk);

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class Volume implements AutoCloseable {
   private final VolumeInfo info;
   private final VolumeSettings settings;
+  private final OriginLocation location;
   private final Origin origin;
   private final @Nullable LocalBucket localBucket;
   private final BucketHealth health;
@@ -58,6 +59,7 @@ public final class Volume implements AutoCloseable {
     this.registry = origin.unwrap(Registry.class);
     this.info = info;
     this.settings = settings;
+    this.location = settings.authoritativeOrigin().location();
     this.origin = origin;
     this.localBucket = localBucket;
     this.health = health;
@@ -155,7 +157,7 @@ public final class Volume implements AutoCloseable {
 
   /** Says where {@link #origin} is. */
   public OriginLocation location() {
-    return settings.authoritativeOrigin().location();
+    return location;
   }
 
   /** Returns the bucket's name for a key of this volume. */
@@ -173,7 +175,8 @@ public final class Volume implements AutoCloseable {
 
   /** Whether both volumes show the same bucket, or parts of it. */
   public boolean sharesBucket(Volume other) {
-    return location().bucket().equals(other.location().bucket()) && sharesStore(other);
+    return id().equals(other.id())
+        || (location().bucket().equals(other.location().bucket()) && sharesStore(other));
   }
 
   /** Whether a key of the bucket can belong to both volumes. */

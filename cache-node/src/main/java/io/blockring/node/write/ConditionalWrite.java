@@ -172,7 +172,9 @@ final class ConditionalWrite {
 
   private WriteMarks.Mark mark(boolean mayDelete) throws IOException {
     progress.awaits(OTHER_NODES);
-    OwnLease.Builder own = OwnLease.newBuilder().setHolder(change.getHolder());
+    // With a holder, the owners would take a look-up for an unlink.
+    boolean isLookUp = mayDelete && change.getExpectedEtag().isEmpty();
+    OwnLease.Builder own = OwnLease.newBuilder().setHolder(isLookUp ? 0 : change.getHolder());
     own.getKeyBuilder().setVolumeId(change.getVolumeId()).setKey(key);
     WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete, own.build());
     awaitBucket();

@@ -31,6 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,9 @@ public final class WriteMarks {
 
   private static final Duration LATE_PAUSE = Duration.ofSeconds(2);
   private static final int MAX_LATE = 1_000;
+
+  private static final String PROCESS = UUID.randomUUID() + "-";
+  private static final AtomicLong NUMBERS = new AtomicLong();
 
   private final Supplier<ClusterView> view;
   private final MetadataCache metadata;
@@ -97,7 +101,7 @@ public final class WriteMarks {
   public final class Mark {
     private final Map<Name, List<ObjectName>> names;
     private final WriteMark.Builder message =
-        WriteMark.newBuilder().setId(UUID.randomUUID().toString());
+        WriteMark.newBuilder().setId(PROCESS + NUMBERS.incrementAndGet());
 
     /** The members that may have the mark. */
     private final Set<String> marked = ConcurrentHashMap.newKeySet();
@@ -149,10 +153,26 @@ public final class WriteMarks {
     }
 
     private void send() throws IOException {
-      if (!names.isEmpty()) {
+      if (!names.isEmpty() && !tellOnThisThread()) {
         uninterrupted(this::tellOwners);
       }
       sentNanos = System.nanoTime();
+    }
+
+    /** A mount's write is interrupted only long after it was left, so it can spare a thread. */
+    private boolean tellOnThisThread() throws IOException {
+      if (message.getOwnLease().getHolder() == 0 || Thread.currentThread().isInterrupted()) {
+        return false;
+      }
+      try {
+        tellOwners();
+        return true;
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return false;
+      } catch (RuntimeException e) {
+        throw new IOException(e.getMessage(), e);
+      }
     }
 
     private void tellOwners() throws IOException, InterruptedException {

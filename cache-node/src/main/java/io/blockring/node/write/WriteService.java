@@ -33,7 +33,10 @@ public final class WriteService {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final int MAX_PARTS = 10_000;
-  private static final int SHORT_REQUEST_BYTES = 4096;
+
+  /** A longer request is received only with a permit. */
+  public static final int SHORT_REQUEST_BYTES = 4096;
+
   static final long MAX_BODY_BYTES = 5L << 30;
   private static final Pattern WRITE_ID = Pattern.compile("([0-9a-f]{16})?");
   private static final Pattern HEADER = Pattern.compile("[ -~]{0,2048}");

@@ -24,12 +24,13 @@ import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,7 +114,7 @@ public final class Writes {
 
   /** Whether a key or an id has a segment . or .., which stores on file systems would resolve. */
   public static boolean hasDotSegment(String value) {
-    return DOT_SEGMENT.matcher(value).find();
+    return value.contains(".") && DOT_SEGMENT.matcher(value).find();
   }
 
   /**
@@ -238,14 +239,22 @@ public final class Writes {
   /** Returns the names of these keys in every volume that shows them: volumes may overlap. */
   private List<ObjectName> names(Volume written, List<String> keys) {
     List<ObjectName> names = new ArrayList<>();
-    for (Volume volume : volumes.all().stream().filter(written::sharesBucket).toList()) {
+    Set<String> inBucket = new LinkedHashSet<>();
+    for (String key : keys) {
+      String whole = written.inBucket(key);
+      inBucket.add(whole);
+      // Stores on file systems write a//b and /a/b to a/b.
+      if (whole.startsWith("/") || whole.contains("//")) {
+        inBucket.add(whole.replaceAll("(^|/)/+", "$1"));
+      }
+    }
+    for (Volume volume : volumes.all()) {
       String prefix = volume.inBucket("");
-      keys.stream()
-          .map(written::inBucket)
-          // Stores on file systems write a//b and /a/b to a/b.
-          .flatMap(key -> Stream.of(key, key.replaceAll("(^|/)/+", "$1")).distinct())
-          .filter(key -> key.startsWith(prefix) && !key.equals(prefix))
-          .forEach(key -> names.add(new ObjectName(volume.id(), key.substring(prefix.length()))));
+      for (String key : written.sharesBucket(volume) ? inBucket : Set.<String>of()) {
+        if (key.startsWith(prefix) && !key.equals(prefix)) {
+          names.add(new ObjectName(volume.id(), key.substring(prefix.length())));
+        }
+      }
     }
     return names;
   }

@@ -102,6 +102,6 @@ public final class ApiKeys {
   }
 
   private static byte[] digest(String text) {
-    return Digest.algorithm("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+    return Digest.newSha256().digest(text.getBytes(StandardCharsets.UTF_8));
   }
 }

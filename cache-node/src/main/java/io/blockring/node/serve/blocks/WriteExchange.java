@@ -28,6 +28,7 @@ final class WriteExchange {
 
   private final Connection connection;
   private final WriteProgress progress = new WriteProgress();
+  private final ByteBuffer request;
   private final Thread worker;
   private final Future<?> keepAlives;
   private ByteBuffer room = NO_ROOM;
@@ -45,32 +46,44 @@ final class WriteExchange {
                 BlockWire.KEEP_ALIVE_MILLIS,
                 BlockWire.KEEP_ALIVE_MILLIS,
                 TimeUnit.MILLISECONDS);
+    // A short request is asked for at once, which spares it two changes of thread.
+    boolean isShort = caller.requestBytes() <= WriteService.SHORT_REQUEST_BYTES;
+    this.request = ByteBuffer.allocate(isShort ? caller.requestBytes() : 0);
     this.worker =
         Thread.ofVirtual()
             .name("write")
-            .start(
+            .unstarted(
                 () -> {
                   WriteReply reply = service.write(caller, this::receive, progress);
                   connection.onLoop(() -> end(reply));
                 });
+    if (request.hasRemaining()) {
+      ask(request, new CompletableFuture<>());
+    }
+    isFilled.thenAccept(
+        isWhole -> {
+          request.rewind().limit(isWhole ? request.capacity() : 0);
+          worker.start();
+        });
   }
 
   private void receive(ByteBuffer target) throws IOException {
+    if (request.hasRemaining()) {
+      target.put(request);
+      return;
+    }
     CompletableFuture<Boolean> filled = new CompletableFuture<>();
-    connection.onLoop(
-        () -> {
-          room = target;
-          isFilled = filled;
-          askedNanos = System.nanoTime();
-          send(
-              WriteReply.newBuilder()
-                  .setIsWorking(true)
-                  .setWantedBytes(target.remaining())
-                  .build());
-        });
+    connection.onLoop(() -> ask(target, filled));
     if (!filled.join()) { // The loop keeps the deadline, because it writes into the target.
       throw new IOException("the rest of the write has not come");
     }
+  }
+
+  private void ask(ByteBuffer target, CompletableFuture<Boolean> filled) {
+    room = target;
+    isFilled = filled;
+    askedNanos = System.nanoTime();
+    send(WriteReply.newBuilder().setIsWorking(true).setWantedBytes(target.remaining()).build());
   }
 
   /** Returns where the next bytes belong. Call {@link #received} after putting some there. */

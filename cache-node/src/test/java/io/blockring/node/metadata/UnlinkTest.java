@@ -1,0 +1,88 @@
+package io.blockring.node.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.names.ObjectName;
+import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.wire.v1.WriteMark;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An owner answers the end of a mount's deletion before it has stored it. Nobody can tell. */
+class UnlinkTest {
+  private static final int FILES = 20;
+
+  @TempDir private Path folder;
+  private TestedCaches caches;
+  private TestedCaches.Node node;
+
+  @BeforeEach
+  void start() throws Exception {
+    caches = new TestedCaches(folder, "freshness", "immutable", "writable", "true").add(1);
+    node = caches.nodes.getFirst();
+    for (int i = 0; i <= FILES; i++) {
+      caches.bucket.objects.put("d/" + i, 1);
+    }
+    assertThat(caches.names(0, "d/", "/")).hasSize(FILES + 1);
+  }
+
+  @AfterEach
+  void stop() {
+    caches.close();
+  }
+
+  /** Returns the end of an unlink whose mark lies on disk. */
+  private WriteMark begin(String key) throws Exception {
+    WriteMark.Builder mark = WriteMark.newBuilder().setId("unlink " + key).setMayDelete(true);
+    mark.addKeysBuilder().setVolumeId(caches.volume.id().toString()).setKey(key);
+    mark.getOwnLeaseBuilder().setHolder(1).setKey(mark.getKeys(0));
+    node.cache.marked.take(mark.build());
+    var names = MarkedKeys.Name.of(List.of(new ObjectName(caches.volume.id(), key))).keySet();
+    Eventually.within(
+        Duration.ofMinutes(1),
+        () -> node.cache.marked.isStoredUnlink(mark.getId(), names),
+        () -> "it is not stored");
+    return mark.setOutcome(WriteMark.Outcome.DELETED).setNow(node.cache.clock.now()).build();
+  }
+
+  @Test
+  void a_listing_in_an_outage_lacks_the_file_right_after_the_answer() throws Exception {
+    caches.beginOutage();
+    for (int i = 0; i < FILES; i++) {
+      caches.pass(Duration.ofSeconds(10)); // The lease of the last listing ends.
+      node.cache.marked.take(begin("d/" + i));
+
+      assertThat(caches.names(0, "d/", "/")).hasSize(FILES - i).doesNotContain("d/" + i);
+    }
+    assertThat(node.cache.marked.count()).isZero();
+  }
+
+  @Test
+  void an_owner_that_has_lost_the_end_does_not_list_the_file_in_an_outage() throws Exception {
+    begin("d/0");
+    node.stop();
+    node.start();
+    caches.beginOutage();
+
+    assertThat(caches.names(0, "d/", "/")).hasSize(FILES).doesNotContain("d/0");
+  }
+
+  @Test
+  void an_unlink_without_an_end_does_not_hide_a_later_save() throws Exception {
+    begin("d/0");
+    caches.pass(Duration.ofSeconds(10));
+    caches.bucket.objects.put("d/0", 2);
+    caches.mark("d/0", WriteMark.Outcome.RUNNING);
+    caches.mark("d/0", WriteMark.Outcome.WRITTEN);
+    node.stop();
+    node.start();
+    caches.beginOutage();
+
+    assertThat(caches.names(0, "d/", "/")).contains("d/0");
+  }
+}
