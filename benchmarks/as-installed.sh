@@ -59,6 +59,8 @@ before=(unshare --net --mount sh -ec '
   ip link add fleet mtu 9000 type bridge
   ip addr add 10.0.0.1/24 dev fleet
   ip link set fleet up
+  # With BBR, the kernel bills the pacing timers of the bucket to whichever program runs.
+  ip route change 10.0.0.0/24 dev fleet congctl cubic
   exec "$@"' "$folder")
 unset BLOCKRING_JAVA_OPTIONS "${!AWS_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 echo "$(nproc) processors, load $(cut -d' ' -f1 /proc/loadavg)"
