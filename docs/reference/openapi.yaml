@@ -1482,6 +1482,11 @@ paths:
       x-key-with-paths: true
       summary: One warm-up
       parameters:
+        - name: waitMillis
+          in: query
+          schema: {type: integer, format: int64, minimum: 0, default: 0}
+          example: 1
+          description: How long the answer may wait for the end of the run, up to half of the deadline.
         - {$ref: '#/components/parameters/warmup'}
         - {$ref: '#/components/parameters/deadline'}
       responses:

@@ -593,6 +593,18 @@ class CommandsTest {
   }
 
   @Test
+  void a_script_asks_for_the_end_and_polls_a_node_that_cannot_wait() {
+    String running = node.example("GET /api/v1/warmups/w-1");
+    node.script(
+        "GET /api/v1/warmups/w-1",
+        Reply.error(400, "bad_input"),
+        Reply.json(running.replace("\"fetching\"", "\"complete\"")));
+
+    assertThat(cli.run("warmup", "/models/sd", "--wait").code()).isZero();
+    assertThat(node.requests).filteredOn(one -> one.contains("waitMillis=")).hasSize(1);
+  }
+
+  @Test
   void who_waits_is_not_told_the_end_by_a_node_that_restarts() {
     String running = node.example("GET /api/v1/warmups/w-1");
     node.script(

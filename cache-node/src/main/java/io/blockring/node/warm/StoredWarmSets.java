@@ -67,6 +67,11 @@ public final class StoredWarmSets implements WarmSetRecords {
     clusterState.onChange(SET, listener);
   }
 
+  /** Calls back when a run has begun or ended, here or elsewhere. */
+  void onReport(Runnable listener) {
+    clusterState.onChange(STATE, listener);
+  }
+
   @Override
   public List<WarmSetEntry> all() {
     List<WarmSetEntry> all = new ArrayList<>();
@@ -210,7 +215,7 @@ public final class StoredWarmSets implements WarmSetRecords {
     return free;
   }
 
-  private static boolean hasEnded(WarmSetEntry entry, Duration ago) {
+  static boolean hasEnded(WarmSetEntry entry, Duration ago) {
     Warmup last = entry.last();
     return entry.goal() == Goal.CANCEL
         || (last != null

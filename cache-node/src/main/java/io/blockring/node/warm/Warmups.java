@@ -30,8 +30,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +61,11 @@ public final class Warmups implements AutoCloseable {
   /** The last progress that the runner of each set reported, by the id of the record. */
   private final Map<String, Warmup> lastHeard = new ConcurrentHashMap<>();
 
+  /**
+   * The callers of {@link #awaitEnd}. Each holds one of the admin port's places, so few may wait.
+   */
+  private final Queue<Semaphore> waiters = new ArrayBlockingQueue<>(8);
+
   public Warmups(Cluster cluster, MemberClient control, StoredWarmSets sets, WarmupCluster owners) {
     this.cluster = cluster;
     this.control = control;
@@ -65,6 +75,9 @@ public final class Warmups implements AutoCloseable {
     this.gates = new GateChecks(owners, this::ownersForGates);
     sets.onChange(runner::wake);
     sets.onChange(lastHeard::clear);
+    Runnable wakeAll = () -> waiters.forEach(Semaphore::release);
+    sets.onChange(wakeAll);
+    sets.onReport(wakeAll);
   }
 
   /** Begins to run the sets that fall to this node; see {@link WarmSetRunner#start}. */
@@ -132,6 +145,28 @@ public final class Warmups implements AutoCloseable {
 
   public Warmup one(String name) throws OperationException {
     return now(find(name), new HashMap<>());
+  }
+
+  /**
+   * Waits until a set's run has ended or the time is over. It returns at once when many others
+   * wait.
+   *
+   * @param isVisible whether the caller may know of a set
+   */
+  public void awaitEnd(String name, Predicate<WarmSet> isVisible, Duration timeout)
+      throws OperationException, InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    Semaphore changes = new Semaphore(0);
+    if (timeout.isPositive() && isVisible.test(find(name).set()) && waiters.offer(changes)) {
+      try {
+        while (!StoredWarmSets.hasEnded(find(name), Duration.ZERO)
+            && changes.tryAcquire(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          changes.drainPermits();
+        }
+      } finally {
+        waiters.remove(changes);
+      }
+    }
   }
 
   /** Returns the state of a set, followed by its earlier runs, the newest first. */

@@ -15,6 +15,9 @@ final class Waiting {
   /** This many polls in a row may fail. That is a minute, enough for a node to restart. */
   private static final int MAX_SILENT = 120;
 
+  /** A log needs a line of progress only this often. */
+  private static final Duration LONG_POLL = Duration.ofSeconds(4);
+
   private final Invocation invocation;
   private final long startNanos = System.nanoTime();
 
@@ -42,8 +45,12 @@ final class Waiting {
 
   /** Whether {@code --timeout} has passed. */
   boolean isOver() {
+    return isOverIn(Duration.ZERO);
+  }
+
+  private boolean isOverIn(Duration time) {
     Duration timeout = invocation.timeout();
-    return timeout != null && System.nanoTime() - startNanos >= timeout.toNanos();
+    return timeout != null && System.nanoTime() - startNanos >= timeout.minus(time).toNanos();
   }
 
   /** Begins the work. With {@code --wait}, it also waits for a turn while the node is busy. */
@@ -73,5 +80,19 @@ final class Waiting {
         }
       }
     }
+  }
+
+  /** Like {@link #next}. Unless a person watches, the node answers at the moment of the end. */
+  Json nextOrEnd(AdminClient client, Request request) throws CommandFailure, InterruptedException {
+    if (!invocation.environment().isTerminal() && !isOverIn(LONG_POLL.plus(POLL))) {
+      try {
+        return next(client, request.with("waitMillis", "" + LONG_POLL.toMillis()));
+      } catch (CommandFailure e) {
+        if (e.exitCode() != ExitCode.USAGE) { // A node of version 0.3 refuses the parameter.
+          throw e;
+        }
+      }
+    }
+    return next(client, request);
   }
 }

@@ -36,7 +36,7 @@ final class WarmupView {
     Json answer = first;
     while (isRunning(answer) && !waiting.isOver()) {
       progress.show(answer, answer.text("state"), fraction(answer), line(answer));
-      answer = waiting.next(client, Request.get("warmups", name));
+      answer = waiting.nextOrEnd(client, Request.get("warmups", name));
     }
     return answer;
   }

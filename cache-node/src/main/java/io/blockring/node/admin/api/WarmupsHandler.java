@@ -15,6 +15,7 @@ import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord.Goal;
 import io.blockring.wire.v1.Warmup;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
         new GateHandler(warmups, namespace, urls).route(),
         Route.of("GET", "warmups", call -> Map.of("warmups", newest(call))),
         Route.of("POST", "warmups", this::post),
-        Route.of("GET", "warmups/{id}", this::one),
+        Route.of("GET", "warmups/{id}", this::atEnd, "waitMillis"),
         Route.of("GET", "warmups/{id}/history", this::history),
         Route.of("POST", "warmups/{id}/pause", call -> setGoal(call, Goal.PAUSE)),
         Route.of("POST", "warmups/{id}/resume", call -> setGoal(call, Goal.RUN)),
@@ -46,6 +47,15 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
         .limit(AdminLimits.MAX_WARMUPS_SHOWN)
         .map(warmup -> shown(call, warmup))
         .toList();
+  }
+
+  private Warmup atEnd(Call call) throws OperationException, InterruptedException {
+    long millis = Math.min(call.wholeNumber("waitMillis"), call.scope().remainingMillis() / 2);
+    warmups.awaitEnd(
+        call.variable("id"),
+        set -> maySee(call, Warmup.newBuilder().setSet(set).build()),
+        Duration.ofMillis(millis));
+    return one(call);
   }
 
   private Warmup one(Call call) throws OperationException {

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -338,6 +339,18 @@ class AdminServerTest {
     assertThat(error.path("message").asText()).isEqualTo("no such key: /models/" + key);
     error = error(send(request("/api/v1/warmups/a%2Fb+c").DELETE()), 404, "not_found");
     assertThat(error.path("message").asText()).contains("'a/b+c'");
+  }
+
+  @Test
+  void a_poll_may_wait_for_the_end_of_a_warm_up() throws Exception {
+    post("/api/v1/warmups", "{\"name\": \"awaited\", \"paths\": [\"/models/sd\"]}");
+    var poll = new FutureTask<>(() -> get("/api/v1/warmups/awaited?waitMillis=15000").body());
+    Thread.startVirtualThread(poll);
+    assertThat(get("/api/v1/warmups/awaited?waitMillis=200").body()).contains("waiting");
+
+    post("/api/v1/warmups/awaited/cancel", "");
+
+    assertThat(JSON.readTree(poll.get()).path("state").asText()).isEqualTo("cancelled");
   }
 
   @Test
