@@ -94,12 +94,14 @@ paths:
                   {epochMillis: 1795000000000, deliveredBytes: 4000000000, memoryBytes: 100000000, ssdBytes: 2400000000,
                    peerBytes: 1000000000, originBytes: 500000000, sourceRegionBytes: 0, originBytesForReaders: 500000000,
                    storeBlocks: 25600, storeBytes: 107374182400, storeCapacityBytes: 1099511627776, storeUsedBytes: 107374182400,
-                   storeCopyBytes: 0, storePinnedBytes: 0, originNameWaits: 0, originNameWaitMillis: 0, failedReads: 0, mountErrors: 0}
+                   storeCopyBytes: 0, storePinnedBytes: 0, originNameWaits: 0, originNameWaitMillis: 0, failedReads: 0, mountErrors: 0,
+                   writes: 0, writeMicros: 0, writtenBytes: 0, failedWrites: 0, unsavedFiles: 0, hubRequests: 0, hubMicros: 0, failedHubRequests: 0}
                 clusterStats:
                   {epochMillis: 1795000000000, deliveredBytes: 8000000000, memoryBytes: 200000000, ssdBytes: 5300000000,
                    peerBytes: 2000000000, originBytes: 500000000, sourceRegionBytes: 0, originBytesForReaders: 500000000,
                    storeBlocks: 51200, storeBytes: 214748364800, storeCapacityBytes: 2199023255552, storeUsedBytes: 214748364800,
-                   storeCopyBytes: 0, storePinnedBytes: 0, originNameWaits: 12, originNameWaitMillis: 3000, failedReads: 5, mountErrors: 2}
+                   storeCopyBytes: 0, storePinnedBytes: 0, originNameWaits: 12, originNameWaitMillis: 3000, failedReads: 5, mountErrors: 2,
+                   writes: 0, writeMicros: 0, writtenBytes: 0, failedWrites: 0, unsavedFiles: 0, hubRequests: 0, hubMicros: 0, failedHubRequests: 0}
                 unanswered: [{node: gpu-03, reason: away}]
                 problems:
                   - {severity: degraded, code: node_away, subject: gpu-03,
@@ -131,6 +133,8 @@ paths:
                 evidence: ['For 91 % of the time, the reader waited for blocks of this disk.']
                 nextStep: 'Run `iostat -x 1` on gpu-02.'
                 windowMillis: 10000
+                writers: []
+                recent: null
                 ageMillis: 42000
                 readers:
                   - client: '10.0.4.17'
@@ -177,7 +181,8 @@ paths:
                   - {epochMillis: 1795000000000, deliveredBytes: 85000000, memoryBytes: 1000000, ssdBytes: 20000000, peerBytes: 60000000,
                      originBytes: 4000000, sourceRegionBytes: 0, originBytesForReaders: 4194304, storeBlocks: 51200,
                      storeBytes: 214748364800, storeCapacityBytes: 2199023255552, storeUsedBytes: 214748364800, storeCopyBytes: 0,
-                     storePinnedBytes: 0, originNameWaits: 0, originNameWaitMillis: 0, failedReads: 0, mountErrors: 0}
+                     storePinnedBytes: 0, originNameWaits: 0, originNameWaitMillis: 0, failedReads: 0, mountErrors: 0,
+                     writes: 0, writeMicros: 0, writtenBytes: 0, failedWrites: 0, unsavedFiles: 0, hubRequests: 0, hubMicros: 0, failedHubRequests: 0}
                 unanswered: [{node: gpu-03, reason: away}]
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
@@ -616,7 +621,8 @@ paths:
                     stats:
                       {epochMillis: 0, deliveredBytes: 0, memoryBytes: 0, ssdBytes: 0, peerBytes: 0, originBytes: 0, sourceRegionBytes: 0,
                        originBytesForReaders: 0, storeBlocks: 0, storeBytes: 0, storeCapacityBytes: 549755813888, storeUsedBytes: 0,
-                       storeCopyBytes: 0, storePinnedBytes: 0, originNameWaits: 0, originNameWaitMillis: 0, failedReads: 0, mountErrors: 0}
+                       storeCopyBytes: 0, storePinnedBytes: 0, originNameWaits: 0, originNameWaitMillis: 0, failedReads: 0, mountErrors: 0,
+                       writes: 0, writeMicros: 0, writtenBytes: 0, failedWrites: 0, unsavedFiles: 0, hubRequests: 0, hubMicros: 0, failedHubRequests: 0}
                     bytesIn: 53687091200
                     bytesOut: 0
                     fillPercentAfter: 9.76
@@ -650,6 +656,32 @@ paths:
                 properties:
                   nodes: {type: array, items: {type: string}}
               example: {nodes: [gpu-03]}
+        4XX: {$ref: '#/components/responses/Refusal'}
+        5XX: {$ref: '#/components/responses/Failure'}
+
+  /api/v1/unsaved/{host}/forget:
+    post:
+      operationId: forgetUnsaved
+      tags: [Ring]
+      x-role: operator
+      summary: End the problem `mount_commits_failed` of a lost host
+      description: This deletes no file. A mount that still has unsaved files reports them again.
+      parameters:
+        - {name: host, in: path, required: true, description: The subject of the problem., schema: {type: string}, example: 10.0.4.17}
+        - {$ref: '#/components/parameters/deadline'}
+      requestBody:
+        $ref: '#/components/requestBodies/Nothing'
+      responses:
+        '200':
+          description: How many files are forgotten.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [files]
+                properties:
+                  files: {type: integer, format: int64}
+              example: {files: 2}
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -2390,8 +2422,8 @@ components:
             | `volume_bypassed` | volume | reads go to the bucket only, as an operator asked |
             | `reads_failing` | node | a reader got an error there in the last 10 s |
             | `pool_full` | node | callers have waited there for a second, or lost their turn or connection in the last 10 s: the message names the pool, and the credential and address that hold the most |
-            | `mount_commits_failed` | IP address | a writable mount there has files in its journal: the message names the oldest |
-            | `mount_failing` | IP address | a mount there gave a program EIO or EACCES in the last minute: the message is that of the last error. Each node names five mounts at most |
+            | `mount_commits_failed` | IP address | a writable mount there has files in its journal: the message names the oldest. It outlasts the host |
+            | `mount_failing` | IP address | a mount there gave a program EIO, or EACCES for a read, in the last minute: the message is that of the last error. Each node names five mounts at most |
             | `checks_over_budget` | volume | names in use expired in the last minute, because `checksPerSecond` did not suffice: the message names a folder |
             | `budget_spent` | node | its share of a volume's `budget.bytesPerDay` has no room for another block today: hits go on, what it lacks is refused |
             | `disk_read_only` | node | its writes fail or hang: it serves what it has and takes no new blocks |
@@ -2414,12 +2446,13 @@ components:
         nodes: {type: array, items: {type: string}, description: 'The nodes that report it; none when it follows from the cluster state.'}
     ReadReport:
       type: object
-      required: [cause, verdict, evidence, nextStep, windowMillis, ageMillis, readers, blocks, paths, nodes, unanswered]
+      required: [cause, verdict, evidence, nextStep, windowMillis, ageMillis, readers, blocks, paths, nodes, unanswered, writers, recent]
       properties:
         cause:
           type: string
-          enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount]
-          description: The cause of the first of `readers`. docs/operate/diagnose.md explains the values.
+          enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount,
+                 save_bucket, save_nodes, save_disk, save_permit, save_sender]
+          description: The cause of the first of `readers`, or of `writers` if no reader is held up. docs/operate/diagnose.md explains the values.
         verdict: {type: string, description: This field and the next two are sentences for people. They may change between releases.}
         evidence: {type: array, items: {type: string}}
         nextStep: {type: string}
@@ -2435,6 +2468,13 @@ components:
           items: {$ref: '#/components/schemas/PathTraffic'}
           description: The 50 hottest paths, the hottest first. Files with less than a tenth of the bytes are added up by folder, which ends with `/`.
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeTraffic'}, description: The node with the most bytes comes first.}
+        writers:
+          type: array
+          items: {$ref: '#/components/schemas/ReaderVerdict'}
+          description: The 50 writers that waited longest. Their bytes and their lost time are 0.
+        recent:
+          anyOf: [{$ref: '#/components/schemas/StatsSample'}, {type: 'null'}]
+          description: What all nodes have counted in the last 10 s, whatever the path.
         unanswered: {type: array, items: {$ref: '#/components/schemas/Unanswered'}}
     ReaderVerdict:
       type: object
@@ -2444,7 +2484,8 @@ components:
         path: {type: string, description: One of the paths that the reader read last.}
         cause:
           type: string
-          enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount]
+          enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount,
+                 save_bucket, save_nodes, save_disk, save_permit, save_sender]
         bytes: {type: integer, format: int64}
         bucketBytes: {type: integer, format: int64}
         millis: {type: integer, format: int64, description: 'How long the reader read, without its long pauses.'}
@@ -2508,7 +2549,7 @@ components:
       required:
         [epochMillis, deliveredBytes, memoryBytes, ssdBytes, peerBytes, originBytes, sourceRegionBytes, originBytesForReaders, storeBlocks,
          storeBytes, storeCapacityBytes, storeUsedBytes, storeCopyBytes, storePinnedBytes, originNameWaits, originNameWaitMillis,
-         failedReads, mountErrors]
+         failedReads, mountErrors, writes, writeMicros, writtenBytes, failedWrites, unsavedFiles, hubRequests, hubMicros, failedHubRequests]
       properties:
         epochMillis: {type: integer, format: int64, description: "The time of the sample, by the node's clock."}
         deliveredBytes:
@@ -2538,13 +2579,22 @@ components:
           format: int64
           description: Missing and overwritten objects do not count. A failure that both a node and a mount saw counts twice.
         mountErrors: {type: integer, format: int64, description: 'The part of `failedReads` that mounts reported.'}
+        writes: {type: integer, format: int64, description: The write requests of mounts and of the S3 port.}
+        writeMicros: {type: integer, format: int64, description: How long they took in all.}
+        writtenBytes: {type: integer, format: int64, description: The bytes that they stored.}
+        failedWrites: {type: integer, format: int64, description: Failed requests plus the errors that mounts gave to writing programs.}
+        unsavedFiles: {type: integer, format: int64, description: The failed commits of the whole cluster at that moment.}
+        hubRequests: {type: integer, format: int64, description: The requests at the Hub endpoint.}
+        hubMicros: {type: integer, format: int64, description: How long they took in all.}
+        failedHubRequests: {type: integer, format: int64, description: Those that got 5xx or broke off.}
     TimeShare:
       type: object
       required: [cause, node, detail, percent, readMillis]
       properties:
         cause:
           type: string
-          enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount]
+          enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount,
+                 save_bucket, save_nodes, save_disk, save_permit, save_sender]
         node: {type: string, description: "Empty for the reader's own time, for its mount and for the bucket."}
         detail: {type: string, description: 'The directory of a disk, or the far end of a link.'}
         percent: {type: number}

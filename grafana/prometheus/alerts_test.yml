@@ -547,6 +547,22 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringFilesNotSaved"}'
             value: 1
+  - name: unsaved files outlast the last node, until a node says otherwise
+    interval: 1m
+    input_series:
+      - series: 'blockring_mount_failed_commits{cluster="c",instance="n1",state="pending"}'
+        values: '1x2 stale _x60 0x10'
+      - series: 'up{cluster="c",instance="n1",job="blockring"}'
+        values: '1x2 0x60 1x10'
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="BlockringFilesNotSaved",alertstate="firing"})
+        eval_time: 60m
+        exp_samples:
+          - labels: '{}'
+            value: 1
+      - expr: ALERTS{alertname="BlockringFilesNotSaved"}
+        eval_time: 70m
+        exp_samples: []
   - name: BlockringNoQuorum
     interval: 1m
     input_series:

@@ -354,7 +354,7 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringwritesfailing
       - alert: BlockringFilesNotSaved
         expr: >-
-          sum by (cluster) (blockring_mount_failed_commits) > 0
+          cluster:blockring_unsaved_files:max > 0
         for: 5m
         labels:
           severity: critical

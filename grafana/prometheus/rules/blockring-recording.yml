@@ -21,3 +21,8 @@ groups:
         expr: sum by (cluster, volume) (rate(blockring_origin_bytes_total[5m]))
       - record: cluster:blockring_store_fill:ratio
         expr: sum by (cluster) (blockring_store_used_bytes) / sum by (cluster) (blockring_store_capacity_bytes)
+      # Every node shows the cluster's count. While all of them are down, the last one stands.
+      - record: cluster:blockring_unsaved_files:max
+        expr: >-
+          max by (cluster) (sum without (state) (blockring_mount_failed_commits))
+          or (cluster:blockring_unsaved_files:max and on (cluster) up{job="blockring"})

@@ -16,7 +16,7 @@ async function explain(path) {
     h('h3', { text: report.verdict }),
     ...report.evidence.map(hint),
     h('p', {}, withCommands(report.nextStep)),
-    hint(report.ageMillis >= 1000 ? 'These reads ended ' + duration(report.ageMillis) + ' ago.' : ''),
+    hint(report.ageMillis >= 1000 ? 'This ended ' + duration(report.ageMillis) + ' ago.' : ''),
     hint(silent && 'Partial: without ' + silent),
   ];
 }
@@ -59,7 +59,7 @@ export function diagnose() {
     element: h('div', {},
       h('div', { class: 'view-head' }, h('h1', { text: 'Diagnose' })),
       h('div', { class: 'column' },
-        question('why', 'Why is a reader slow?', path, 'Explain', () => explain(path.value)),
+        question('why', 'Why is a read or a save slow?', path, 'Explain', () => explain(path.value)),
         question('doctor', 'Are the servers set up well?', checks, 'Run the doctor', examine))),
     update() {},
   };

@@ -2,7 +2,7 @@
 
 import { repeated } from './api.js';
 import { h, keyed, meter, pill, showPill, text } from './dom.js';
-import { bytes, clock, count, duration, filled, names, percent, rate, words } from './format.js';
+import { bytes, clock, count, counted, duration, filled, names, percent, rate, words } from './format.js';
 import { timeChart } from './chart.js';
 import { answers, nodeLink, showFill, versions } from './nodes.js';
 import { causeRow, causes } from './problems.js';
@@ -40,7 +40,8 @@ function tile(title, id) {
   return {
     element: h('section', { class: 'tile' }, h('h2', { text: title }), value, extra, note),
     extra,
-    update(main, below) {
+    update(main, below, isWarning = false) {
+      this.element.classList.toggle('tile-warn', isWarning);
       text(value, main);
       text(note, below);
     },
@@ -100,6 +101,10 @@ export function overview() {
   const nodes = tile('Nodes that answer', 'node-count');
   const failed = tile('Failed reads', 'failed-reads');
   const waits = tile('Origin waits for names', 'name-waits');
+  const written = tile('Written by clients', 'write-rate');
+  const failedWrites = tile('Failed writes', 'failed-writes');
+  const unsaved = tile('Unsaved files', 'unsaved-files');
+  const hub = tile('Hub requests', 'hub-requests');
   const fillBar = meter('Fill of the cluster');
   fill.extra.append(fillBar.element);
   hit.element.classList.add('tile-main');
@@ -133,7 +138,8 @@ export function overview() {
   const element = h('div', { class: 'overview' },
     h('div', { class: 'view-head' }, h('h1', { text: 'Overview' }), partial, ranges),
     problems,
-    h('div', { class: 'tiles' }, hit.element, failed.element, waits.element, read.element, saved.element, fill.element, nodes.element),
+    h('div', { class: 'tiles' }, hit.element, failed.element, waits.element, read.element, saved.element, fill.element, nodes.element,
+      written.element, failedWrites.element, unsaved.element, hub.element),
     h('div', { class: 'columns' },
       h('div', { class: 'column' },
         h('section', { class: 'card' }, h('h2', { text: 'Bytes to readers, by the tier they came from' }), tierChart.element),
@@ -171,19 +177,27 @@ export function overview() {
     const isFailing = status.health === 'readers_affected' || status.problems.some(one => one.code.startsWith('bucket_'));
     hit.update(percent(hitRate(shown)), inTime + (isFailing ? ' · reads that fail do not count' : sinceStart(percent(hitRate([cluster])))));
     const failures = total(shown, point => point.failedReads);
-    failed.update(count(failures), inTime + ' · ' + count(total(shown, point => point.mountErrors)) + ' in mounts');
-    failed.element.classList.toggle('tile-warn', failures > 0);
+    failed.update(count(failures), inTime + ' · ' + count(total(shown, point => point.mountErrors)) + ' in mounts', failures > 0);
     waits.update(count(total(shown, point => point.originNameWaits)), inTime + ' · ' + duration(total(shown, point => point.originNameWaitMillis)) + ' in all');
     const step = state.stepMillis / 1000;
     const latest = shown.slice(-2);
     read.update(rate(latest.length ? total(latest, delivered) / (latest.length * step) : 0), bytes(total(shown, delivered)) + ' ' + inTime);
+    const sum = field => total(shown, point => point[field]);
+    const perSecond = field => total(latest, point => point[field]) / (latest.length * step || 1);
+    const requests = (number, micros) => counted(sum(number), 'request') + (sum(number) ? ' of ' + count(Math.round(sum(micros) / sum(number) / 1000)) + ' ms' : '');
+    written.update(rate(perSecond('writtenBytes')), bytes(sum('writtenBytes')) + ' · ' + requests('writes', 'writeMicros'));
+    failedWrites.update(count(sum('failedWrites')), inTime, sum('failedWrites') > 0);
+    unsaved.update(count(cluster.unsavedFiles), 'in the journals of mounts', cluster.unsavedFiles > 0);
+    hub.update(perSecond('hubRequests').toFixed(1) + '/s', requests('hubRequests', 'hubMicros') + ' · ' + count(sum('failedHubRequests')) + ' failed', sum('failedHubRequests') > 0);
+    // A cluster that only serves reads keeps the room for its charts.
+    for (const one of [written, failedWrites, unsaved]) one.element.hidden = !(cluster.writes + cluster.failedWrites + cluster.unsavedFiles);
+    hub.element.hidden = !cluster.hubRequests;
     const spared = total(shown, delivered) - total(shown, point => point.originBytesForReaders);
     saved.update(bytes(Math.max(0, spared)), inTime + sinceStart(bytes(Math.max(0, cluster.deliveredBytes - cluster.originBytesForReaders))));
     fill.update(bytes(cluster.storeUsedBytes), 'of ' + bytes(cluster.storeCapacityBytes) + ' · ' + bytes(Math.max(0, cluster.storeCapacityBytes - cluster.storeUsedBytes)) + ' left');
     fillBar.update(filled(cluster), percent(filled(cluster)));
     const silent = state.nodes.filter(node => !answers(node)).map(node => node.id);
-    nodes.update(state.nodes.length - silent.length + ' of ' + state.nodes.length, versions(state.nodes));
-    nodes.element.classList.toggle('tile-warn', silent.length > 0);
+    nodes.update(state.nodes.length - silent.length + ' of ' + state.nodes.length, versions(state.nodes), silent.length > 0);
     const missing = [...new Set([...silent, ...status.unanswered.map(one => one.node)])];
     text(partial, missing.length ? 'Partial: without ' + names(missing) : '');
     partial.title = status.unanswered.map(one => one.node + ': ' + one.reason).join('\n');

@@ -32,7 +32,7 @@ const CAUSES = {
   pool_full: ['Requests wait for their turn', 'Slow down the client that the details name, or spread readers over more nodes.'],
   reads_failing: ['Reads fail', 'The details have the last error. Run the doctor under Diagnose if it goes on.'],
   mount_failing: ['A mount gave a program an error', 'The details have the last error, and the mount’s log on that host has all.'],
-  mount_commits_failed: ['Saved files have not reached the bucket', 'Run `cachectl journal DIRECTORY` on that host.'],
+  mount_commits_failed: ['Saved files have not reached the bucket', 'Run `cachectl journal DIRECTORY` on that host. If the host is lost, run `cachectl forget-unsaved HOST`.'],
   disk_full: ['A disk is full', 'Free space on its file system, or lower the disk’s `budget`.'],
   disk_read_only: ['A disk takes no new blocks', CHECK_DISK],
   disk_suspect: ['A disk fails reads', CHECK_DISK],

@@ -54,6 +54,9 @@ final class Daemon {
   /** Stays null for a mount that is not writable. */
   private FileSystem.@Nullable Writing writing;
 
+  /** The cluster keeps what it has last heard of the journal, so that must be true. */
+  private volatile Runnable lastReport = () -> {};
+
   /**
    * @param state null without a supervisor
    */
@@ -281,6 +284,7 @@ final class Daemon {
         options.volume().isEmpty() ? "/" : "/" + options.volume() + "/" + options.prefix();
     Journal journal = writing == null ? null : writing.journal();
     Consumer<MountReport.Builder> failedCommits = journal == null ? _ -> {} : journal::describe;
+    lastReport = () -> session.waits().report(cluster::report, path, failedCommits);
     try (PeriodicTask _ = session.waits().reportTo(cluster::report, path, failedCommits)) {
       session.awaitEnd();
     }
@@ -324,9 +328,10 @@ final class Daemon {
   /**
    * Ends the process if that takes long, because the next mount waits for the staging directory.
    */
-  private static void publishLastLogs(Journal journal) throws InterruptedException {
+  private void publishLastLogs(Journal journal) throws InterruptedException {
     CompletableFuture.delayedExecutor(LAST_LOGS_SECONDS, TimeUnit.SECONDS)
         .execute(() -> Runtime.getRuntime().halt(0));
     journal.publishLogs();
+    lastReport.run();
   }
 }

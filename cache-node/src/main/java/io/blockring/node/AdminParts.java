@@ -34,19 +34,23 @@ import io.blockring.node.admin.stats.LocalStats;
 import io.blockring.node.admin.stats.MountReports;
 import io.blockring.node.admin.stats.OverBudget;
 import io.blockring.node.admin.stats.SampleHistory;
+import io.blockring.node.admin.stats.UnsavedFiles;
 import io.blockring.node.admin.why.BlockWaits;
 import io.blockring.node.admin.why.ReadHistory;
 import io.blockring.node.admin.why.ReadSampler;
 import io.blockring.node.admin.why.ReadsHandler;
+import io.blockring.node.admin.why.SaveHistory;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.NodeSettings;
+import io.blockring.node.read.Outcomes;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.write.Writes;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.Finding;
+import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.StatsRequest;
 import java.time.Instant;
@@ -63,7 +67,10 @@ import org.jspecify.annotations.Nullable;
 /** The parts that look at a node and its cluster: stats, meters, checks and the admin API. */
 final class AdminParts {
   private final NodeParts node;
-  final MountReports mounts = new MountReports(System::currentTimeMillis);
+  final Outcomes hub = new Outcomes();
+  private final UnsavedFiles unsaved;
+  private final SaveHistory saves;
+  private final MountReports mounts = new MountReports(System::currentTimeMillis);
   final SampleHistory history;
   final ReadSampler sampler;
   final LocalStats stats;
@@ -72,12 +79,15 @@ final class AdminParts {
 
   AdminParts(NodeParts node) {
     this.node = node;
+    unsaved = new UnsavedFiles(node.clusterState, System::nanoTime);
+    saves = new SaveHistory(node.writes.progress(), node.volumes::volumes);
     history = node.closing(history());
     ReadHistory reads =
         new ReadHistory(
             node.nodeId,
             node.volumes::volumes,
             mounts,
+            saves,
             node.metadataCounters,
             System::currentTimeMillis);
     BlockWaits waits =
@@ -103,18 +113,30 @@ final class AdminParts {
     node.buffers.pools().forEach(this::watch);
   }
 
+  /** Takes a mount's report. */
+  void take(String client, MountReport report) {
+    mounts.add(client, report);
+    unsaved.add(client, report);
+    saves.add(System.currentTimeMillis(), client, report);
+  }
+
   private SampleHistory history() {
     // The samples carry the time of day, but must not follow a step of the clock.
     long epochMillis = System.currentTimeMillis() - System.nanoTime() / 1_000_000;
     return new SampleHistory(
         at ->
-            LocalStats.counted(
-                at,
-                node.store,
-                node.readCounters,
-                node.fillCounters,
-                node.metadataCounters,
-                mounts),
+            LocalStats.withRequests(
+                LocalStats.counted(
+                    at,
+                    node.store,
+                    node.readCounters,
+                    node.fillCounters,
+                    node.metadataCounters,
+                    mounts),
+                node.writes.progress(),
+                mounts,
+                unsaved,
+                hub),
         () -> epochMillis + System.nanoTime() / 1_000_000);
   }
 
@@ -176,7 +198,8 @@ final class AdminParts {
     ReadMeters.bind(metrics, node.readCounters, node.fillCounters);
     ReadMeters.bindRunning(metrics, node.fills::inFlight);
     NameMeters.bind(metrics, node.metadataCounters);
-    NameMeters.bindMounts(metrics, mounts);
+    NameMeters.bindMounts(metrics, mounts, unsaved);
+    EdgeMeters.bindHub(metrics, hub);
     PeerMeters.bind(metrics, node.peers);
     PeerMeters.bindReplicas(metrics, node.replicas);
     PeerMeters.bindCopies(metrics, node.localCopies);
@@ -185,7 +208,8 @@ final class AdminParts {
     WarmupMeters.bindListings(metrics, node.metadata.store, node.imports);
     Writes writes = node.writes;
     NameMeters.bindWrites(metrics, node.metadata, node.metadataCounters);
-    EdgeMeters.bindWrites(metrics, node.pendingBlocks::count, writes.cache()::failures);
+    EdgeMeters.bindWrites(
+        metrics, writes.progress(), node.pendingBlocks::count, writes.cache()::failures);
   }
 
   /** Returns what this node examines for {@code cachectl doctor}. */
@@ -218,12 +242,13 @@ final class AdminParts {
             gatherer, (other, deadline) -> node.control.examine(other.address(), deadline));
     RingHandler ring = new RingHandler(cluster, gatherer, node.handoff.usualRate());
     List<Supplier<List<Problem>>> problems =
-        List.of(node.mirrors::problems, node.warmups::problems);
+        List.of(node.mirrors::problems, node.warmups::problems, unsaved::problems);
     String name = settings.cluster().name();
     return Stream.of(
             new StatusHandler(name, cluster, gatherer, history::now, problems).routes(),
             new NodesHandler(cluster, gatherer, ring).routes(),
             ring.routes(),
+            List.of(StatusHandler.forgetting(unsaved)),
             List.of(doctor.route(), AdminServer.readiness(isReady)),
             new ReadsHandler(gatherer, namespace).routes(),
             new VolumesHandler(cluster, node.volumes, node.mirrors, new AllowedOrigins(settings))

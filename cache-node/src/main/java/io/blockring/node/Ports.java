@@ -102,7 +102,7 @@ final class Ports {
           node.memory,
           node.takeover(),
           node.background),
-      new MountService(admin.mounts::add),
+      new MountService(admin::take),
       new WriteEndService(node.writes.uploads(), node.pendingBlocks),
       new DoctorService(admin.checks()::examine)
     };
@@ -189,8 +189,8 @@ final class Ports {
                 hostNames(),
                 node.cluster::hasMark,
                 node.repositories,
-                node.namespace));
-    EdgeMeters.bindHub(node.metrics, endpoint::requests);
+                node.namespace,
+                admin.hub));
     admin.watch(endpoint.connectionLimit(), endpoint.pools());
     try {
       int port = endpoint.listen(host, settings.ports().hub());

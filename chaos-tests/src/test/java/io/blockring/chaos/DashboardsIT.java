@@ -1,6 +1,7 @@
 package io.blockring.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
@@ -10,6 +11,7 @@ import io.blockring.demo.OriginFault;
 import io.blockring.demo.SampleFile;
 import io.blockring.demo.SampleFiles;
 import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -74,12 +76,16 @@ class DashboardsIT {
     Assumptions.assumeTrue(program != null, "prometheus is not on the PATH (Debian: prometheus)");
     Seed seed = Seed.of("DashboardsIT");
     SampleFiles samples = new SampleFiles(seed.value(), SCALE);
-    try (Stage stage =
+    try (FakeHub hub = new FakeHub();
+        Stage stage =
             Stage.open(
                 directory,
                 samples.all(),
                 plan ->
-                    plan.withVolume(DEAD, below(DEAD, plan)).withVolume("mirrored", mirror(plan)),
+                    plan.withVolume(DEAD, below(DEAD, plan))
+                        .withVolume("mirrored", mirror(plan))
+                        .withVolume("runs", below("runs", plan).with("writable", "true"))
+                        .withVolume("hub", HubStage.volumeOf(hub)),
                 1,
                 2,
                 3);
@@ -96,6 +102,7 @@ class DashboardsIT {
         cachectl(stage, 0, "warmup", "--wait", "/models/sd");
         cachectl(stage, 0, "node", "weight", "node-1", "2");
         load.awaitMore(20, WITHIN);
+        saveAndDownload(stage, hub);
         assertEveryMetricIsKnown(known);
         assertEveryExpressionHasAnAnswer(prometheus, stage);
         assertAlertsFireForTheirCause(prometheus, stage, files.getFirst());
@@ -106,6 +113,92 @@ class DashboardsIT {
         reader.close();
       }
       assertScrapesAreCheapAndBounded(prometheus, seriesBefore);
+    }
+  }
+
+  private static void saveAndDownload(Stage stage, FakeHub hub) throws Exception {
+    hub.commit("acme/model", FakeHub.Visibility.PUBLIC, Map.of("file", FakeHub.File.of("{}")));
+    LocalNode node = stage.node(2);
+    URI file =
+        URI.create("http://127.0.0.1:" + node.ports().hub() + "/acme/model/resolve/main/file");
+    try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      for (HttpRequest.Builder request :
+          List.of(
+              HttpRequest.newBuilder(node.s3Endpoint().resolve("/runs/s3/slow"))
+                  .PUT(HttpRequest.BodyPublishers.ofString("x")),
+              HttpRequest.newBuilder(file))) {
+        assertThat(http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
+            .isEqualTo(200);
+      }
+    }
+  }
+
+  @Test
+  void saves_and_the_hub_show_and_unsaved_files_outlast_their_host(@TempDir Path directory)
+      throws Exception {
+    Path program = PrometheusServer.onPath("prometheus");
+    Assumptions.assumeTrue(program != null, "prometheus is not on the PATH (Debian: prometheus)");
+    MountedDirectory.assumePermitted();
+    try (FakeHub hub = new FakeHub();
+        Stage stage =
+            Stage.open(
+                directory,
+                List.of(),
+                plan ->
+                    plan.withVolume("runs", below("runs", plan).with("writable", "true"))
+                        .withVolume("hub", HubStage.volumeOf(hub)),
+                1,
+                1,
+                1);
+        PrometheusServer prometheus =
+            PrometheusServer.start(
+                Objects.requireNonNull(program), adapted(directory, stage), directory);
+        MountedDirectory mount =
+            MountedDirectory.mount(
+                "/runs",
+                Files.createDirectory(directory.resolve("mount")),
+                stage.node(3),
+                "--writable",
+                "--staging-dir=" + directory.resolve("staging"))) {
+      awaitAnswer(prometheus, "sum(up{job=\"blockring\"}) == 3");
+      stage
+          .bucket()
+          .proxy()
+          .breakWith(
+              request ->
+                  !request.method().equals("PUT")
+                      ? OriginFault.NONE
+                      : request.target().contains("slow")
+                          ? new OriginFault.Delay(Duration.ofSeconds(6))
+                          : request.target().contains("denied")
+                              ? new OriginFault.Refuse(403, "AccessDenied")
+                              : OriginFault.NONE);
+      Files.write(mount.path("slow"), new byte[1 << 20]);
+      saveAndDownload(stage, hub);
+      assertThat(cachectl(stage, 0, "top")).contains("saves: ", "Hub: ", "WRITER");
+      for (String path : List.of("/runs/slow", "/runs/s3")) {
+        assertThat(cachectl(stage, 0, "why", path)).contains("wait mostly for the bucket");
+      }
+      assertThatIOException().isThrownBy(() -> Files.write(mount.path("denied"), new byte[9]));
+
+      Map<String, String> asked = new TreeMap<>();
+      for (ShippedDashboard.Query query : dashboard.queries()) {
+        if (query
+            .expression()
+            .matches(".*blockring_(hub_|mount_|write_(requests|bytes|seconds)).*")) {
+          asked.put(query.where(), "(" + query.with(variables(".*", ".*")).expression() + ") > 0");
+        }
+      }
+      awaitAnswers(prometheus, asked);
+      String alert = firing("BlockringFilesNotSaved");
+      awaitAnswer(prometheus, "min(blockring_mount_failed_commits{state=\"set_aside\"}) == 1");
+      assertThat(cachectl(stage, 2, "status")).contains(" 0 failed reads");
+      mount.terminate();
+      stage.node(3).kill();
+      awaitAnswer(prometheus, alert + " and on () " + firing("BlockringMemberAway"));
+      assertThat(cachectl(stage, 2, "status")).contains("forget-unsaved 127.0.0.1", "/runs/denied");
+      cachectl(stage, 0, "forget-unsaved", "127.0.0.1");
+      awaitAnswer(prometheus, "absent(" + alert + ")");
     }
   }
 
@@ -337,7 +430,7 @@ class DashboardsIT {
             + " ms%n",
         before, series, seconds * 1e3);
     assertThat(series).as("series do not grow with what is read").isEqualTo(before);
-    assertThat(series).as("samples of one node with three volumes").isLessThan(1_000);
+    assertThat(series).as("samples of one node with five volumes").isLessThan(1_000);
     assertThat(seconds).as("median scrape").isLessThan(1);
   }
 
@@ -373,12 +466,13 @@ class DashboardsIT {
     public void close() {}
   }
 
-  private static void cachectl(Stage stage, @Nullable Integer status, String... words) {
+  private static String cachectl(Stage stage, @Nullable Integer status, String... words) {
     CachectlRun run = CachectlRun.at(stage.node(1), words);
     if (status != null) {
       assertThat(run.code())
           .as("cachectl %s: %s", List.of(words), run.err() + run.out())
           .isEqualTo(status);
     }
+    return run.out();
   }
 }

@@ -504,8 +504,9 @@ class MountWritesIT {
   }
 
   private static double failedCommits() throws Exception {
-    return stage.metric(1, "blockring_mount_failed_commits")
-        + stage.metric(2, "blockring_mount_failed_commits");
+    return Math.max(
+        stage.metric(1, "blockring_mount_failed_commits"),
+        stage.metric(2, "blockring_mount_failed_commits"));
   }
 
   private static void assertLarge(Path file) throws IOException {

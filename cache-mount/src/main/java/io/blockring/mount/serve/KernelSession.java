@@ -181,12 +181,12 @@ public final class KernelSession {
     } catch (ErrnoException e) {
       if (e.isTrouble()) {
         log.warn("{}: {}", pending.request(), e.getMessage());
-        waits.failed(e.errno(), String.valueOf(e.getMessage()));
       }
+      waits.failed(pending.request(), e);
       pending.refuse(e.errno());
     } catch (RuntimeException | Error e) {
       log.error("{} failed here", pending.request(), e);
-      waits.failed(Errno.EIO, e.toString());
+      waits.failed(pending.request(), new ErrnoException(Errno.EIO, e.toString()));
       pending.refuse(Errno.EIO);
     }
   }

@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
@@ -27,6 +28,9 @@ public final class MountWaits {
   /** A shorter gap between two requests is their way through the kernel, not a program's work. */
   private static final long KERNEL_NANOS = 250_000;
 
+  /** An empty journal is reported so often, because a node may learn late of its old entries. */
+  static final int EMPTY_REPORTS = 10;
+
   /** Takes the reports. */
   @FunctionalInterface
   public interface Receiver {
@@ -38,7 +42,13 @@ public final class MountWaits {
 
   private final LongSupplier nanoTime;
 
-  /** Only the reporting thread uses this field. */
+  /** Reports take turns. This lock comes before the monitor. */
+  private final Object reporting = new Object();
+
+  @GuardedBy("reporting")
+  private int emptyReportsDue = EMPTY_REPORTS;
+
+  @GuardedBy("reporting")
   private long spread = ThreadLocalRandom.current().nextLong();
 
   @GuardedBy("this")
@@ -46,6 +56,9 @@ public final class MountWaits {
 
   @GuardedBy("this")
   private int waitingForBytes;
+
+  @GuardedBy("this")
+  private int waitingForSaves;
 
   @GuardedBy("this")
   private long countedUntilNanos;
@@ -65,6 +78,12 @@ public final class MountWaits {
 
   @GuardedBy("this")
   private long accessErrors;
+
+  @GuardedBy("this")
+  private long savesNanos;
+
+  @GuardedBy("this")
+  private long writeErrors;
 
   @GuardedBy("this")
   private String lastError = "";
@@ -95,7 +114,8 @@ public final class MountWaits {
   /** A program begins to wait for a request. Exactly one call of {@link #ended} must follow. */
   synchronized void began(FuseRequest request) {
     long now = nanoTime.getAsLong();
-    if (waitingForNames + waitingForBytes > 0 || now - countedUntilNanos >= KERNEL_NANOS) {
+    if (waitingForNames + waitingForBytes + waitingForSaves > 0
+        || now - countedUntilNanos >= KERNEL_NANOS) {
       countUntil(now);
     }
     addWaiting(request, 1);
@@ -106,13 +126,24 @@ public final class MountWaits {
     addWaiting(request, -1);
   }
 
-  /** A program gets EIO or EACCES. */
-  synchronized void failed(int errno, String message) {
-    if (errno == Errno.EACCES) {
+  /** A program gets an error. Ordinary answers, such as ENOENT, do not count. */
+  synchronized void failed(FuseRequest request, ErrnoException error) {
+    int errno = error.errno();
+    boolean isCommit = request instanceof FuseRequest.Flush || request instanceof FuseRequest.Sync;
+    if (!error.isTrouble() && !(isCommit && errno != Errno.ENOSYS)) {
+      return;
+    }
+    if (isChange(request) || request instanceof FuseRequest.Release) {
+      writeErrors++;
+      if (errno != Errno.EIO) {
+        return; // One user's refused change says nothing about the cluster's health.
+      }
+    } else if (errno == Errno.EACCES) {
       accessErrors++;
     } else {
       ioErrors++;
     }
+    String message = String.valueOf(error.getMessage());
     lastError = message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS));
     lastErrorNanos = nanoTime.getAsLong();
   }
@@ -121,9 +152,16 @@ public final class MountWaits {
   private void addWaiting(FuseRequest request, int count) {
     if (request instanceof FuseRequest.Read) {
       waitingForBytes += count;
-    } else if (!(request instanceof FuseRequest.Change || request instanceof FuseRequest.Release)) {
+    } else if (isChange(request)) {
+      waitingForSaves += count;
+    } else if (!(request instanceof FuseRequest.Release)) {
       waitingForNames += count;
     }
+  }
+
+  private static boolean isChange(FuseRequest request) {
+    return request instanceof FuseRequest.Change
+        || (request instanceof FuseRequest.Open open && open.isForWriting());
   }
 
   /** Divides the time since the last call among the requests that wait. */
@@ -131,6 +169,7 @@ public final class MountWaits {
   private void countUntil(long now) {
     long nanos = now - countedUntilNanos;
     countedUntilNanos = now;
+    savesNanos += waitingForSaves > 0 ? nanos : 0;
     int waiting = waitingForNames + waitingForBytes;
     if (waiting > 0) {
       long forNames = nanos / waiting * waitingForNames;
@@ -140,20 +179,30 @@ public final class MountWaits {
   }
 
   /** Sends what there is to say. What is not delivered stays, and the next report holds it too. */
-  void report(Receiver cluster, String path, Consumer<MountReport.Builder> journal) {
-    MountReport.Builder all = unreported(path).toBuilder();
-    journal.accept(all);
-    MountReport report = all.build();
-    long failedCommits = report.getPendingCommits() + report.getSetAsideCommits();
-    long errors = report.getIoErrors() + report.getAccessErrors();
-    try {
-      if (report.getNamesMicros() + report.getBytesMicros() + errors + failedCommits > 0) {
-        cluster.report(report, spread);
+  public void report(Receiver cluster, String path, Consumer<MountReport.Builder> journal) {
+    synchronized (reporting) {
+      MountReport.Builder all = unreported(path).toBuilder();
+      journal.accept(all);
+      MountReport report = all.build();
+      if (report.getPendingCommits() + report.getSetAsideCommits() > 0) {
+        emptyReportsDue = 1 + EMPTY_REPORTS;
       }
-      forget(report);
-    } catch (IOException e) {
-      spread = ThreadLocalRandom.current().nextLong();
-      log.debug("a report was not delivered: {}", e.getMessage());
+      long micros =
+          report.getNamesMicros()
+              + report.getBytesMicros()
+              + report.getSavesMicros()
+              + report.getStagingMicros();
+      long errors = report.getIoErrors() + report.getAccessErrors() + report.getWriteErrors();
+      try {
+        if (micros + errors > 0 || (emptyReportsDue > 0 && !report.getJournalId().isEmpty())) {
+          cluster.report(report, spread);
+          emptyReportsDue = Math.max(0, emptyReportsDue - 1);
+        }
+        forget(report);
+      } catch (IOException e) {
+        spread = ThreadLocalRandom.current().nextLong();
+        log.debug("a report was not delivered: {}", e.getMessage());
+      }
     }
   }
 
@@ -166,9 +215,11 @@ public final class MountWaits {
             .setSpanMicros((now - sinceNanos) / 1_000)
             .setNamesMicros(namesNanos / 1_000)
             .setBytesMicros(bytesNanos / 1_000)
+            .setSavesMicros(savesNanos / 1_000)
+            .setWriteErrors(writeErrors)
             .setIoErrors(ioErrors)
             .setAccessErrors(accessErrors);
-    if (ioErrors + accessErrors > 0) {
+    if (!lastError.isEmpty()) {
       report.setLastError(lastError).setLastErrorAgeMicros((now - lastErrorNanos) / 1_000);
     }
     return report.build();
@@ -180,5 +231,10 @@ public final class MountWaits {
     bytesNanos -= delivered.getBytesMicros() * 1_000;
     ioErrors -= delivered.getIoErrors();
     accessErrors -= delivered.getAccessErrors();
+    savesNanos -= delivered.getSavesMicros() * 1_000;
+    writeErrors -= delivered.getWriteErrors();
+    if (ioErrors + accessErrors + writeErrors == 0) {
+      lastError = "";
+    }
   }
 }

@@ -37,6 +37,7 @@ public final class Journal {
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final int CONCURRENT = 8;
+  private static final int REPORTED_PATHS = 4;
   private static final Duration BUSY_LOG_DELAY = Duration.ofSeconds(5);
   private static final Duration OPEN_LOG_DELAY = Duration.ofSeconds(30);
 
@@ -123,8 +124,19 @@ public final class Journal {
         .toList();
   }
 
-  /** Adds the present entries to a report. */
+  /** Adds the present entries and the work of the staging disk to a report. */
   public void describe(MountReport.Builder report) {
+    report.setJournalId(files.directory.id).setStagingMicros(files.directory.takeWorkedMicros());
+    if (report.getStagingMicros() > 0) {
+      long since = System.nanoTime() - PAUSE.toNanos();
+      files.all().stream()
+          .filter(
+              file ->
+                  (file.state == State.CHANGED && !file.changes.isLog())
+                      || file.usedNanos - since > 0)
+          .limit(REPORTED_PATHS)
+          .forEach(file -> report.addStagedPaths(file.toString()));
+    }
     List<StagedFile> failed = commits.failed().all();
     long pending = failed.stream().filter(file -> file.state == State.PENDING).count();
     report.setPendingCommits(pending).setSetAsideCommits(failed.size() - pending);

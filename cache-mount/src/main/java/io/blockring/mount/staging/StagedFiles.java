@@ -56,7 +56,7 @@ public final class StagedFiles {
    */
   private static final Pattern TEMPORARY = Pattern.compile("(.*/)?\\.tmp[^/]*", Pattern.DOTALL);
 
-  private final StagingDirectory directory;
+  final StagingDirectory directory;
   private final Namespace cluster;
   private final Bucket bucket;
   private final Duration timeout;

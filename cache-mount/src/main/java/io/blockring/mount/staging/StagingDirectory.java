@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.HostShare;
@@ -14,14 +15,17 @@ import io.blockring.mount.kernel.ErrnoException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +67,20 @@ public final class StagingDirectory implements AutoCloseable {
   /** The id of the running kernel. What was written under another id may have met a power loss. */
   final String boot;
 
+  /** Names this directory's journal to the nodes, across restarts. Users cannot read it. */
+  final String id;
+
+  private final Object clock = new Object();
+
+  @GuardedBy("clock")
+  private int working;
+
+  @GuardedBy("clock")
+  private long countedUntilNanos;
+
+  @GuardedBy("clock")
+  private long workedNanos;
+
   private final Path path;
   private final FileChannel lock;
   private final WorkerPool disk =
@@ -77,7 +95,7 @@ public final class StagingDirectory implements AutoCloseable {
   public StagingDirectory(Path path) throws IOException {
     this.boot = Files.isReadable(BOOT_ID) ? Files.readAllLines(BOOT_ID).getFirst() : "";
     this.path = SecretFile.createDirectories(path);
-    this.lock = FileChannel.open(path.resolve("lock"), CREATE, WRITE);
+    this.lock = FileChannel.open(path.resolve("lock"), CREATE, READ, WRITE);
     Retry retry =
         new Retry(Backoff.exact(LOCK_PAUSE, LOCK_PAUSE))
             .until(System.nanoTime() + LOCK_WAIT.toNanos());
@@ -87,6 +105,22 @@ public final class StagingDirectory implements AutoCloseable {
         throw new IOException("another mount uses it");
       }
     }
+    this.id = idIn(lock);
+  }
+
+  /** Uses the lock's own channel, because the close of another one would end the lock. */
+  private static String idIn(FileChannel lock) {
+    byte[] id = new byte[16];
+    new SecureRandom().nextBytes(id);
+    try {
+      if (lock.read(ByteBuffer.wrap(id), 0) < id.length) {
+        lock.write(ByteBuffer.wrap(id), 0);
+        lock.force(true);
+      }
+    } catch (IOException e) {
+      log.warn("the journal's id is not kept, so its alert may outlast it: {}", e.toString());
+    }
+    return HexFormat.of().formatHex(id);
   }
 
   Path sums(String name) {
@@ -229,6 +263,7 @@ public final class StagingDirectory implements AutoCloseable {
 
   /** Does work of the disk on a platform thread. The caller is not interrupted out of it. */
   <T> T onDisk(DiskWork<T> work) throws ErrnoException {
+    addWorking(1);
     try {
       if (!Thread.currentThread().isVirtual()) {
         return work.run();
@@ -249,6 +284,27 @@ public final class StagingDirectory implements AutoCloseable {
       boolean isFull = cause.contains("No space left") || cause.contains("quota exceeded");
       int errno = isFull ? Errno.ENOSPC : cause.contains("too large") ? Errno.EFBIG : Errno.EIO;
       throw new ErrnoException(errno, "--staging-dir " + path + ": " + cause);
+    } finally {
+      addWorking(-1);
+    }
+  }
+
+  private void addWorking(int count) {
+    synchronized (clock) {
+      long now = System.nanoTime();
+      workedNanos += working > 0 ? now - countedUntilNanos : 0;
+      countedUntilNanos = now;
+      working += count;
+    }
+  }
+
+  /** Returns how long the disk has had work since the last call. Work that hangs counts too. */
+  long takeWorkedMicros() {
+    synchronized (clock) {
+      addWorking(0);
+      long micros = workedNanos / 1_000;
+      workedNanos = 0;
+      return micros;
     }
   }
 

@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
@@ -71,14 +72,14 @@ class MountWaitsTest {
   @Test
   void a_report_that_is_not_delivered_is_added_to_the_next_one() {
     waitFor(LOOKUP, 1_000, 2_000);
-    waits.failed(Errno.EIO, "first");
+    waits.failed(LOOKUP, new ErrnoException(Errno.EIO, "first"));
     waits.report(
         (_, _) -> {
           throw new IOException("away");
         },
         "/models/",
         _ -> {});
-    waits.failed(Errno.EACCES, "second");
+    waits.failed(LOOKUP, new ErrnoException(Errno.EACCES, "second"));
     waitFor(LOOKUP, 1_000, 3_000);
     report();
     report();
@@ -94,5 +95,37 @@ class MountWaitsTest {
                 .setLastError("second")
                 .setLastErrorAgeMicros(4_000)
                 .build());
+  }
+
+  @Test
+  void a_failed_save_is_no_failed_read_and_a_refused_one_is_no_problem() {
+    FuseRequest sync = new FuseRequest.Sync(HEADER);
+    waitFor(sync, 1_000, 2_000);
+    waits.failed(sync, new ErrnoException(Errno.EACCES, "refused"));
+    waits.failed(sync, new ErrnoException(Errno.ESTALE, "outdone"));
+    waits.failed(sync, new ErrnoException(Errno.ENOSYS, "read-only"));
+    waits.failed(LOOKUP, new ErrnoException(Errno.ENOENT, "absent"));
+    report();
+
+    assertThat(reports)
+        .containsExactly(
+            MountReport.newBuilder()
+                .setPath("/models/")
+                .setSpanMicros(3_000)
+                .setSavesMicros(2_000)
+                .setWriteErrors(2)
+                .build());
+  }
+
+  @Test
+  void an_empty_journal_is_reported_after_the_start_and_after_its_last_entry() {
+    for (int i = 0; i < 100; i++) {
+      int pending = i == 50 ? 1 : 0;
+      waits.report(
+          (report, _) -> reports.add(report),
+          "/",
+          report -> report.setJournalId("j").setPendingCommits(pending));
+    }
+    assertThat(reports).hasSize(2 * MountWaits.EMPTY_REPORTS + 1);
   }
 }

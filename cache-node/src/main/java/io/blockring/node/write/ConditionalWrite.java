@@ -23,6 +23,7 @@ import io.blockring.origin.OriginWriter.Stored;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.CopySource;
 import io.blockring.wire.v1.OwnLease;
+import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.SentPart;
 import io.blockring.wire.v1.UploadName;
 import io.blockring.wire.v1.WriteMark.Outcome;
@@ -49,8 +50,6 @@ final class ConditionalWrite {
 
   /** The id of an upload with CRCs begins like this for the mount. */
   private static final String WITH_CRCS = "crc32c-";
-
-  private static final String OTHER_NODES = "the other nodes";
 
   private static final List<Conditional> NEEDED =
       List.of(
@@ -87,6 +86,7 @@ final class ConditionalWrite {
     this.change = change;
     this.key = change.getKey();
     this.upload = upload(change);
+    progress.admitted(volume.name(), change);
   }
 
   /** Returns a change's upload as the origin knows it. */
@@ -104,7 +104,7 @@ final class ConditionalWrite {
   /** Makes the change. Every failure is a reply. */
   WriteReply run(WriteBytes bytes) throws InterruptedException {
     try {
-      awaitBucket();
+      progress.awaits(ReadCause.SAVE_BUCKET);
       WriteReply.Builder refusal = ifIgnored(neededConditions());
       return (refusal != null ? refusal : answer(bytes)).build();
     } catch (IOException e) {
@@ -171,18 +171,14 @@ final class ConditionalWrite {
   }
 
   private WriteMarks.Mark mark(boolean mayDelete) throws IOException {
-    progress.awaits(OTHER_NODES);
+    progress.awaits(ReadCause.SAVE_NODES);
     // With a holder, the owners would take a look-up for an unlink.
     boolean isLookUp = mayDelete && change.getExpectedEtag().isEmpty();
     OwnLease.Builder own = OwnLease.newBuilder().setHolder(isLookUp ? 0 : change.getHolder());
     own.getKeyBuilder().setVolumeId(change.getVolumeId()).setKey(key);
     WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete, own.build());
-    awaitBucket();
+    progress.awaits(ReadCause.SAVE_BUCKET);
     return mark;
-  }
-
-  private void awaitBucket() {
-    progress.awaits("the bucket of volume " + volume.name());
   }
 
   private static WriteReply.Builder done() {
@@ -412,7 +408,7 @@ final class ConditionalWrite {
         return conflict(stored, e);
       }
     }
-    progress.awaits(OTHER_NODES);
+    progress.awaits(ReadCause.SAVE_NODES);
     boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
     writes.end(
         mark,

@@ -76,6 +76,7 @@ public final class WriteService {
             ? blocks.receive(request.getBlock(), bytes)
             : refusal(Status.DENIED, "a block needs the role member, not reader");
       }
+      progress.begin(writes.progress(), caller.address, request);
       ApiKeys now = keys.get();
       ApiKey writer = now.isEmpty() ? ApiKey.ANYONE : now.ofToken(WireText.unescape(caller.token));
       if (writer == null) {

@@ -59,6 +59,7 @@ public final class Writes {
   private final Supplier<String> nodeId;
   private final Permits permits = new Permits("writes", MAX_WRITES);
 
+  private final WriteProgress.All progress = new WriteProgress.All();
   private final AsyncCache<Probe, Finding> probes =
       Caffeine.newBuilder()
           .expireAfterWrite(PROBE_VALID)
@@ -83,6 +84,10 @@ public final class Writes {
   /** Returns the pool that bounds the running writes of all ports. */
   public Permits permits() {
     return permits;
+  }
+
+  public WriteProgress.All progress() {
+    return progress;
   }
 
   public Uploads uploads() {

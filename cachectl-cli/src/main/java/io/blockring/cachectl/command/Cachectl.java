@@ -55,6 +55,7 @@ public final class Cachectl {
     COMMANDS.put("node", NodesCommand.Node::new);
     COMMANDS.put("ring", RingCommand::new);
     COMMANDS.put("repair", RingCommand.Repair::new);
+    COMMANDS.put("forget-unsaved", StatusCommand.ForgetUnsaved::new);
     COMMANDS.put("volumes", VolumesCommand::new);
     COMMANDS.put("mirror", VolumesCommand.Mirror::new);
     COMMANDS.put("bypass", VolumesCommand.Bypass::new);

@@ -10,6 +10,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
 
 @Command(
     name = "status",
@@ -88,6 +89,12 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
         "  errors",
         "%d failed reads, %d of them in mounts"
             .formatted(stats.number("failedReads"), stats.number("mountErrors")));
+    if (stats.has("writes") && stats.number("writes") + stats.number("failedWrites") > 0) {
+      table.add(
+          "  saves",
+          "%s written, %d failed writes"
+              .formatted(Human.bytes(stats.number("writtenBytes")), stats.number("failedWrites")));
+    }
     if (!unanswered.isEmpty()) {
       table.add("  without", String.join(", ", Json.textsOf(unanswered, "node")));
     }
@@ -113,5 +120,34 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
 
   private static String words(String code) {
     return code.replace('_', ' ');
+  }
+
+  @Command(
+      name = "forget-unsaved",
+      description = {
+        "Ends the alert for the unsaved files of a host that is lost.",
+        "Deletes no file. A mount that still has such files reports them again."
+      },
+      footer = "  cachectl forget-unsaved 10.0.4.17")
+  static final class ForgetUnsaved implements Callable<Integer> {
+    private final Invocation invocation;
+
+    @Parameters(paramLabel = "HOST", description = "IP address, as in cachectl status.")
+    private String host = "";
+
+    ForgetUnsaved(Invocation invocation) {
+      this.invocation = invocation;
+    }
+
+    @Override
+    public Integer call() throws CommandFailure {
+      invocation.print(
+          invocation.client().ask(Request.post("{}", "unsaved", host, "forget")),
+          answer ->
+              invocation
+                  .out()
+                  .printf("forgot %d unsaved files of %s%n", answer.number("files"), host));
+      return ExitCode.OK.code();
+    }
   }
 }

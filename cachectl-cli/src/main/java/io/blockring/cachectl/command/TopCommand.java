@@ -12,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "top",
     description = {
-      "Shows nodes, tiers, the hottest paths and the slowest readers of the last 10 s.",
+      "Shows nodes, tiers, saves, the Hub, the hottest paths and the slowest readers and writers of the last 10 s.",
       "Files with less than a tenth of the bytes are added up by folder.",
       "Redraws a terminal until Ctrl-C. Elsewhere, and as JSON, prints one report unless --count asks for more."
     },
@@ -103,7 +104,7 @@ final class TopCommand implements Callable<Integer> {
   }
 
   /**
-   * @param rows the number of rows of the three tables together
+   * @param rows the number of rows of the tables together
    */
   private static String text(Json report, int rows) throws CommandFailure {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
@@ -112,6 +113,12 @@ final class TopCommand implements Callable<Integer> {
     List<Json> nodes = report.objects("nodes");
     List<Json> readers = report.objects("readers");
     printHeading(out, report);
+    List<String> requests =
+        report.has("recent") ? requests(report.object("recent"), millis) : List.of();
+    requests.forEach(out::println);
+    List<Json> writers = WhyCommand.writers(report);
+    int writerRows = Math.min(writers.size(), rows / 5);
+    rows = Math.max(0, rows - requests.size() - (writerRows == 0 ? 0 : writerRows + 2));
 
     Columns ofNodes =
         new Columns()
@@ -124,6 +131,7 @@ final class TopCommand implements Callable<Integer> {
     ofNodes.add(">READERS", node -> node.number("readers")).printSection(out, nodes, nodeRows);
     int readerRows = Math.min(readers.size(), (rows - nodeRows) / 2);
     WhyCommand.readerColumns().printSection(out, readers, readerRows);
+    WhyCommand.writerColumns().printSection(out, writers, writerRows);
     new Columns()
         .add(">SPEED", path -> Human.speed(path.number("bytes"), millis))
         .add("HOTTEST PATHS", path -> path.text("path"))
@@ -148,6 +156,35 @@ final class TopCommand implements Callable<Integer> {
     if (!unanswered.isEmpty()) {
       out.println("No answer from " + String.join(", ", Json.textsOf(unanswered, "node")));
     }
+  }
+
+  /** Returns a line for saves and one for the Hub, if there is something to say. */
+  private static List<String> requests(Json recent, long millis) throws CommandFailure {
+    List<String> lines = new ArrayList<>();
+    long writes = recent.number("writes");
+    long failed = recent.number("failedWrites");
+    long unsaved = recent.number("unsavedFiles");
+    if (writes + failed + unsaved > 0) {
+      lines.add(
+          "saves: %s, %s, %d files unsaved"
+              .formatted(
+                  Human.speed(recent.number("writtenBytes"), millis),
+                  requests(writes, recent.number("writeMicros"), failed, millis),
+                  unsaved));
+    }
+    long ofHub = recent.number("hubRequests");
+    if (ofHub > 0) {
+      lines.add(
+          "Hub: "
+              + requests(
+                  ofHub, recent.number("hubMicros"), recent.number("failedHubRequests"), millis));
+    }
+    return lines;
+  }
+
+  private static String requests(long count, long micros, long failed, long millis) {
+    return "%.1f requests/s of %d ms, %d failed"
+        .formatted(1e3 * count / millis, micros / Math.max(1, count) / 1_000, failed);
   }
 
   private static String share(String tier, List<Json> nodes) throws CommandFailure {

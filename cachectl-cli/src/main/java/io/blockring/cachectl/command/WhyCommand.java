@@ -15,8 +15,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "why",
     description = {
-      "Says why reads of a file or directory are slow, and what to do.",
-      "Judges the last 10 s in which the path was read, through S3, a mount or the Java client. Exits with status 0 whatever the cause is; scripts read the field cause."
+      "Says why reads or saves of a file or directory are slow, and what to do.",
+      "Judges the last 10 s in which the path was read or written, through S3, a mount or the Java client. Exits with status 0 whatever the cause is; scripts read the field cause."
     },
     footer = {
       "  cachectl why /models/sd",
@@ -81,15 +81,18 @@ final class WhyCommand implements Callable<Integer> {
     if (!report.text("nextStep").isEmpty()) {
       out.println("Next: " + report.text("nextStep"));
     }
-    if (!readers.isEmpty() && !report.text("cause").equals("not_slow")) {
+    List<Json> writers = writers(report);
+    List<Json> judged = report.text("cause").startsWith("save_") ? writers : readers;
+    if (!judged.isEmpty() && !report.text("cause").equals("not_slow")) {
       new Columns()
           .add(">TIME", share -> "%.0f %%".formatted(share.decimal("percent")))
           .add("WENT TO", WhyCommand::place)
-          .printSection(out, readers.getFirst().objects("shares"), MAX_ROWS);
+          .printSection(out, judged.getFirst().objects("shares"), MAX_ROWS);
     }
     if (readers.size() > 1) {
       readerColumns().printSection(out, readers, MAX_ROWS);
     }
+    writerColumns().printSection(out, writers, MAX_ROWS);
     blockColumns().printSection(out, report.objects("blocks"), blocks);
   }
 
@@ -99,6 +102,19 @@ final class WhyCommand implements Callable<Integer> {
         .add(">SPEED", WhyCommand::speed)
         .add("CAUSE", reader -> reader.text("cause").replace('_', ' '))
         .add("PATH", reader -> reader.text("path"));
+  }
+
+  /** A node of version 0.3 names no writers. */
+  static List<Json> writers(Json report) throws CommandFailure {
+    return report.has("writers") ? report.objects("writers") : List.of();
+  }
+
+  static Columns writerColumns() {
+    return new Columns()
+        .add("WRITER", writer -> writer.text("client"))
+        .add(">WAITED", writer -> writer.number("millis") + " ms")
+        .add("MOSTLY FOR", writer -> place(writer.objects("shares").getFirst()))
+        .add("PATH", writer -> writer.text("path"));
   }
 
   private static Columns blockColumns() {
@@ -127,7 +143,11 @@ final class WhyCommand implements Callable<Integer> {
       case "slow_reader" -> "the reader itself";
       case "slow_link" -> "the network from " + node + " to " + share.text("detail");
       case "slow_disk" -> "a disk of " + node + " " + share.text("detail");
-      case "slow_bucket", "not_warm" -> "the bucket";
+      case "slow_bucket", "not_warm", "save_bucket" -> "the bucket";
+      case "save_nodes" -> "other nodes";
+      case "save_disk" -> "the staging disk";
+      case "save_permit" -> "a permit";
+      case "save_sender" -> "the writer's bytes";
       case "slow_opens" -> node.isEmpty() ? "names and opens in the mount" : "opens at " + node;
       case "slow_mount" -> "reads in the mount";
       default -> node;

@@ -8,6 +8,7 @@ import io.blockring.node.admin.stats.ClusterSeries;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.stats.LocalStats;
 import io.blockring.node.admin.stats.SampleHistory;
+import io.blockring.node.admin.stats.UnsavedFiles;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
@@ -57,6 +58,14 @@ public final class StatusHandler {
     return List.of(
         Route.of("GET", "status", this::status),
         Route.of("GET", "history", this::history, "seconds"));
+  }
+
+  /** Returns the endpoint that ends the problem of a lost host's unsaved files. */
+  public static Route forgetting(UnsavedFiles unsaved) {
+    return Route.of(
+        "POST",
+        "unsaved/{host}/forget",
+        call -> Map.of("files", unsaved.forget(call.variable("host"))));
   }
 
   private ClusterStatus status(Call call) throws InterruptedException {

@@ -1,12 +1,13 @@
 package io.blockring.node.admin.metrics;
 
 import io.blockring.client.flow.Permits;
-import io.blockring.node.serve.hub.HubEndpoint;
+import io.blockring.node.read.Outcomes;
+import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.serve.s3.S3Code;
 import io.blockring.node.serve.s3.S3Counters;
-import java.util.Locale;
+import io.blockring.node.write.WriteProgress;
+import java.util.Map;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 
 /** Shows the S3 port with its writes, the Hub endpoint, and the pools of all ports. */
 public final class EdgeMeters {
@@ -26,21 +27,31 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.resets::sum, "reset");
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.stalledReaders::sum, "stalled");
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.disconnects::sum, "disconnect");
-    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesDone::sum, "ok");
-    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesRefused::sum, "refused");
-    metrics.counter(NodeMeter.WRITE_REQUESTS, counters.writesFailed::sum, "failed");
   }
 
-  public static void bindHub(Metrics metrics, ToLongFunction<HubEndpoint.Outcome> requests) {
-    for (HubEndpoint.Outcome outcome : HubEndpoint.Outcome.values()) {
-      String label = outcome.name().toLowerCase(Locale.ROOT);
-      metrics.counter(NodeMeter.HUB_REQUESTS, () -> requests.applyAsLong(outcome), label);
+  public static void bindHub(Metrics metrics, Outcomes requests) {
+    for (Outcome outcome : Outcome.values()) {
+      String label = outcome == Outcome.OK ? "answered" : ReadMeters.label(outcome);
+      metrics.counter(NodeMeter.HUB_REQUESTS, () -> requests.count(outcome), label);
     }
+    requests.recordIn(metrics.histogram(NodeMeter.HUB_SECONDS));
   }
 
   public static void bindWrites(
-      Metrics metrics, LongSupplier pendingBlocks, LongSupplier uncached) {
-
+      Metrics metrics, WriteProgress.All all, LongSupplier pendingBlocks, LongSupplier uncached) {
+    Map.of("mount", all.ofMounts, "s3", all.ofS3)
+        .forEach(
+            (via, requests) -> {
+              for (Outcome outcome : Outcome.values()) {
+                metrics.counter(
+                    NodeMeter.WRITE_REQUESTS,
+                    () -> requests.count(outcome),
+                    ReadMeters.label(outcome),
+                    via);
+              }
+              metrics.counter(NodeMeter.WRITE_BYTES, requests.bytes::sum, via);
+              requests.recordIn(metrics.histogram(NodeMeter.WRITE_SECONDS, via));
+            });
     metrics.gauge(NodeMeter.WRITE_PENDING_BLOCKS, pendingBlocks::getAsLong);
     metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);
   }

@@ -1,8 +1,10 @@
 package io.blockring.node.admin.metrics;
 
 import io.blockring.node.admin.stats.MountReports;
+import io.blockring.node.admin.stats.UnsavedFiles;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.MetadataCounters;
+import io.blockring.wire.v1.UnsavedRecord;
 
 /** Shows the waits for names, as this node counts them and as mounts report them. */
 public final class NameMeters {
@@ -26,15 +28,21 @@ public final class NameMeters {
     metrics.counter(NodeMeter.WRITE_LEASES_WAITED_OUT, names.leasesWaitedOut::sum);
   }
 
-  /** Shows the sums of the reports. The mounts' errors count as failed reads too. */
-  public static void bindMounts(Metrics metrics, MountReports mounts) {
+  /** Shows the sums of the reports. The mounts' errors of reads count as failed reads too. */
+  public static void bindMounts(Metrics metrics, MountReports mounts, UnsavedFiles unsaved) {
     metrics.counter(NodeMeter.MOUNT_REPORTS, mounts.reports::sum);
     metrics.counter(NodeMeter.MOUNT_WAIT_SECONDS, () -> mounts.namesMicros.sum() / 1e6, "names");
     metrics.counter(NodeMeter.MOUNT_WAIT_SECONDS, () -> mounts.bytesMicros.sum() / 1e6, "bytes");
-    metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.ioErrors::sum, "EIO");
-    metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.accessErrors::sum, "EACCES");
-    metrics.gauge(NodeMeter.MOUNT_FAILED_COMMITS, mounts::pendingCommits, "pending");
-    metrics.gauge(NodeMeter.MOUNT_FAILED_COMMITS, mounts::setAsideCommits, "set_aside");
+    metrics.counter(NodeMeter.MOUNT_WAIT_SECONDS, () -> mounts.savesMicros.sum() / 1e6, "saves");
+    metrics.counter(
+        NodeMeter.MOUNT_WAIT_SECONDS, () -> mounts.stagingMicros.sum() / 1e6, "staging");
+    metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.ioErrors::sum, "EIO", "read");
+    metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.accessErrors::sum, "EACCES", "read");
+    metrics.counter(NodeMeter.MOUNT_ERRORS, mounts.writeErrors::sum, "any", "write");
+    metrics.gauge(
+        NodeMeter.MOUNT_FAILED_COMMITS, () -> unsaved.sum(UnsavedRecord::getPending), "pending");
+    metrics.gauge(
+        NodeMeter.MOUNT_FAILED_COMMITS, () -> unsaved.sum(UnsavedRecord::getSetAside), "set_aside");
     metrics.counter(NodeMeter.READ_FAILURES, mounts::errors, "mount");
   }
 }

@@ -102,12 +102,16 @@ public enum NodeMeter {
       "Reports that mounts sent to this node. A busy mount sends one each second, to one node."),
   MOUNT_WAIT_SECONDS(
       Type.COUNTER,
-      "Time in which programs waited for those mounts: for names (look-ups, opens, directory reads) or for bytes.",
+      "Time in which programs waited for those mounts: for names (look-ups, opens, directory reads), bytes or saves (all changes). staging is the time in which their staging disks worked.",
       "what"),
-  MOUNT_ERRORS(Type.COUNTER, "Errors that those mounts gave to programs: EIO or EACCES.", "errno"),
+  MOUNT_ERRORS(
+      Type.COUNTER,
+      "Errors that those mounts gave to programs: EIO or EACCES for a read, and any for a write, where a full staging disk and a lost race count too.",
+      "errno",
+      "operation"),
   MOUNT_FAILED_COMMITS(
       Type.GAUGE,
-      "Files in the journals of those mounts. A pending one is tried again. One that is set_aside waits for `cachectl journal`.",
+      "Files in the journals of all mounts, also of those that have gone. Every node shows the same: take the maximum. A pending one is tried again. One that is set_aside waits for `cachectl journal`.",
       "state"),
 
   MIRROR_LAG_OBJECTS(
@@ -258,8 +262,12 @@ public enum NodeMeter {
 
   WRITE_REQUESTS(
       Type.COUNTER,
-      "Write requests to the S3 endpoint: ok, refused (4xx or 501), failed (any other error of the node or the bucket).",
-      "outcome"),
+      "Write requests via a mount or s3: ok, refused (rights, conditions, checksums), failed (any other error). Each part, deletion and repetition is a request.",
+      "outcome",
+      "via"),
+  WRITE_BYTES(Type.COUNTER, "Bytes that those requests brought into buckets.", "via"),
+  WRITE_SECONDS(
+      Type.HISTOGRAM, "How long those requests took, with the wait for their turn.", "via"),
   WRITE_MARKED_KEYS(
       Type.GAUGE,
       "Names that this node owns, and that are being written or whose write has an unknown outcome."),
@@ -296,8 +304,9 @@ public enum NodeMeter {
 
   HUB_REQUESTS(
       Type.COUNTER,
-      "Requests at the Hub endpoint: answered, refused (4xx, as for a missing file), failed (5xx).",
+      "Requests at the Hub endpoint: answered, refused (4xx, as for a missing file), failed (5xx, or broken off).",
       "outcome"),
+  HUB_SECONDS(Type.HISTOGRAM, "How long those requests took, until their last byte."),
   POOL_IN_USE(Type.GAUGE, "What the callers of a port hold of one of its pools.", "pool"),
   POOL_LIMIT(Type.GAUGE, "The size of that pool. One holder gets 7/8 of it at most.", "pool"),
   POOL_WAITING(Type.GAUGE, "Callers that wait for their turn there.", "pool"),

@@ -30,7 +30,7 @@ public final class ClusterSeries {
   public static StatsSample sum(Gatherer.Gathered gathered) {
     return gathered.byNode().values().stream()
         .map(ClusterSeries::latest)
-        .reduce((one, other) -> combined(one, other, Long::sum))
+        .reduce(ClusterSeries::plus)
         .orElse(StatsSample.getDefaultInstance());
   }
 
@@ -53,7 +53,7 @@ public final class ClusterSeries {
       for (NavigableMap<Long, StatsSample> node : nodes) {
         if (at > node.firstKey()) {
           StatsSample part = since(counters(node, at - step), counters(node, at));
-          sum = sum == null ? part : combined(sum, part, Long::sum);
+          sum = sum == null ? part : plus(sum, part);
         }
       }
       if (sum != null) {
@@ -61,6 +61,24 @@ public final class ClusterSeries {
       }
     }
     return points;
+  }
+
+  /** Returns what all nodes have counted in the last milliseconds. */
+  public static StatsSample recent(Gatherer.Gathered gathered, long millis) {
+    long now = gathered.epochMillis();
+    return gathered.byNode().values().stream()
+        .map(stats -> samples(stats, now))
+        .filter(node -> !node.isEmpty())
+        .map(node -> since(counters(node, now - millis), counters(node, now)))
+        .reduce(ClusterSeries::plus)
+        .orElse(StatsSample.getDefaultInstance());
+  }
+
+  /** Adds two nodes up. Each of them knows all unsaved files. */
+  private static StatsSample plus(StatsSample one, StatsSample other) {
+    return combined(one, other, Long::sum).toBuilder()
+        .setUnsavedFiles(Math.max(one.getUnsavedFiles(), other.getUnsavedFiles()))
+        .build();
   }
 
   /** Returns a node's samples by their time, shifted so that the newest one has the given time. */
@@ -86,6 +104,7 @@ public final class ClusterSeries {
   /** Returns what was counted between two samples; the store's stats are those of the later one. */
   private static StatsSample since(StatsSample earlier, StatsSample later) {
     return combined(later, earlier, (now, then) -> now - then).toBuilder()
+        .setUnsavedFiles(later.getUnsavedFiles())
         .setStoreBlocks(later.getStoreBlocks())
         .setStoreBytes(later.getStoreBytes())
         .setStoreCapacityBytes(later.getStoreCapacityBytes())

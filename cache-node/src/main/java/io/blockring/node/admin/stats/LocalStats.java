@@ -4,9 +4,12 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.TierName;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.metadata.MetadataCounters;
+import io.blockring.node.read.Outcomes;
+import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.TierCounts;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.store.BlockStore;
 import io.blockring.store.StoreStatistics;
 import io.blockring.wire.v1.DiskStatus;
@@ -108,6 +111,28 @@ public record LocalStats(
         .setOriginNameWaitMillis(names.originWaitNanos.sum() / 1_000_000)
         .setFailedReads(failed + mountErrors)
         .setMountErrors(mountErrors)
+        .build();
+  }
+
+  /** Adds saves and the Hub endpoint to a sample. */
+  public static StatsSample withRequests(
+      StatsSample sample,
+      WriteProgress.All writes,
+      MountReports mounts,
+      UnsavedFiles unsaved,
+      Outcomes hub) {
+    return sample.toBuilder()
+        .setWrites(writes.ofMounts.count() + writes.ofS3.count())
+        .setWriteMicros(writes.ofMounts.micros.sum() + writes.ofS3.micros.sum())
+        .setWrittenBytes(writes.ofMounts.bytes.sum() + writes.ofS3.bytes.sum())
+        .setFailedWrites(
+            writes.ofMounts.count(Outcome.FAILED)
+                + writes.ofS3.count(Outcome.FAILED)
+                + mounts.writeErrors.sum())
+        .setUnsavedFiles(unsaved.sum(one -> one.getPending() + one.getSetAside()))
+        .setHubRequests(hub.count())
+        .setHubMicros(hub.micros.sum())
+        .setFailedHubRequests(hub.count(Outcome.FAILED))
         .build();
   }
 

@@ -31,15 +31,12 @@ public final class MountReports {
   static final int MAX_SPANS = 900;
 
   static final int MAX_PROBLEMS = 5;
-  private static final int MAX_MESSAGE_CHARS = 500;
-  private static final long MAX_ERRORS = 1_000_000;
+  static final int MAX_MESSAGE_CHARS = 500;
+  static final long MAX_ERRORS = 1_000_000;
   private static final long MAX_MICROS = Duration.ofMinutes(15).toNanos() / 1_000;
 
   /** A job often ends at its first error, and its owner needs a moment to ask why. */
   private static final long RECENT_MILLIS = Duration.ofMinutes(1).toMillis();
-
-  /** A mount repeats its journal each second, but it may have turned to another node. */
-  private static final long JOURNAL_MILLIS = Duration.ofSeconds(15).toMillis();
 
   /** These characters could forge lines or steer a terminal. */
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
@@ -65,16 +62,14 @@ public final class MountReports {
   private static final class Log {
     final Deque<Span> spans = new ArrayDeque<>();
     @Nullable Failure lastFailure;
-    @Nullable FailedCommits journal;
   }
-
-  /** The failed commits of a writable mount. */
-  private record FailedCommits(
-      Mount mount, long atMillis, long pending, long setAside, String oldest) {}
 
   public final LongAdder reports = new LongAdder();
   public final LongAdder namesMicros = new LongAdder();
   public final LongAdder bytesMicros = new LongAdder();
+  public final LongAdder savesMicros = new LongAdder();
+  public final LongAdder stagingMicros = new LongAdder();
+  public final LongAdder writeErrors = new LongAdder();
   public final LongAdder ioErrors = new LongAdder();
   public final LongAdder accessErrors = new LongAdder();
 
@@ -111,28 +106,26 @@ public final class MountReports {
     bytesMicros.add(bytes);
     ioErrors.add(io);
     accessErrors.add(access);
+    savesMicros.add(atMost(report.getSavesMicros(), span));
+    stagingMicros.add(atMost(report.getStagingMicros(), span));
+    writeErrors.add(atMost(report.getWriteErrors(), MAX_ERRORS));
 
     long now = epochMillis.getAsLong();
     Mount mount = new Mount(client, printable(path, VolumePath.MAX_BYTES));
     Failure failure =
-        io + access == 0
+        io + access == 0 && report.getLastError().isEmpty()
             ? null
             : new Failure(
                 mount,
                 now - atMost(report.getLastErrorAgeMicros(), MAX_MICROS) / 1_000,
                 printable(report.getLastError(), MAX_MESSAGE_CHARS));
-    long pending = atMost(report.getPendingCommits(), MAX_ERRORS);
-    long setAside = atMost(report.getSetAsideCommits(), MAX_ERRORS);
-    String oldest = printable(report.getOldestFailedCommit(), MAX_MESSAGE_CHARS);
     keep(
         mount,
         new Span(now - span / 1_000, now, (float) names / span, (float) bytes / span),
-        failure,
-        pending + setAside == 0 ? null : new FailedCommits(mount, now, pending, setAside, oldest));
+        failure);
   }
 
-  private synchronized void keep(
-      Mount mount, Span span, @Nullable Failure failure, @Nullable FailedCommits journal) {
+  private synchronized void keep(Mount mount, Span span, @Nullable Failure failure) {
     Log log = logs.computeIfAbsent(mount, _ -> new Log());
     if (log.spans.size() == MAX_SPANS) {
       log.spans.removeFirst();
@@ -140,9 +133,6 @@ public final class MountReports {
     log.spans.addLast(span);
     if (failure != null) {
       log.lastFailure = failure;
-    }
-    if (journal != null) {
-      log.journal = journal; // Another mount of the same host and path may have an empty one.
     }
     if (logs.size() > MAX_MOUNTS) {
       // A caller that invents paths pushes out only its own.
@@ -154,16 +144,17 @@ public final class MountReports {
     }
   }
 
-  private static long atMost(long unsigned, long limit) {
+  static long atMost(long unsigned, long limit) {
     return Long.compareUnsigned(unsigned, limit) > 0 ? limit : unsigned;
   }
 
-  private static String printable(String text, int maxChars) {
+  /** Cuts a stranger's text, and makes it safe to print. */
+  public static String printable(String text, int maxChars) {
     String cut = text.substring(0, Math.min(text.length(), maxChars));
     return UNPRINTABLE.matcher(cut).replaceAll("?");
   }
 
-  /** Returns the errors that mounts gave to programs, of both kinds. */
+  /** Returns the errors that mounts gave to reading programs, of both kinds. */
   public long errors() {
     return ioErrors.sum() + accessErrors.sum();
   }
@@ -180,45 +171,8 @@ public final class MountReports {
     return spans;
   }
 
-  /** Returns the failed commits that mounts try again. */
-  public long pendingCommits() {
-    return journals().stream().mapToLong(FailedCommits::pending).sum();
-  }
-
-  /** Returns the failed commits that wait for a command. */
-  public long setAsideCommits() {
-    return journals().stream().mapToLong(FailedCommits::setAside).sum();
-  }
-
-  private synchronized List<FailedCommits> journals() {
-    long now = epochMillis.getAsLong();
-    return logs.values().stream()
-        .flatMap(log -> Stream.ofNullable(log.journal))
-        .filter(journal -> now - journal.atMillis < JOURNAL_MILLIS)
-        .toList();
-  }
-
-  /** Returns the problems of mounts with errors and with failed commits, five of each at most. */
-  public List<Problem> problems() {
-    Stream<Problem> unsaved =
-        journals().stream()
-            .limit(MAX_PROBLEMS)
-            .map(
-                journal ->
-                    Problems.of(
-                        Problem.Health.READERS_AFFECTED,
-                        "mount_commits_failed",
-                        journal.mount.client,
-                        "its mount of %s has files that are not in the bucket: %d are tried again, and %d wait for cachectl journal. The oldest is %s"
-                            .formatted(
-                                journal.mount.path,
-                                journal.pending,
-                                journal.setAside,
-                                journal.oldest)));
-    return Stream.concat(unsaved, recentErrors().stream()).toList();
-  }
-
-  private synchronized List<Problem> recentErrors() {
+  /** Returns the last errors of five mounts at most. */
+  public synchronized List<Problem> problems() {
     long now = epochMillis.getAsLong();
     return logs.values().stream()
         .flatMap(log -> Stream.ofNullable(log.lastFailure))

@@ -67,6 +67,7 @@ public final class ReadHistory {
   private final String self;
   private final Supplier<List<VolumeInfo>> volumes;
   private final MountReports mounts;
+  private final SaveHistory saves;
   private final MetadataCounters names;
   private final LongSupplier epochMillis;
 
@@ -87,11 +88,13 @@ public final class ReadHistory {
       String self,
       Supplier<List<VolumeInfo>> volumes,
       MountReports mounts,
+      SaveHistory saves,
       MetadataCounters names,
       LongSupplier epochMillis) {
     this.self = self;
     this.volumes = volumes;
     this.mounts = mounts;
+    this.saves = saves;
     this.names = names;
     this.epochMillis = epochMillis;
   }
@@ -122,8 +125,9 @@ public final class ReadHistory {
     longestName = Math.max(longestName, step.name.key().length() + identity);
   }
 
-  /** Notes the ticks that were missed, and keeps the bounds. */
+  /** Notes the running saves and the ticks that were missed, and keeps the bounds. */
   synchronized void endTick(long nowMillis) {
+    saves.sample(nowMillis);
     if (lastTickMillis > 0
         && nowMillis / Window.TICK_MILLIS > lastTickMillis / Window.TICK_MILLIS + 1) {
       stalls.add(new Stall(lastTickMillis + Window.TICK_MILLIS, nowMillis - Window.TICK_MILLIS));
@@ -202,6 +206,7 @@ public final class ReadHistory {
       stalls.forEach(stall -> sums.addStall(stall.fromMillis, stall.toMillis));
     }
     copy.forEach(sums::add);
+    saves.addTo(sums);
     mounts.spans(sums::isWanted).forEach(sums::addMount);
     names.overBudget().forEach(sums::addOverBudget);
     return sums.build();

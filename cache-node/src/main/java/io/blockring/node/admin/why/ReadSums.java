@@ -14,10 +14,12 @@ import io.blockring.node.serve.http.ReadTrace.Step;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.PathTraffic;
+import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.SampledMount;
 import io.blockring.wire.v1.SampledReader;
 import io.blockring.wire.v1.SampledReads;
+import io.blockring.wire.v1.SampledSave;
 import io.blockring.wire.v1.SampledWait;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -58,6 +60,7 @@ final class ReadSums {
   private final Window window;
   private final SampledReads.Builder report = SampledReads.newBuilder();
   private final BitSet stalled = new BitSet();
+  private final Map<List<Object>, SampledSave.Builder> saves = new HashMap<>();
   private final List<Listed> blocks = new ArrayList<>();
   private final Map<String, Long> bytesByPath = new HashMap<>();
   private final Map<String, Long> bytesByTier = new HashMap<>();
@@ -175,6 +178,22 @@ final class ReadSums {
       for (int tick = 0; tick < Window.TICKS; tick++) {
         sum.addNames(names[tick]).addBytes(bytes[tick]);
       }
+    }
+  }
+
+  void addSave(String client, String path, ReadCause cause, long fromMillis, long toMillis) {
+    if (!(path + "/").startsWith(folder)
+        || !(query.getClient().isEmpty() || query.getClient().equals(client))
+        || nowMillis - toMillis > ReadHistory.KEPT.toMillis()) {
+      return;
+    }
+    report.setLastReadEpochMillis(Math.max(report.getLastReadEpochMillis(), toMillis - skewMillis));
+    BitSet ticks = new BitSet();
+    if (window.mark(ticks, fromMillis, toMillis)) {
+      SampledSave.Builder sum =
+          saves.computeIfAbsent(List.of(client, cause), _ -> report.addSavesBuilder());
+      ticks.or(BitSet.valueOf(sum.getTicks().toByteArray()));
+      sum.setClient(client).setPath(path).setCause(cause).setTicks(Window.wire(ticks));
     }
   }
 

@@ -52,7 +52,9 @@ public record ReadsHandler(Gatherer gatherer, Namespace namespace) {
   private Gatherer.Gathered gather(ReadsQuery.Builder query, long untilMillis)
       throws InterruptedException {
     query.setUntilEpochMillis(untilMillis).setNowEpochMillis(System.currentTimeMillis());
-    return gatherer.gather(StatsRequest.newBuilder().setReads(query).build(), TIMEOUT);
+    return gatherer.gather(
+        StatsRequest.newBuilder().setReads(query).setWindowMillis((int) Window.MILLIS).build(),
+        TIMEOUT);
   }
 
   /** Spells an address as the nodes do. */

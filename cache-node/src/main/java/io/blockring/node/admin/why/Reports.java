@@ -1,6 +1,7 @@
 package io.blockring.node.admin.why;
 
 import io.blockring.client.read.TierName;
+import io.blockring.node.admin.stats.ClusterSeries;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.stats.OverBudget;
 import io.blockring.node.volumes.VolumePath;
@@ -48,10 +49,18 @@ final class Reports {
             .setWindowMillis(Window.MILLIS)
             .setAgeMillis(ageMillis)
             .addAllReaders(readers.stream().limit(MAX_READERS).toList())
+            .addAllWriters(
+                SaveHistory.verdicts(gathered.byNode()).stream().limit(MAX_READERS).toList())
+            .setRecent(ClusterSeries.recent(gathered, Window.MILLIS))
             .addAllUnanswered(gathered.unanswered());
     addTraffic(gathered.byNode(), report);
     ReaderVerdict slowest =
         readers.isEmpty() ? ReaderVerdict.getDefaultInstance() : readers.getFirst();
+    if (report.getWritersCount() > 0
+        && (readers.isEmpty()
+            || (!Verdicts.isHeldUp(slowest) && Verdicts.isHeldUp(report.getWriters(0))))) {
+      slowest = report.getWriters(0);
+    }
     explain(path.isEmpty() ? slowest.getPath() : path, slowest, gathered.byNode(), report);
     return report.build();
   }
@@ -235,11 +244,43 @@ final class Reports {
               "Let the job open more files at once, or pack small files into large ones. If the waits for the origin grow in `cachectl status`, run `cachectl warmup "
                   + VolumePath.shellWord(path)
                   + " --freshness 1h`, or raise the volume's `freshness`.");
+      case SAVE_BUCKET ->
+          ofSave(
+              reader,
+              "the bucket",
+              "Check the bucket with `cachectl origin probe /VOLUME`, and the nodes' links to it. Each file costs a request, so save small files concurrently or pack them.");
+      case SAVE_NODES ->
+          ofSave(
+              reader,
+              "other nodes",
+              "A save tells the nodes and mounts that know its name, and sends its blocks to their owners. Look for a slow or absent one with `cachectl status`.");
+      case SAVE_DISK ->
+          ofSave(
+              reader,
+              "the staging disk",
+              "Run `iostat -x 1` on that host, or give its mount a faster `--staging-dir`.");
+      case SAVE_PERMIT ->
+          ofSave(
+              reader,
+              "a permit",
+              "A node runs as many writes as it may, and `cachectl status` names who holds them. Spread the writers over more nodes, or let them send less at once.");
+      case SAVE_SENDER ->
+          ofSave(
+              reader,
+              "the writer's bytes",
+              "Check the CPU and the disk of that host, and its link to the nodes (`ss -ti`, `iperf3`).");
       case SLOW_MOUNT ->
           new Words(
               "The reader " + reader.getClient() + " waits for its mount.",
               "the reader waited for bytes from its mount, and no node held them up",
               "Check the CPU use and the CPU limit of the mount's daemon (`pidstat 1`). Let the job read larger pieces, or more of them at once.");
     };
+  }
+
+  private static Words ofSave(ReaderVerdict writer, String awaited, String nextStep) {
+    return new Words(
+        "The saves of " + writer.getClient() + " wait mostly for " + awaited + ".",
+        "they waited for " + awaited,
+        nextStep);
   }
 }

@@ -31,7 +31,7 @@ final class Verdicts {
   private static final long FAST_READ_MILLIS = 2;
 
   /** A smaller loss is too few samples to blame anything. */
-  private static final long MIN_LOST_MILLIS = 500;
+  static final long MIN_LOST_MILLIS = 500;
 
   /** A bucket that takes this long for a block or an open is slow. A healthy one takes a fifth. */
   private static final long SLOW_BUCKET_MILLIS = 1_000;
@@ -151,7 +151,7 @@ final class Verdicts {
         .anyMatch(wait -> wait.getCause() == ReadCause.SLOW_READER);
   }
 
-  private static boolean isHeldUp(ReaderVerdict reader) {
+  static boolean isHeldUp(ReaderVerdict reader) {
     return reader.getCause() != ReadCause.SLOW_READER && reader.getCause() != ReadCause.NOT_SLOW;
   }
 

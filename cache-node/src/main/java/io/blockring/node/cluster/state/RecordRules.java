@@ -15,6 +15,7 @@ import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MirrorStatus;
 import io.blockring.wire.v1.RingParameters;
 import io.blockring.wire.v1.SplitRecord;
+import io.blockring.wire.v1.UnsavedRecord;
 import io.blockring.wire.v1.VolumeRecord;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
@@ -61,6 +62,7 @@ final class RecordRules {
       case "mount" -> VolumeRecord.parseFrom(body); // Each node judges the settings by its own.
       case "declared" -> DeclaredRecord.parseFrom(body);
       case "rejected" -> ControlWire.version(io.blockring.wire.v1.Version.parseFrom(body));
+      case "unsaved" -> UnsavedRecord.parseFrom(body);
       case "mirror" -> MirrorStatus.parseFrom(body);
       default -> {} // A kind of a newer release is passed on, and nothing here reads it.
     }

@@ -55,6 +55,7 @@ final class WriteExchange {
             .unstarted(
                 () -> {
                   WriteReply reply = service.write(caller, this::receive, progress);
+                  progress.end(reply);
                   connection.onLoop(() -> end(reply));
                 });
     if (request.hasRemaining()) {
@@ -82,6 +83,7 @@ final class WriteExchange {
   private void ask(ByteBuffer target, CompletableFuture<Boolean> filled) {
     room = target;
     isFilled = filled;
+    progress.receives(true);
     askedNanos = System.nanoTime();
     send(WriteReply.newBuilder().setIsWorking(true).setWantedBytes(target.remaining()).build());
   }
@@ -102,6 +104,7 @@ final class WriteExchange {
 
   private void giveRoomBack(boolean isWhole) {
     room = NO_ROOM;
+    progress.receives(false);
     isFilled.complete(isWhole);
   }
 

@@ -218,6 +218,9 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     }
   }
 
+  /** A failure has come too late for an error document. */
+  protected void brokeOff() {}
+
   private void fail(Exception failure) throws IOException {
     if (failure instanceof RuntimeException) {
       LOG.error("{} failed, trace {}", resource(), traceId, failure);
@@ -227,6 +230,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     }
     if (isBegun && !isChunked) {
       runner.counters.resets.increment();
+      brokeOff();
       LOG.warn("{} broke off, trace {}: {}", resource(), traceId, failure.getMessage());
       reset();
     } else {

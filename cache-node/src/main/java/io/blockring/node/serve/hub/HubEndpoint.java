@@ -7,6 +7,8 @@ import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.client.peer.TlsEngines;
 import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.read.Outcomes;
+import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
@@ -36,17 +38,7 @@ import org.jspecify.annotations.Nullable;
  * its token of the Hub.
  */
 public final class HubEndpoint implements AutoCloseable {
-  /** What became of a request. */
-  public enum Outcome {
-    ANSWERED,
-    REFUSED,
-    FAILED
-  }
-
-  private final RequestCounters counters = new RequestCounters();
-  private final LongAdder refused = new LongAdder();
-  private final LongAdder failed = new LongAdder();
-  private final LongAdder answered = new LongAdder();
+  private final Outcomes outcomes;
   private final RequestRunner requests;
   private final ConnectionLimit connections;
   private final HostNames hostNames;
@@ -66,12 +58,14 @@ public final class HubEndpoint implements AutoCloseable {
       HostNames hostNames,
       Predicate<String> isOwnMark,
       Repositories repositories,
-      ServedObjects objects) {
+      ServedObjects objects,
+      Outcomes outcomes) {
+    this.outcomes = outcomes;
     TlsEngines engines = tls == null ? null : TlsEngines.ofS3Port(tls);
     this.hostNames = hostNames;
     this.isOwnMark = isOwnMark;
     this.connections = new ConnectionLimit("Hub", limits.maxConnections(), new LongAdder());
-    this.requests = new RequestRunner("hub", limits, counters);
+    this.requests = new RequestRunner("hub", limits, new RequestCounters());
     this.service = new HubService(repositories, objects, requests.reads(), tls != null);
     this.http =
         new HttpPort<>(
@@ -110,19 +104,6 @@ public final class HubEndpoint implements AutoCloseable {
   /** See {@link ConnectionLimit#shortage}. */
   public ConnectionLimit connectionLimit() {
     return connections;
-  }
-
-  /** Returns how many requests have ended in this way. */
-  public long requests(Outcome outcome) {
-    return counter(outcome).sum();
-  }
-
-  private LongAdder counter(Outcome outcome) {
-    return switch (outcome) {
-      case ANSWERED -> answered;
-      case REFUSED -> refused;
-      case FAILED -> failed;
-    };
   }
 
   /** Goes on serving, but closes each connection after its next response. */
@@ -174,14 +155,13 @@ public final class HubEndpoint implements AutoCloseable {
             begun.continueWithoutPermit(
                 () -> {
                   service.answer(HubRequest.parse(line, head), begun);
-                  answered.increment();
+                  begun.count(Outcome.OK);
                 });
           });
     }
 
     private HubReply begin(HttpHead.RequestLine line, @Nullable RequestBody body, boolean isLast) {
-      HubReply begun =
-          new HubReply(this, requests, line, body, isLast, one -> counter(one).increment());
+      HubReply begun = new HubReply(this, requests, line, body, isLast, outcomes);
       reply = begun;
       return begun;
     }

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.ReadException;
+import io.blockring.node.read.Outcomes;
+import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpReply;
 import io.blockring.node.serve.http.RequestBody;
@@ -12,7 +14,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A reply with the Hub's headers, whose documents and errors are JSON. */
@@ -21,7 +22,8 @@ final class HubReply extends HttpReply {
 
   private static final int CHUNK_BYTES = 64 * 1024;
 
-  private final Consumer<HubEndpoint.Outcome> errors;
+  private final Outcomes outcomes;
+  private final long beganNanos = System.nanoTime();
 
   /** A JSON document of any length, which leaves in chunks while it grows. */
   final class Document {
@@ -54,9 +56,18 @@ final class HubReply extends HttpReply {
       HttpHead.RequestLine line,
       @Nullable RequestBody requestBody,
       boolean isLast,
-      Consumer<HubEndpoint.Outcome> errors) {
+      Outcomes outcomes) {
     super(connection, runner, line, null, requestBody, isLast);
-    this.errors = errors;
+    this.outcomes = outcomes;
+  }
+
+  void count(Outcome outcome) {
+    outcomes.add(outcome, beganNanos);
+  }
+
+  @Override
+  protected void brokeOff() {
+    count(Outcome.FAILED);
   }
 
   /** Ends the reply with a small document. The reply has begun. */
@@ -91,7 +102,7 @@ final class HubReply extends HttpReply {
           case TimeoutException _ -> new HubException(503, message);
           default -> new HubException(500, "internal error; trace " + traceId());
         };
-    errors.accept(error.status < 500 ? HubEndpoint.Outcome.REFUSED : HubEndpoint.Outcome.FAILED);
+    count(Outcome.ofError(error.status));
     if (isBegun()) {
       throw new IOException("a document broke off: " + message, failure);
     }

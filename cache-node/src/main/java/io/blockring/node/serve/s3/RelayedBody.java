@@ -2,6 +2,7 @@ package io.blockring.node.serve.s3;
 
 import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,6 +21,7 @@ final class RelayedBody extends InputStream {
   private final CheckedBody body;
   private final WriteMarks.Mark mark;
   private final Uploads.@Nullable Body blocks;
+  private final WriteProgress progress;
   private final boolean isFramed;
   private final Deque<ByteBuffer> ready = new ArrayDeque<>();
   private boolean isReleased;
@@ -28,7 +30,12 @@ final class RelayedBody extends InputStream {
   /**
    * @param blocks gets a copy of the bytes
    */
-  RelayedBody(CheckedBody body, WriteMarks.Mark mark, Uploads.@Nullable Body blocks) {
+  RelayedBody(
+      CheckedBody body,
+      WriteMarks.Mark mark,
+      Uploads.@Nullable Body blocks,
+      WriteProgress progress) {
+    this.progress = progress;
     this.body = body;
     this.mark = mark;
     this.blocks = blocks;
@@ -103,7 +110,10 @@ final class RelayedBody extends InputStream {
   private void advance() throws IOException {
     if (refusal == null) {
       try {
-        queue(body.next());
+        progress.receives(true);
+        byte[] piece = body.next();
+        progress.receives(false);
+        queue(piece);
         return;
       } catch (S3Exception e) {
         refusal = e;

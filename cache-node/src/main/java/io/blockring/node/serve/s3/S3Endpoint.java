@@ -64,7 +64,7 @@ public final class S3Endpoint implements AutoCloseable {
     S3Settings.Limits limits = settings.limits();
     this.connections = new ConnectionLimit("S3", limits.maxConnections(), counters.shedConnections);
     this.requests = new RequestRunner("s3", limits, counters);
-    this.service = new S3Service(settings, namespace, buckets, connections, counters, writes);
+    this.service = new S3Service(settings, namespace, buckets, connections, writes);
     this.http =
         new HttpPort<>(
             new EventLoops("s3", limits.eventLoops(), Epoll.isAvailable()),

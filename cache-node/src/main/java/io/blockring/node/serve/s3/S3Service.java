@@ -73,10 +73,9 @@ final class S3Service {
       ServedObjects namespace,
       Buckets buckets,
       ConnectionLimit connections,
-      S3Counters counters,
       @Nullable Writes writes) {
     Details details = new Details(namespace, buckets);
-    this.writes = new WriteHandler(writes, counters);
+    this.writes = new WriteHandler(writes);
     this.hostNames = settings.hostNames();
     this.isOwnMark = settings.isOwnMark();
     this.connections = connections;

@@ -13,11 +13,13 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.CacheOnWrite;
 import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
+import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.UploadName;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.ByteArrayInputStream;
@@ -123,7 +125,10 @@ final class Write {
   }
 
   /** Returns the bucket's answer, which the writer has got. */
-  WriteResult run(CheckedBody body, S3Reply reply) throws S3Exception, IOException {
+  WriteResult run(CheckedBody body, S3Reply reply, WriteProgress progress)
+      throws S3Exception, IOException {
+    progress.carries(request.isUpload() ? body.length() : 0);
+    progress.awaits(ReadCause.SAVE_BUCKET);
     byte[] document = request.isUpload() ? new byte[0] : body.next(Integer.MAX_VALUE);
     if (operation == WriteOperation.DELETE_OBJECTS) {
       document = deletionInBucket(document);
@@ -146,7 +151,7 @@ final class Write {
                   new Permits.Holder(writer.name(), "the S3 port"));
     }
     try {
-      WriteResult answer = send(body, document, head -> keepAlive(head, reply));
+      WriteResult answer = send(body, document, progress, head -> keepAlive(head, reply));
       if (isCached && answer.isSuccess()) {
         cache(answer, document);
       }
@@ -215,10 +220,15 @@ final class Write {
   }
 
   private WriteResult send(
-      CheckedBody body, byte[] document, Consumer<S3Relay.Response> onKeepAlive)
+      CheckedBody body,
+      byte[] document,
+      WriteProgress progress,
+      Consumer<S3Relay.Response> onKeepAlive)
       throws S3Exception {
+    progress.awaits(ReadCause.SAVE_NODES);
     WriteMarks.Mark mark = mark();
-    RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, blocks) : null;
+    progress.awaits(ReadCause.SAVE_BUCKET);
+    RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, blocks, progress) : null;
     try {
       long length = upload != null ? upload.prepare(headers) : document.length;
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
@@ -226,6 +236,7 @@ final class Write {
       var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
       S3Origin bucket = Objects.requireNonNull(volume.origin().unwrap(S3Origin.class));
       WriteResult answer = WriteResult.of(bucket.relay().send(sent, onKeepAlive));
+      progress.awaits(ReadCause.SAVE_NODES);
       if (answer.isFinal()) {
         end(mark, answer, body.length());
       }

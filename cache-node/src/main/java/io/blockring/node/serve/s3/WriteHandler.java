@@ -2,7 +2,9 @@ package io.blockring.node.serve.s3;
 
 import io.blockring.client.flow.Permits;
 import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.volumes.Volume;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.s3.S3Origin;
 import java.io.IOException;
@@ -18,15 +20,15 @@ final class WriteHandler {
   private static final int ALL_DOCUMENTS_BYTES = 6 << 20;
 
   private final @Nullable Writes writes;
-  private final S3Counters counters;
+  private final WriteProgress.All all;
 
   private final Permits documentBytes = new Permits("s3-xml-bytes", ALL_DOCUMENTS_BYTES);
 
   /**
    * @param writes null when no volume can be writable
    */
-  WriteHandler(@Nullable Writes writes, S3Counters counters) {
-    this.counters = counters;
+  WriteHandler(@Nullable Writes writes) {
+    this.all = writes == null ? new WriteProgress.All() : writes.progress();
     this.writes = writes;
   }
 
@@ -51,20 +53,23 @@ final class WriteHandler {
 
   void answer(S3Request request, ApiKey asker, S3Reply reply)
       throws S3Exception, IOException, InterruptedException {
+    WriteProgress progress = new WriteProgress();
+    progress.begin(
+        all,
+        new WriteProgress.Target(reply.connection().address(), request.bucket(), request.key()));
+    Outcome outcome = Outcome.FAILED;
     try {
-      WriteResult result = write(request, asker, reply);
-      if (result.isSuccess()) {
-        counters.writesDone.increment();
-      } else {
-        counters.addWriteError(result.status());
-      }
+      WriteResult result = write(request, asker, reply, progress);
+      outcome = result.isSuccess() ? Outcome.OK : Outcome.ofError(result.status());
     } catch (S3Exception e) {
-      counters.addWriteError(e.code().status());
+      outcome = Outcome.ofError(e.code().status());
       throw e;
+    } finally {
+      progress.end(all.ofS3, outcome);
     }
   }
 
-  private WriteResult write(S3Request request, ApiKey asker, S3Reply reply)
+  private WriteResult write(S3Request request, ApiKey asker, S3Reply reply, WriteProgress progress)
       throws S3Exception, IOException, InterruptedException {
     if (!asker.maySee(request.bucket())) {
       throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
@@ -109,7 +114,7 @@ final class WriteHandler {
     } catch (TimeoutException e) {
       throw S3Exception.slowDown(String.valueOf(e.getMessage()));
     }
-    return write.run(body, reply);
+    return write.run(body, reply, progress);
   }
 
   private static S3Exception readOnly(S3Request request) {

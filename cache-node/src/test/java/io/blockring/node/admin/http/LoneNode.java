@@ -13,6 +13,7 @@ import io.blockring.node.admin.api.VolumesHandler;
 import io.blockring.node.admin.api.WarmupsHandler;
 import io.blockring.node.admin.doctor.DoctorHandler;
 import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.admin.stats.UnsavedFiles;
 import io.blockring.node.admin.why.ReadsHandler;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
@@ -46,6 +47,7 @@ import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.MemberRecord;
+import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.StatsSample;
 import java.nio.file.Path;
@@ -127,6 +129,8 @@ final class LoneNode implements AutoCloseable {
             new HashChecks(
                 namespace, volumes, metadata.notes, clusterState, cluster::view, control));
     RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
+    UnsavedFiles unsaved = new UnsavedFiles(clusterState, System::nanoTime);
+    unsaved.add("10.0.4.17", MountReport.newBuilder().setPendingCommits(1).build());
     routes =
         Stream.of(
                 List.of(
@@ -146,6 +150,7 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new NodesHandler(cluster, gatherer, ring).routes(),
                 ring.routes(),
+                List.of(StatusHandler.forgetting(unsaved)),
                 new ReadsHandler(gatherer, namespace).routes(),
                 new VolumesHandler(
                         cluster,

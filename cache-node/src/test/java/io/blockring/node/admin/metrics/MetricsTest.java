@@ -20,6 +20,7 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.TestMetadata;
 import io.blockring.node.admin.api.EmptyCluster;
 import io.blockring.node.admin.stats.MountReports;
+import io.blockring.node.admin.stats.UnsavedFiles;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.membership.Cluster;
@@ -34,6 +35,7 @@ import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.read.LocalCopies;
+import io.blockring.node.read.Outcomes;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
 import io.blockring.node.read.ServedBlocks;
@@ -55,6 +57,7 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.origin.OriginContext;
 import io.blockring.store.BlockLease;
 import io.blockring.store.StoreCounters;
@@ -91,8 +94,8 @@ class MetricsTest {
     ReadMeters.bindRunning(metrics, () -> 0);
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindS3(metrics, new S3Counters());
-    EdgeMeters.bindHub(metrics, _ -> 0);
-    EdgeMeters.bindWrites(metrics, () -> 0, () -> 0);
+    EdgeMeters.bindHub(metrics, new Outcomes());
+    EdgeMeters.bindWrites(metrics, new WriteProgress.All(), () -> 0, () -> 0);
     EdgeMeters.bindPool(metrics, adminRequests());
     try (MemberClient client = new MemberClient(PeerCredentials.none());
         PeerClient peers =
@@ -155,7 +158,8 @@ class MetricsTest {
 
   private void bindVolumes(Cluster cluster, ClusterState clusterState) throws Exception {
     NameMeters.bind(metrics, new MetadataCounters());
-    NameMeters.bindMounts(metrics, new MountReports(() -> 0));
+    NameMeters.bindMounts(
+        metrics, new MountReports(() -> 0), new UnsavedFiles(clusterState, () -> 0));
     NodeSettings settings =
         Settings.read(
             List.of(

@@ -10,15 +10,21 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.TierName;
+import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.stats.MountReports;
 import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.serve.http.SendState;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.PathTraffic;
+import io.blockring.wire.v1.ReadCause;
+import io.blockring.wire.v1.ReadReport;
 import io.blockring.wire.v1.ReadsQuery;
 import io.blockring.wire.v1.SampledReads;
+import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.WriteReply;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,10 +47,12 @@ class ReadHistoryTest {
 
   private long now = 1_000_000;
   private int socketCalls;
+  private final WriteProgress.All writes = new WriteProgress.All();
+  private final SaveHistory saves = new SaveHistory(writes, () -> List.of(VOLUME));
   private final MountReports mounts = new MountReports(() -> now);
   private final MetadataCounters names = new MetadataCounters();
   private final ReadHistory history =
-      new ReadHistory("a", () -> List.of(VOLUME), mounts, names, () -> now);
+      new ReadHistory("a", () -> List.of(VOLUME), mounts, saves, names, () -> now);
   private final List<ReadTrace> traces = new ArrayList<>();
 
   private ReadTrace connect(int number) {
@@ -233,5 +241,53 @@ class ReadHistoryTest {
     now += ReadHistory.KEPT.toMillis();
     tick(null);
     assertThat(history.size()).isZero();
+  }
+
+  private ReadReport why(String key) {
+    ReadsQuery query =
+        ReadsQuery.newBuilder()
+            .setVolume("models")
+            .setKey(key)
+            .setNowEpochMillis(now)
+            .setUntilEpochMillis(now + Window.TICK_MILLIS)
+            .build();
+    Stats stats = Stats.newBuilder().setReads(history.report(query)).build();
+    return Reports.of(
+        "/models/" + key, new Gatherer.Gathered(now, Map.of("a", stats), List.of()), 0);
+  }
+
+  private ReadCause causeAfter(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      tick(null);
+    }
+    return why("run").getCause();
+  }
+
+  @Test
+  void a_save_is_explained_by_its_longest_wait() {
+    WriteProgress write = new WriteProgress();
+    write.begin(writes, new WriteProgress.Target("0:0:0:0:0:0:0:1", "" + VOLUME.id(), "run/a"));
+    assertThat(causeAfter(2)).isEqualTo(ReadCause.NOT_SLOW);
+    assertThat(causeAfter(3)).isEqualTo(ReadCause.SAVE_PERMIT);
+    write.awaits(ReadCause.SAVE_NODES);
+    assertThat(causeAfter(6)).isEqualTo(ReadCause.SAVE_NODES);
+    write.awaits(ReadCause.SAVE_BUCKET);
+    assertThat(causeAfter(7)).isEqualTo(ReadCause.SAVE_BUCKET);
+    write.receives(true);
+    assertThat(causeAfter(8)).isEqualTo(ReadCause.SAVE_SENDER);
+    write.end(WriteReply.getDefaultInstance());
+    causeAfter(20);
+    saves.add(
+        now,
+        "::1",
+        MountReport.newBuilder()
+            .setStagingMicros(1_000_000)
+            .addStagedPaths("/models/run/a")
+            .build());
+
+    assertThat(why("run").getVerdict())
+        .isEqualTo("The saves of ::1 wait mostly for the staging disk.");
+    assertThat(why("run/a").getWriters(0).getMillis()).isEqualTo(3_600);
+    assertThat(why("ru").getWritersList()).isEmpty();
   }
 }

@@ -606,8 +606,8 @@ class S3WritesTest {
     assertThatThrownBy(() -> put(one, "data", "lost/k", content(2)))
         .hasMessageContaining("503")
         .hasMessageContaining("may have happened");
-    await(first, "blockring_write_requests_total\\{outcome=\"ok\"} [1-9]");
-    await(first, "blockring_write_requests_total\\{outcome=\"failed\"} [1-9]");
+    await(first, "blockring_write_requests_total\\{outcome=\"ok\",via=\"s3\"} [1-9]");
+    await(first, "blockring_write_requests_total\\{outcome=\"failed\",via=\"s3\"} [1-9]");
     assertEverywhere("data", "lost/k", content(2));
 
     importData();
