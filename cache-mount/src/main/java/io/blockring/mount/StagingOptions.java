@@ -3,12 +3,14 @@ package io.blockring.mount;
 import io.blockring.client.CacheClient;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.mount.kernel.ThisProcess;
 import io.blockring.mount.serve.FileSystem;
 import io.blockring.mount.staging.Bucket;
 import io.blockring.mount.staging.Commits;
 import io.blockring.mount.staging.Journal;
 import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.staging.StagingDirectory;
+import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -84,10 +86,11 @@ final class StagingOptions {
     if (!isWritable) {
       return null;
     }
-    Bucket bucket = new Bucket(cluster.writes(token()), timeout);
     String name = target.toString().substring(1).replace("-", "\\x2d").replace('/', '-');
     Path path = Objects.requireNonNullElse(directory, DEFAULT_PARENT.resolve(name));
     try {
+      User everyUser = User.newBuilder().setHost(ThisProcess.host()).build();
+      Bucket bucket = new Bucket(cluster.writes(token()), everyUser, timeout);
       StagedFiles files =
           new StagedFiles(new StagingDirectory(path), cluster, bucket, timeout, isTakeover);
       Commits commits = new Commits(files, bucket);

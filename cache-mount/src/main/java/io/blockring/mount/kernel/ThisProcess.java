@@ -19,6 +19,11 @@ public final class ThisProcess {
     return (Integer) Files.getAttribute(SELF, "unix:gid");
   }
 
+  /** Returns the host's name, without a question to DNS. */
+  public static String host() throws IOException {
+    return Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).getFirst();
+  }
+
   /** Copies a descriptor of another process. The copy outlasts {@link #replaceWith}. */
   public static int copyDescriptor(long process, int descriptor) throws SystemCallException {
     return Libc.copyDescriptor(process, descriptor);

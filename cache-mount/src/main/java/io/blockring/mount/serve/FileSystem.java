@@ -262,7 +262,7 @@ public final class FileSystem {
         directories.answerAttributes(inode(asked), pending, scope());
       }
       case FuseRequest.MakeDirectory asked -> {
-        names.makeDirectory(changing(asked.header().inode()), asked);
+        names.makeDirectory(pending.user(), changing(asked.header().inode()), asked);
         var made = new Children.Child(Objects.requireNonNull(asked.name()), null);
         directories.answer(
             directory(asked),
@@ -273,16 +273,21 @@ public final class FileSystem {
       }
       case FuseRequest.MakeLink asked -> {
         Inode.Directory parent = changing(asked.header().inode());
-        directories.answer(parent, asked.name(), linkWriter.make(parent, asked), pending, null);
+        directories.answer(
+            parent, asked.name(), linkWriter.make(pending.user(), parent, asked), pending, null);
       }
       case FuseRequest.Unlink asked -> {
-        linkWriter.unlink(changing(asked.header().inode()), asked);
+        linkWriter.unlink(pending.user(), changing(asked.header().inode()), asked);
         locks.rename(lockPath(asked) + asked.name() + "/", "");
       }
       case FuseRequest.RemoveDirectory asked ->
-          names.removeDirectory(changing(asked.header().inode()), asked, scope());
+          names.removeDirectory(pending.user(), changing(asked.header().inode()), asked, scope());
       case FuseRequest.Rename asked -> {
-        linkWriter.rename(changing(asked.header().inode()), changing(asked.newDirectory()), asked);
+        linkWriter.rename(
+            pending.user(),
+            changing(asked.header().inode()),
+            changing(asked.newDirectory()),
+            asked);
         String to = inodes.pathOf(asked.newDirectory()) + asked.newName() + "/";
         locks.rename(to, "");
         locks.rename(lockPath(asked) + asked.name() + "/", to);

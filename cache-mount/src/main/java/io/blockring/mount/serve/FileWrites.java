@@ -104,7 +104,7 @@ final class FileWrites {
       throw new ErrnoException(Errno.EEXIST, file + " exists");
     }
     if (file == null) {
-      writing.bucket().check(volume, key);
+      writing.bucket().check(pending.user(), volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
@@ -124,7 +124,7 @@ final class FileWrites {
     if (!isAppend(asked)) {
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
     }
-    writing.bucket().check(volume, key);
+    writing.bucket().check(pending.user(), volume, key);
     OpenObject current = files.current(volume, key);
 
     if (asked instanceof FuseRequest.Open open
@@ -167,7 +167,7 @@ final class FileWrites {
   private void open(StagedFile file, boolean mayWrite, PendingRequest pending, ByteBuffer... reply)
       throws ErrnoException, IOException {
     FuseRequest.Header header = pending.request().header();
-    files.open(file, header.id(), mayWrite, header.userId());
+    files.open(file, header.id(), mayWrite, pending.user());
     if (mayWrite) {
       noteWriter(file, header.id(), header.processId());
     }
@@ -249,11 +249,7 @@ final class FileWrites {
       case FuseRequest.Open asked -> open(file, asked, pending);
       case FuseRequest.SetAttributes asked -> {
         if (asked.size() >= 0) {
-          files.resize(file, asked.size(), true);
-          // No close follows a truncation by name.
-          if (!file.hasWriters()) {
-            commits.commit(file);
-          }
+          commits.truncate(pending.user(), file, asked.size());
         }
         answerAttributes(file, pending);
       }

@@ -6,6 +6,7 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
 import io.blockring.mount.staging.Patience;
+import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -259,6 +260,12 @@ public final class KernelSession {
 
     FuseRequest request() {
       return request;
+    }
+
+    /** Returns who asks. */
+    User user() {
+      FuseRequest.Header header = request.header();
+      return User.newBuilder().setUid(header.userId()).addGroups(header.groupId()).build();
     }
 
     /** Lets this request outlast the channel's next one. */

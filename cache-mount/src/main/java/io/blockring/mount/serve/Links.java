@@ -17,6 +17,7 @@ import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.Stamp;
+import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -127,10 +128,11 @@ final class Links {
       this.scope = scope;
     }
 
-    Lookups.Found make(Inode.Directory parent, FuseRequest.MakeLink asked) throws ErrnoException {
+    Lookups.Found make(User user, Inode.Directory parent, FuseRequest.MakeLink asked)
+        throws ErrnoException {
       String key = linkKey(parent, asked.name());
       writing.commits().admit(asked.header().userId(), parent.volume(), key, false, null);
-      if (!writing.bucket().putLink(lookups.volume(parent.volume()), key, asked.target())
+      if (!writing.bucket().putLink(user, lookups.volume(parent.volume()), key, asked.target())
           && !asked.header().isResent()) {
         throw new ErrnoException(Errno.EEXIST, key + " exists");
       }
@@ -140,19 +142,20 @@ final class Links {
           new Children.Child(Objects.requireNonNull(asked.name()), stamp, true), Duration.ZERO);
     }
 
-    void unlink(Inode.Directory parent, FuseRequest.Unlink asked) throws ErrnoException {
+    void unlink(User user, Inode.Directory parent, FuseRequest.Unlink asked) throws ErrnoException {
       Children.Child child = find(parent, asked.name());
-      remove(parent, child == null ? asked.name() : child.storedName(), asked);
+      remove(user, parent, child == null ? asked.name() : child.storedName(), asked);
     }
 
     /** A file hides a link, so a name never vanishes while one of them replaces the other. */
-    void rename(Inode.Directory parent, Inode.Directory newParent, FuseRequest.Rename asked)
+    void rename(
+        User user, Inode.Directory parent, Inode.Directory newParent, FuseRequest.Rename asked)
         throws ErrnoException {
       String to = NameChanges.key(newParent, asked.newName());
       Children.Child moved =
           parent.volume().equals(newParent.volume()) ? find(parent, asked.name()) : null;
       if (moved == null) {
-        names.rename(parent, newParent, asked, scope.get());
+        names.rename(user, parent, newParent, asked, scope.get());
         return;
       }
       VolumeInfo volume = lookups.volume(parent.volume());
@@ -161,8 +164,8 @@ final class Links {
       if (moved.isLink()) {
         String key = linkKey(newParent, asked.newName());
         if (replaces(volume, from, to, asked)) {
-          writing.bucket().putLink(volume, key, read(parent.child(moved), scope.get()));
-          remove(newParent, asked.newName(), asked);
+          writing.bucket().putLink(user, volume, key, read(parent.child(moved), scope.get()));
+          remove(user, newParent, asked.newName(), asked);
         }
         var ofObjects =
             new FuseRequest.Rename(
@@ -171,16 +174,16 @@ final class Links {
                 asked.newDirectory(),
                 newLink,
                 asked.mayReplace());
-        names.rename(parent, newParent, ofObjects, scope.get());
+        names.rename(user, parent, newParent, ofObjects, scope.get());
       } else {
         requirePlain(to);
         boolean replacesLink =
             fits(to)
                 && !isStaged(volume.name(), to)
                 && replaces(volume, from, to + LINK_SUFFIX, asked);
-        names.rename(parent, newParent, asked, scope.get());
+        names.rename(user, parent, newParent, asked, scope.get());
         if (replacesLink) {
-          remove(newParent, newLink, asked);
+          remove(user, newParent, newLink, asked);
         }
       }
     }
@@ -199,9 +202,10 @@ final class Links {
       return true;
     }
 
-    private void remove(Inode.Directory parent, @Nullable String storedName, FuseRequest asked)
+    private void remove(
+        User user, Inode.Directory parent, @Nullable String storedName, FuseRequest asked)
         throws ErrnoException {
-      names.unlink(parent, new FuseRequest.Unlink(asked.header(), storedName), scope);
+      names.unlink(user, parent, new FuseRequest.Unlink(asked.header(), storedName), scope);
     }
 
     /** A staged file gets no stamp here. */

@@ -17,6 +17,7 @@ import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
+import io.blockring.wire.v1.User;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -83,15 +84,15 @@ final class NameChanges {
     return key;
   }
 
-  void makeDirectory(Inode.Directory parent, FuseRequest.MakeDirectory asked)
+  void makeDirectory(User user, Inode.Directory parent, FuseRequest.MakeDirectory asked)
       throws ErrnoException {
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
     boolean isNew;
     try {
-      isNew = bucket.putMarker(volume, prefix);
+      isNew = bucket.putMarker(user, volume, prefix);
     } catch (ErrnoException e) {
-      commits.failed().addFolder(asked.header().userId(), volume.name(), prefix);
+      commits.failed().addFolder(user.getUid(), volume.name(), prefix);
       throw e;
     }
     if (!isNew && !asked.header().isResent()) {
@@ -99,11 +100,12 @@ final class NameChanges {
     }
   }
 
-  void unlink(Inode.Directory parent, FuseRequest.Unlink asked, Supplier<ReadScope> scope)
+  void unlink(
+      User user, Inode.Directory parent, FuseRequest.Unlink asked, Supplier<ReadScope> scope)
       throws ErrnoException {
     String key = key(parent, asked.name());
     VolumeInfo volume = lookups.volume(parent.volume());
-    commits.admit(asked.header().userId(), volume.name(), key, true, null);
+    commits.admit(user.getUid(), volume.name(), key, true, null);
     StagedFile staged = files.named(volume.name(), key);
     ReadScope looking = scope.get();
     ListPage.Entry object =
@@ -114,17 +116,18 @@ final class NameChanges {
       requireResent(asked, key);
       return;
     }
-    keepFolder(volume, parent.prefix(), key, scope.get());
+    keepFolder(user, volume, parent.prefix(), key, scope.get());
     if (staged != null) {
-      commits.delete(staged);
-    } else if (object != null && !bucket.delete(volume, key, object.etag())) {
+      commits.delete(user, staged);
+    } else if (object != null && !bucket.delete(user, volume, key, object.etag())) {
       // The kernel tries once more, and then this mount knows the new object.
       throw new ErrnoException(Errno.ESTALE, key + " was replaced");
     }
-    commits.endFailures(asked.header().userId(), volume.name(), key);
+    commits.endFailures(user.getUid(), volume.name(), key);
   }
 
-  void removeDirectory(Inode.Directory parent, FuseRequest.RemoveDirectory asked, ReadScope scope)
+  void removeDirectory(
+      User user, Inode.Directory parent, FuseRequest.RemoveDirectory asked, ReadScope scope)
       throws ErrnoException {
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
@@ -134,8 +137,8 @@ final class NameChanges {
       requireResent(asked, prefix);
       return;
     }
-    keepFolder(volume, parent.prefix(), prefix, scope);
-    bucket.delete(volume, prefix, entries.getFirst().etag());
+    keepFolder(user, volume, parent.prefix(), prefix, scope);
+    bucket.delete(user, volume, prefix, entries.getFirst().etag());
     inodes.retireDirectory(volume.name(), prefix);
   }
 
@@ -156,13 +159,14 @@ final class NameChanges {
   /**
    * Gives a folder a marker before its last name leaves, because it would vanish with that name.
    */
-  private void keepFolder(VolumeInfo volume, String prefix, String leaving, ReadScope scope)
+  private void keepFolder(
+      User user, VolumeInfo volume, String prefix, String leaving, ReadScope scope)
       throws ErrnoException {
     if (!prefix.isEmpty()
         && !lookups.knowsOtherName(volume, prefix, leaving, scope)
         && firstEntries(volume, prefix, scope).stream()
             .allMatch(entry -> entry.name().equals(leaving))) {
-      bucket.putMarker(volume, prefix);
+      bucket.putMarker(user, volume, prefix);
     }
   }
 
@@ -183,7 +187,11 @@ final class NameChanges {
   }
 
   void rename(
-      Inode.Directory parent, Inode.Directory newParent, FuseRequest.Rename asked, ReadScope scope)
+      User user,
+      Inode.Directory parent,
+      Inode.Directory newParent,
+      FuseRequest.Rename asked,
+      ReadScope scope)
       throws ErrnoException {
     String from = key(parent, asked.name());
     String to = key(newParent, asked.newName());
@@ -191,17 +199,16 @@ final class NameChanges {
       throw new ErrnoException(Errno.EXDEV, "a rename stays within its volume");
     }
     VolumeInfo volume = lookups.volume(parent.volume());
-    bucket.check(volume, to);
-    bucket.check(volume, from);
+    bucket.check(user, volume, to);
+    bucket.check(user, volume, from);
     boolean isReplacing =
         files.named(volume.name(), to) != null || files.current(volume, to) != null;
-    commits.admit(
-        asked.header().userId(), volume.name(), to, isReplacing, files.named(volume.name(), from));
+    commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
     OpenObject object = file == null ? files.current(volume, from) : null;
     if (!parent.prefix().equals(newParent.prefix())) {
       keepFolder(
-          volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
+          user, volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
     }
     if (object != null) {
       file = shared.toMove(volume, from, Stamp.of(object));
@@ -209,9 +216,9 @@ final class NameChanges {
 
     try {
       if (file != null) {
-        renameFile(volume, file, to, asked);
+        renameFile(user, volume, file, to, asked);
       } else {
-        renameFolder(volume, from + "/", to + "/", asked, scope);
+        renameFolder(user, volume, from + "/", to + "/", asked, scope);
         inodes.rename(volume.name(), from + "/", to + "/");
       }
     } finally {
@@ -224,7 +231,8 @@ final class NameChanges {
     return asked.header().isResent() && files.hasBegunRename(asked.header().id());
   }
 
-  private void renameFile(VolumeInfo volume, StagedFile file, String to, FuseRequest.Rename asked)
+  private void renameFile(
+      User user, VolumeInfo volume, StagedFile file, String to, FuseRequest.Rename asked)
       throws ErrnoException {
     StagedFile replaced = files.named(volume.name(), to);
     OpenObject object = replaced == null ? files.current(volume, to) : null;
@@ -233,13 +241,19 @@ final class NameChanges {
     }
     files.beginRename(asked.header().id());
     commits.move(
+        user,
         List.of(new Move(file, to, object == null ? "" : object.etag(), asked.mayReplace())),
         replaced);
-    commits.endFailures(asked.header().userId(), volume.name(), to);
+    commits.endFailures(user.getUid(), volume.name(), to);
   }
 
   private void renameFolder(
-      VolumeInfo volume, String from, String to, FuseRequest.Rename asked, ReadScope scope)
+      User user,
+      VolumeInfo volume,
+      String from,
+      String to,
+      FuseRequest.Rename asked,
+      ReadScope scope)
       throws ErrnoException {
     String oldFolder = "/" + volume.name() + "/" + from;
     commits.awaitClosing(oldFolder);
@@ -274,7 +288,7 @@ final class NameChanges {
       moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, ""), false));
     }
     files.beginRename(asked.header().id());
-    commits.move(moves, null);
+    commits.move(user, moves, null);
   }
 
   /** Returns the objects at any depth below a prefix, or more than a rename moves. */

@@ -10,6 +10,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -29,10 +30,11 @@ public final class Bucket {
   private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
   private final Nodes nodes;
+  private final User everyUser;
   private final Duration timeout;
   private final Patience patience;
 
-  /** The folders that have just passed a check. The nodes check each write again anyway. */
+  /** The users and folders that have just passed a check. The nodes check each write again. */
   private final Cache<String, Boolean> allowed =
       Caffeine.newBuilder()
           .maximumSize(1_000)
@@ -40,59 +42,71 @@ public final class Bucket {
           .executor(Runnable::run)
           .build();
 
-  public Bucket(Nodes nodes, Duration timeout) {
+  /**
+   * @param everyUser what all users of this mount have in common, such as their host
+   */
+  public Bucket(Nodes nodes, User everyUser, Duration timeout) {
+    this.everyUser = everyUser;
     this.nodes = nodes;
     this.timeout = timeout;
     this.patience = new Patience(timeout, System::nanoTime);
   }
 
   /**
-   * Asks whether this mount may write a key.
+   * Asks whether a user of this mount may write a key.
    *
    * @throws ErrnoException EROFS, EACCES, or EIO when nobody can say
    */
-  public void check(VolumeInfo volume, String key) throws ErrnoException {
-    String folder = StagedFile.folder(volume.name(), key);
+  public void check(User user, VolumeInfo volume, String key) throws ErrnoException {
+    String folder = user.getUid() + StagedFile.folder(volume.name(), key);
     if (allowed.getIfPresent(folder) == null) {
-      send(change(Change.Kind.CHECK, volume.id().toString(), key));
+      send(change(user, Change.Kind.CHECK, volume.id().toString(), key));
       allowed.put(folder, true);
     }
   }
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
-    new Bucket(nodes, timeout.plus(PROBE_TIME))
-        .send(change(Change.Kind.CHECK_STORE, volume.id().toString(), prefix));
+    new Bucket(nodes, everyUser, timeout.plus(PROBE_TIME))
+        .send(
+            change(
+                User.getDefaultInstance(),
+                Change.Kind.CHECK_STORE,
+                volume.id().toString(),
+                prefix));
   }
 
   /** Writes the marker of a folder. Returns false when it was there already. */
-  public boolean putMarker(VolumeInfo volume, String prefix) throws ErrnoException {
-    Change.Builder put = change(Change.Kind.PUT, volume.id().toString(), prefix);
+  public boolean putMarker(User user, VolumeInfo volume, String prefix) throws ErrnoException {
+    Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), prefix);
     return isDone(send(put.setWriteId(ReadScope.newTraceId())));
   }
 
   /** Writes the object of a symbolic link. Returns false when the key has an object already. */
-  public boolean putLink(VolumeInfo volume, String key, ByteBuffer target) throws ErrnoException {
-    Change.Builder put = change(Change.Kind.PUT, volume.id().toString(), key);
+  public boolean putLink(User user, VolumeInfo volume, String key, ByteBuffer target)
+      throws ErrnoException {
+    Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), key);
     put.setWriteId(ReadScope.newTraceId()).setLength(target.remaining());
     Source bytes = (offset, room) -> room.put(target.slice((int) offset, room.remaining()));
     return isDone(send(put, bytes, 0, () -> true));
   }
 
   /** Deletes an object. Returns false when the key has another object by now. */
-  public boolean delete(VolumeInfo volume, String key, String etag) throws ErrnoException {
+  public boolean delete(User user, VolumeInfo volume, String key, String etag)
+      throws ErrnoException {
     return isDone(
-        send(change(Change.Kind.DELETE, volume.id().toString(), key).setExpectedEtag(etag)));
+        send(change(user, Change.Kind.DELETE, volume.id().toString(), key).setExpectedEtag(etag)));
   }
 
   /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */
-  WriteReply lookUp(String volumeId, String key) throws ErrnoException {
-    return send(change(Change.Kind.DELETE, volumeId, key));
+  WriteReply lookUp(User user, String volumeId, String key) throws ErrnoException {
+    return send(change(user, Change.Kind.DELETE, volumeId, key));
   }
 
-  static Change.Builder change(Change.Kind kind, String volumeId, String key) {
+  static Change.Builder change(User user, Change.Kind kind, String volumeId, String key) {
     long made = kind == Change.Kind.PUT && key.endsWith("/") ? System.currentTimeMillis() : 0;
     return Change.newBuilder()
+        .setUser(user)
         .setKind(kind)
         .setVolumeId(volumeId)
         .setKey(key)
@@ -119,7 +133,7 @@ public final class Bucket {
       throws ErrnoException {
     Source source = bytes != null ? bytes : (_, _) -> {};
     long length = WriteClient.bodyLength(change.build());
-    change.setCrc(source.crc(offset, length));
+    change.mergeUser(everyUser).setCrc(source.crc(offset, length));
 
     WriteReply reply = repeat(change.build(), source, offset, mayRepeat);
     return reply.getStatus() == WriteReply.Status.NEEDS_MD5
@@ -172,7 +186,7 @@ public final class Bucket {
     }
     wait.repeat();
     Change lookUp =
-        change(Change.Kind.DELETE, change.getVolumeId(), change.getKey())
+        change(change.getUser(), Change.Kind.DELETE, change.getVolumeId(), change.getKey())
             .setWriteId(change.getWriteId())
             .build();
     WriteReply found = attempt(lookUp, (_, _) -> {}, wait);

@@ -9,10 +9,12 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -147,6 +149,17 @@ public final class Commits {
       file.lock.release();
     }
     commit(file);
+  }
+
+  /** Sets a file's size. No close follows a truncation by name, so that one is saved at once. */
+  public void truncate(User user, StagedFile file, long size) throws ErrnoException {
+    if (!file.hasWriters()) {
+      file.changeAs(user);
+    }
+    files.resize(file, size, true);
+    if (!file.hasWriters()) {
+      commit(file);
+    }
   }
 
   private int appendsBefore(StagedFile file) {
@@ -384,11 +397,11 @@ public final class Commits {
   }
 
   /** Deletes a staged file and its object. An object of another writer stays. */
-  public void delete(StagedFile file) throws ErrnoException {
+  public void delete(User user, StagedFile file) throws ErrnoException {
     file.lock.acquireUninterruptibly();
     try {
       requireCurrent(file);
-      deleteObject(file);
+      deleteObject(user, file);
       discard(file);
     } finally {
       file.lock.release();
@@ -401,12 +414,12 @@ public final class Commits {
     }
   }
 
-  private void deleteObject(StagedFile file) throws ErrnoException {
+  private void deleteObject(User user, StagedFile file) throws ErrnoException {
     // After a failed commit, the bucket may have an object that this mount has not heard of.
     if (file.baseEtag.isEmpty() && !file.state.isFailed()) {
       return;
     }
-    Change.Builder delete = Bucket.change(Change.Kind.DELETE, file.volumeId, file.key);
+    Change.Builder delete = Bucket.change(user, Change.Kind.DELETE, file.volumeId, file.key);
     WriteReply reply = bucket.send(delete.setExpectedEtag(file.baseEtag));
     if (file.hasWritten(reply.getWriteId())) {
       bucket.send(delete.setExpectedEtag(reply.getEtag()));
@@ -419,16 +432,20 @@ public final class Commits {
    *
    * @param replaced the staged file that has the new key now, if any
    */
-  public void move(List<Move> moves, @Nullable StagedFile replaced) throws ErrnoException {
+  public void move(User user, List<Move> moves, @Nullable StagedFile replaced)
+      throws ErrnoException {
 
     List<StagedFile> locked =
         Stream.concat(moves.stream().map(Move::file), Stream.ofNullable(replaced))
             .sorted(Comparator.comparingLong(StagedFile::id))
             .toList();
     locked.forEach(file -> file.lock.acquireUninterruptibly());
+    Map<StagedFile, User> writers = new HashMap<>();
     try {
       for (StagedFile file : locked) {
         requireCurrent(file);
+        writers.put(file, file.actor);
+        file.actor = user;
       }
 
       moveLocked(moves, replaced);
@@ -436,6 +453,7 @@ public final class Commits {
       Thread.currentThread().interrupt();
       throw new ErrnoException(Errno.EIO, "the rename was interrupted");
     } finally {
+      writers.forEach((file, writer) -> file.actor = writer);
       locked.forEach(file -> file.lock.release());
     }
   }
@@ -456,7 +474,9 @@ public final class Commits {
     // A folder's marker goes last, because some stores keep the marker of a folder that has files.
     for (List<Move> wave : deletionOrder(moves)) {
       BoundedThreads.forEach(
-          CONCURRENT_MOVES, wave, move -> unlessFailed(hasFailed, () -> deleteObject(move.file)));
+          CONCURRENT_MOVES,
+          wave,
+          move -> unlessFailed(hasFailed, () -> deleteObject(move.file.actor, move.file)));
     }
     for (Move move : moves) {
       saved(move.file, Objects.requireNonNull(etags.get(move)));

@@ -301,7 +301,8 @@ public final class Journal {
 
   private void abort(StagedFile file, StagedFile.OpenUpload upload) {
     try {
-      Change.Builder abort = Bucket.change(Change.Kind.ABORT_UPLOAD, file.volumeId, upload.key());
+      Change.Builder abort =
+          Bucket.change(file.actor, Change.Kind.ABORT_UPLOAD, file.volumeId, upload.key());
       bucket.send(abort.setUploadId(upload.id()), null, 0, () -> false);
     } catch (ErrnoException e) {
       if (e.errno() == Errno.EIO) {

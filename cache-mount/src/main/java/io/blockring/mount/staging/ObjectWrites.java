@@ -68,7 +68,9 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
         if (e.errno() != Errno.ESTALE) {
           throw e;
         }
-        reply = bucket.lookUp(file.volumeId, file.key); // The base has gone before it was read.
+        reply =
+            bucket.lookUp(
+                file.actor, file.volumeId, file.key); // The base has gone before it was read.
       }
       if (reply.getStatus() != WriteReply.Status.UPLOAD_LOST) {
         OpenObject current = files.current(file);

@@ -6,11 +6,13 @@ import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.User;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -19,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +44,7 @@ public final class StagedFile {
   /** This handle stands for all that had opened the inode before this file took it over. */
   private static final long EARLIER_READERS = -1;
 
+  private static final User NOBODY = User.newBuilder().setUid(65_534).build();
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final AtomicLong LAST_FAILED_AT = new AtomicLong();
 
@@ -122,6 +126,9 @@ public final class StagedFile {
   /** The uid that has opened this file for writing last. */
   volatile int user;
 
+  /** In whose name the requests for this file go: its last writer, or who is renaming it. */
+  volatile User actor = NOBODY;
+
   /** Whether this is a failed save that protects its neighbours: see {@link FailedSaves}. */
   volatile boolean holdsBack;
 
@@ -191,11 +198,15 @@ public final class StagedFile {
     this.writeErrno = Integer.parseInt(saved.getProperty("writeErrno"));
     this.failedAt = Long.parseLong(saved.getProperty("failedAt"));
     this.failure = saved.getProperty("failure");
-    // Version 0.3 has not saved the next four.
+    // Version 0.3 has not saved the next five.
     this.changes = new Changes(saved.getProperty("changes", size + " " + size));
     this.user = Integer.parseInt(saved.getProperty("user", "0"));
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
+    List<Integer> ids =
+        Stream.of(saved.getProperty("actor", "" + user).split(" ")).map(Integer::valueOf).toList();
+    this.actor =
+        User.newBuilder().setUid(ids.getFirst()).addAllGroups(ids.subList(1, ids.size())).build();
     this.isInherited = true;
 
     this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
@@ -247,6 +258,8 @@ public final class StagedFile {
       return;
     }
     Properties saved = new Properties();
+    StringBuilder ids = new StringBuilder().append(actor.getUid());
+    actor.getGroupsList().forEach(group -> ids.append(' ').append(group));
     Map.<String, Object>ofEntries(
             Map.entry("boot", directory.boot),
             Map.entry("volume", volume),
@@ -266,6 +279,7 @@ public final class StagedFile {
             Map.entry("failure", failure),
             Map.entry("changes", changes),
             Map.entry("user", user),
+            Map.entry("actor", ids),
             Map.entry("holdsBack", holdsBack),
             Map.entry("etagAtFailure", etagAtFailure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
@@ -423,9 +437,17 @@ public final class StagedFile {
 
   /** Describes a new write of this file under a key. The first digits of its id name this file. */
   Change.Builder newWrite(String target) {
-    return Bucket.change(Change.Kind.PUT, volumeId, target)
+    return Bucket.change(actor, Change.Kind.PUT, volumeId, target)
         .setWriteId(name + HexFormat.of().toHexDigits((short) RANDOM.nextInt()))
         .setPropertiesOf(!baseEtag.isEmpty() && changes.continuesBase() ? key : "");
+  }
+
+  /** Notes who changes the bytes. A failed save stays with the user whose changes it holds back. */
+  void changeAs(User writer) {
+    actor = writer;
+    if (!holdsBack) {
+      user = writer.getUid();
+    }
   }
 
   boolean hasWritten(String writeId) {

@@ -12,6 +12,7 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
 import io.blockring.mount.tree.Inode;
+import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -288,7 +289,8 @@ public final class StagedFiles {
    *
    * @throws ErrnoException ESTALE when the file no longer stands for its key
    */
-  public void open(StagedFile file, long handle, boolean mayWrite, int user) throws ErrnoException {
+  public void open(StagedFile file, long handle, boolean mayWrite, User user)
+      throws ErrnoException {
     file.lock.acquireUninterruptibly();
     try {
       // A program can still reach a deleted file through /proc/self/fd.
@@ -301,8 +303,8 @@ public final class StagedFiles {
         file.changes.reopened(file.hasWriters());
       }
       file.handles.put(handle, mayWrite);
-      if (mayWrite && !file.holdsBack) {
-        file.user = user;
+      if (mayWrite) {
+        file.changeAs(user);
       }
       try {
         file.save();

@@ -7,6 +7,7 @@ import io.blockring.client.peer.WriteClient;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
 import java.nio.ByteBuffer;
@@ -76,9 +77,12 @@ class BucketTest {
           refused.incrementAndGet();
           return WriteReply.getDefaultInstance();
         };
-    Change.Builder put = Bucket.change(Change.Kind.PUT, "", "key").setLength(2 << 20);
+    Change.Builder put =
+        Bucket.change(User.getDefaultInstance(), Change.Kind.PUT, "", "key").setLength(2 << 20);
     assertThatThrownBy(
-            () -> new Bucket(refusing, Duration.ofMinutes(1)).send(put, damaged, 0, () -> true))
+            () ->
+                new Bucket(refusing, User.getDefaultInstance(), Duration.ofMinutes(1))
+                    .send(put, damaged, 0, () -> true))
         .hasMessageContaining("the disk has damaged");
     assertThat(refused).hasValue(1);
   }
@@ -100,8 +104,12 @@ class BucketTest {
           sent.add(change);
           return script[sent.size() - 1].build();
         };
-    Change.Builder put = Bucket.change(Change.Kind.PUT, "", key).setWriteId("ours").setLength(9);
+    Change.Builder put =
+        Bucket.change(User.getDefaultInstance(), Change.Kind.PUT, "", key)
+            .setWriteId("ours")
+            .setLength(9);
     Source bytes = (_, target) -> target.put(StandardCharsets.UTF_8.encode("123456789"));
-    return new Bucket(nodes, Duration.ofMinutes(5)).send(put, bytes, 0, () -> true);
+    return new Bucket(nodes, User.getDefaultInstance(), Duration.ofMinutes(5))
+        .send(put, bytes, 0, () -> true);
   }
 }

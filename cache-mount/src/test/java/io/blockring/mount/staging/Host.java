@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,8 @@ final class Host implements AutoCloseable {
   }
 
   private void start(boolean isTakeover) throws IOException {
-    Bucket bucket = new Bucket(nodes, Duration.ofMillis(1));
+    Bucket bucket =
+        new Bucket(nodes, User.newBuilder().setHost("gpu-1").build(), Duration.ofMillis(1));
     directory = new StagingDirectory(folder);
     files = new StagedFiles(directory, nodes, bucket, Duration.ofMillis(1), isTakeover);
     commits = new Commits(files, bucket);
@@ -80,7 +82,7 @@ final class Host implements AutoCloseable {
               ? files.create(VOLUME, key, mode == Mode.EXCLUSIVE, mode == Mode.TRUNCATE)
               : files.stage(VOLUME, key, object);
     }
-    files.open(file, ++handles, true, user);
+    files.open(file, ++handles, true, user(user));
     if (mode == Mode.TRUNCATE) {
       files.resize(file, 0, true);
     }
@@ -93,9 +95,13 @@ final class Host implements AutoCloseable {
     if (file == null) {
       nodes.objects.remove(key);
     } else {
-      commits.delete(file);
+      commits.delete(user(user), file);
     }
     commits.endFailures(user, VOLUME.name(), key);
+  }
+
+  private static User user(int uid) {
+    return User.newBuilder().setUid(uid).addGroups(100).build();
   }
 
   List<String> states() {
@@ -138,7 +144,7 @@ final class Host implements AutoCloseable {
     }
 
     void addReader() throws ErrnoException {
-      files.open(file(), ++handles, false, 0);
+      files.open(file(), ++handles, false, user(0));
     }
 
     void read() throws ErrnoException {
