@@ -43,6 +43,8 @@ spec:
           args:
             - --node={{ include "blockring.host" $ }}
             - --wait=10m
+            # A pod reaches only the path of its volume, and may have any uid.
+            - --confined
             - --handover-dir=/run/handover/{{ $name }}
             {{- range $option, $file := $credentials }}
             - --{{ $option }}=/etc/blockring/{{ $file }}

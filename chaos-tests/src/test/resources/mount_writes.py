@@ -2,11 +2,13 @@
 
 HERE and THERE are one folder in two mounts. A case ends with status 0 if it holds.
 """
+import contextlib
 import errno
 import fcntl
 import mmap
 import os
 import random
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -369,6 +371,99 @@ def a_failed_save_protects_its_neighbours():
     fails(errno.EIO, save, "done", b"")
     fails(errno.EIO, os.unlink, "good")
     assert sorted(os.listdir(there)) == ["file", "good"]
+
+
+ANN, BOB, CARL, TEAM = 1001, 1002, 1003, 2000
+
+
+@contextlib.contextmanager
+def user(uid):
+    """Ann and Carl are in the team, but it is not their first group."""
+    os.setgroups([] if uid == BOB else [1999, TEAM])
+    os.setresgid(uid, uid, 0)
+    os.setresuid(uid, uid, 0)
+    yield
+    os.setresuid(0, 0, 0)
+    os.setresgid(0, 0, 0)
+
+
+def owner(name):
+    shown = os.stat(f"{there}/{name}")
+    return shown.st_uid, shown.st_gid, shown.st_mode & 0o777
+
+
+def a_top_level_folder_belongs_to_its_maker():
+    os.umask(0o022)
+    with user(ANN):
+        os.makedirs("ann/empty")
+        save("ann/saved", b"ann")
+        os.chmod("ann/saved", 0o777)
+        unsaved = open("ann/open", "wb", buffering=0)
+        unsaved.write(b"ann")
+        fails(errno.EPERM, os.chown, "ann", BOB, -1)
+        fails(errno.EPERM, os.chown, "ann", -1, BOB)
+    assert (owner("ann"), owner("ann/saved")) == ((ANN, ANN, 0o755), (ANN, ANN, 0o644))
+    with user(BOB):
+        os.mkdir("bob")
+        save("bob/file", b"bob")
+        for host, name in [(here, "open"), (here, "saved"), (there, "saved")]:
+            ann, file, his = f"{host}/ann", f"{host}/ann/{name}", f"{host}/bob/file"
+            for call in [
+                (open, file, "w"), (open, file, "a"), (open, file, "r+"), (os.open, file, os.O_TRUNC), (os.truncate, file, 0),
+                (os.unlink, file), (os.rename, file, his), (os.rename, his, file), (fcntl.flock, open(file), fcntl.LOCK_EX),
+                (open, f"{ann}/new", "w"), (os.mkdir, f"{ann}/new"), (os.symlink, "x", f"{ann}/new"), (os.rmdir, f"{ann}/empty"),
+                (os.chmod, ann, 0o777), (os.chown, ann, BOB, -1), (os.rmdir, ann), (os.rename, f"{host}/bob", ann),
+            ]:
+                fails(errno.EACCES, *call)
+            assert [os.access(file, right) for right in (os.R_OK, os.W_OK, os.X_OK)] == [True, False, False]
+        reading = open("ann/open")
+        fcntl.flock(reading, fcntl.LOCK_SH)
+    with user(ANN):
+        fcntl.flock(unsaved, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        unsaved.close()
+        assert seen("ann/open") == seen("ann/saved") == b"ann"
+        os.chown("ann", -1, TEAM)
+        os.chmod("ann", 0o770)
+    with user(BOB):
+        fails(errno.EACCES, seen, "ann/saved")
+        fails(errno.EACCES, os.listdir, f"{there}/ann")
+        fails(errno.EACCES, os.chdir, "ann")
+    with user(CARL):
+        save(f"{there}/ann/new", b"carl")
+        os.rename("ann/new", "ann/saved")
+        os.truncate("ann/saved", 1)
+        os.unlink("ann/open")
+        fails(errno.EACCES, os.rename, "ann", "carl")
+        fails(errno.EACCES, os.chmod, "ann", 0o777)
+    os.chown("ann", BOB, -1)
+    assert owner("ann") == (BOB, TEAM, 0o770)
+    with user(BOB):
+        shutil.rmtree(f"{there}/ann")
+        os.chmod("team", 0o700)  # An S3 tool has made it, so nobody can claim it.
+    assert owner("team") == (0, 0, 0o777)
+
+
+def owners_survive_copies_and_renames():
+    with tempfile.TemporaryDirectory() as local:
+        os.chmod(local, 0o755)
+        os.makedirs(f"{local}/tree/deep")
+        save(f"{local}/tree/deep/file", b"x")
+        os.chown(f"{local}/tree", CARL, TEAM)
+        os.chmod(f"{local}/tree", 0o750)
+        with user(ANN):
+            subprocess.run(["sh", "-ec", 'cp -a "$0/tree" copied; tar -cC "$0" tree | tar -x', local], check=True)
+            shutil.copytree(f"{local}/tree", "python")
+    assert owner("tree") == owner("python") == (ANN, ANN, 0o750)
+    with user(ANN):
+        os.chmod("copied", 0o770)
+        os.mkdir("renamed")
+        os.rename("copied", "renamed")
+        os.rename("tree", "python/lowered")
+    with user(CARL):
+        os.rename("renamed/deep", "raised")
+    assert (owner("renamed"), owner("raised")) == ((ANN, TEAM, 0o770), (CARL, TEAM, 0o770))
+    assert seen("raised/file") == seen("python/lowered/deep/file") == b"x"
+    assert not {"copied", "tree"} & set(os.listdir(there))
 
 
 os.chdir(here)

@@ -74,7 +74,9 @@ final class Daemon {
     Path topologyFile = state == null ? null : state.topologyFile();
     try (CacheClient cluster = options.cluster.awaitCluster(topologyFile, this::warn)) {
       checkPathExists(cluster);
-      writing = options.staging.open(cluster, target.point().target(), options.timeout, false);
+      writing =
+          options.staging.open(
+              cluster, target.point().target(), options.timeout, options.isConfined, false);
       checkWritable(cluster);
       FuseDevice device = mountDevice(target);
       MountState.Mounted mounted =
@@ -118,7 +120,9 @@ final class Daemon {
     MountState inherited = Objects.requireNonNull(state);
     MountState.Mounted mounted = inherited.load();
     try (CacheClient cluster = options.cluster.connect(inherited.topologyFile())) {
-      writing = options.staging.open(cluster, mounted.target(), options.timeout, true);
+      writing =
+          options.staging.open(
+              cluster, mounted.target(), options.timeout, options.isConfined, true);
       FuseDevice device =
           FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
       ReadAhead readAhead = options.readAhead(cluster);

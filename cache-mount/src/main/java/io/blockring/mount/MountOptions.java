@@ -63,6 +63,12 @@ final class MountOptions {
   private @Nullable String mode;
 
   @Option(
+      names = "--confined",
+      description =
+          "Ignore the owners of top-level folders, because each user reaches only a path of their own, as a pod does.")
+  boolean isConfined;
+
+  @Option(
       names = "--no-restart",
       description = "Run as one process in the foreground; the mount dies with it.")
   boolean isUnsupervised;
@@ -152,11 +158,18 @@ final class MountOptions {
   Ownership ownership() throws IOException {
     int bits =
         Integer.parseInt(Objects.requireNonNullElse(mode, staging.isWritable ? "0644" : "0444"), 8);
+    int all = staging.isWritable ? 0666 : 0444;
+    boolean isOpen = (bits & all) == all && userId == null;
+    Ownership.Owners owners =
+        isOpen || (!allowsOthers && userId == null)
+            ? Ownership.Owners.SHOWN
+            : Ownership.Owners.HIDDEN;
     return new Ownership(
         userId == null ? ThisProcess.userId() : userId.intValue(),
         groupId == null ? ThisProcess.groupId() : groupId.intValue(),
         bits,
-        staging.isWritable && (bits & 0666) == 0666 && userId == null);
+        staging.isWritable && isOpen,
+        isConfined ? Ownership.Owners.IGNORED : owners);
   }
 
   /**

@@ -82,14 +82,16 @@ final class StagingOptions {
    * @return null for a mount that is not writable
    */
   FileSystem.@Nullable Writing open(
-      CacheClient cluster, Path target, Duration timeout, boolean isTakeover) throws MountFailure {
+      CacheClient cluster, Path target, Duration timeout, boolean isConfined, boolean isTakeover)
+      throws MountFailure {
     if (!isWritable) {
       return null;
     }
     String name = target.toString().substring(1).replace("-", "\\x2d").replace('/', '-');
     Path path = Objects.requireNonNullElse(directory, DEFAULT_PARENT.resolve(name));
     try {
-      User everyUser = User.newBuilder().setHost(ThisProcess.host()).build();
+      User everyUser =
+          User.newBuilder().setHost(ThisProcess.host()).setIsConfined(isConfined).build();
       Bucket bucket = new Bucket(cluster.writes(token()), everyUser, timeout);
       StagedFiles files =
           new StagedFiles(new StagingDirectory(path), cluster, bucket, timeout, isTakeover);

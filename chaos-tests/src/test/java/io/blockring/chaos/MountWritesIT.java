@@ -96,8 +96,13 @@ class MountWritesIT {
   }
 
   private static MountedDirectory mount(String name, String... more) throws Exception {
+    return mountAt("/models/team", name, more);
+  }
+
+  private static MountedDirectory mountAt(String path, String name, String... more)
+      throws Exception {
     Path directory = Files.createDirectories(home.resolve(name));
-    return MountedDirectory.mount("/models/team", directory, stage.node(1), writable(name, more));
+    return MountedDirectory.mount(path, directory, stage.node(1), writable(name, more));
   }
 
   private static String[] writable(String name, String... more) {
@@ -146,6 +151,58 @@ class MountWritesIT {
       })
   void programs_can_rely_on(String rule) throws Exception {
     check(rule, rule);
+  }
+
+  @Test
+  void three_users_share_two_mounts() throws Exception {
+    try (MountedDirectory one = mountAt("/models", "one");
+        MountedDirectory other = mountAt("/", "other")) {
+      for (String rule :
+          List.of("a_top_level_folder_belongs_to_its_maker", "owners_survive_copies_and_renames")) {
+        check(rule, home, one.path(""), other.path("models"));
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_private_folder_is_private_in_every_mount_but_that_of_pods() throws Exception {
+    Path readOnly = Files.createDirectory(home.resolve("read-only"));
+    try (MountedDirectory anns = mountAt("/models", "anns", "--uid=1001")) {
+      Path folder = Files.createDirectory(anns.path("private"));
+      assertThat(as(1001, "echo a > $0/file && chmod 700 $0", folder)).isEmpty();
+      try (MountedDirectory below = mountAt("/models/private", "below");
+          MountedDirectory pods = mountAt("/", "pods", "--confined");
+          var _ = MountedDirectory.mount("/models", readOnly, stage.node(1), "--allow-other")) {
+        for (Path shown : List.of(folder, below.path(""), readOnly.resolve("private"))) {
+          assertThat(as(1001, "stat -c %u $0; cat $0/file", shown)).isEqualTo("1001\na");
+          assertThat(as(1002, "cat $0/file", shown)).endsWith("Permission denied");
+          assertThat(as(1002, "ls $0", shown)).endsWith("Permission denied");
+        }
+        assertThat(
+                as(
+                    1002,
+                    "cd $0 && echo b >> file && mv file new && cat new",
+                    pods.path("models/private")))
+            .isEqualTo("a\nb");
+      }
+    }
+  }
+
+  /** Returns what a user's script prints. */
+  private static String as(int uid, String script, Path folder) throws Exception {
+    return MountedDirectory.run(
+            WITHIN,
+            "setpriv",
+            "--reuid=" + uid,
+            "--regid=" + uid,
+            "--clear-groups",
+            "sh",
+            "-c",
+            script,
+            "" + folder)
+        .output()
+        .strip();
   }
 
   private static void check(String rule, String folder) throws Exception {
@@ -455,6 +512,9 @@ class MountWritesIT {
           MountedDirectory.mount(
               "/", directory, node, writable("all", "--write-token-file=" + token))) {
         Files.writeString(Files.createDirectory(all.path("models/team")).resolve("allowed"), "yes");
+        // A writer's key cannot state a user, so its folders get no owner.
+        assertThat(as(0, "chown 1001 $0", all.path("models/team"))).isEmpty();
+        assertThat(as(1002, "echo b > $0/open", all.path("models/team"))).isEmpty();
         assertThatThrownBy(() -> Files.writeString(all.path("models/other"), ""))
             .isInstanceOf(AccessDeniedException.class);
         assertThatThrownBy(

@@ -78,6 +78,10 @@ public sealed interface FuseRequest {
       return (flags & Libc.O_APPEND) != 0;
     }
 
+    public boolean isForReading() {
+      return (flags & Libc.O_ACCMODE) != Libc.O_WRONLY;
+    }
+
     public boolean isForWriting() {
       return (flags & Libc.O_ACCMODE) != Libc.O_RDONLY || isTruncating();
     }
@@ -86,6 +90,9 @@ public sealed interface FuseRequest {
   record Read(Header header, long handle, long offset, int size) implements FuseRequest {}
 
   record Release(Header header, long handle) implements FuseRequest {}
+
+  /** Asks for the permissions of access(2), or for that of chdir(2). */
+  record Access(Header header, int wanted) implements FuseRequest {}
 
   record ReadLink(Header header) implements FuseRequest {}
 
@@ -147,12 +154,8 @@ public sealed interface FuseRequest {
     }
   }
 
-  /**
-   * Changes attributes. Only the size matters here.
-   *
-   * @param size -1 to leave it
-   */
-  record SetAttributes(Header header, long size) implements Change {}
+  /** Changes attributes. Each is -1 to leave it. Times do not matter here. */
+  record SetAttributes(Header header, long size, int mode, int uid, int gid) implements Change {}
 
   /**
    * Makes room for a file's bytes.
@@ -166,7 +169,8 @@ public sealed interface FuseRequest {
 
   record Sync(Header header) implements Change {}
 
-  record MakeDirectory(Header header, @Nullable String name) implements Change {}
+  /** Makes a folder. The kernel has applied the umask to its mode. */
+  record MakeDirectory(Header header, @Nullable String name, int mode) implements Change {}
 
   /** Makes a symbolic link. Its target may be any bytes. */
   record MakeLink(Header header, @Nullable String name, ByteBuffer target) implements Change {}

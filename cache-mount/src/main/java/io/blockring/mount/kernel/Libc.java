@@ -19,6 +19,7 @@ import java.util.List;
 /** The system calls of this module. Each throws an exception when the kernel returns an error. */
 final class Libc {
   static final int O_RDONLY = 0;
+  static final int O_WRONLY = 1;
   static final int O_RDWR = 2;
   static final int O_ACCMODE = 3;
   static final int O_EXCL = 0x80;

@@ -1,5 +1,6 @@
 package io.blockring.mount.kernel;
 
+import io.blockring.client.names.FolderOwner;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -8,13 +9,17 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the bodies of replies to the kernel. {@link FuseDevice} adds the header. */
-public record Replies(Ownership owner) {
+public record Replies(Ownership owner, @Nullable FolderOwner folder) {
   static final int ENTRY_BYTES = 128;
   static final int ATTRIBUTES_BYTES = 88;
   static final int DIRENT_BYTES = 24;
 
   private static final int CACHE_PAGE = 4096;
   private static final int LONGEST_NAME = 255;
+
+  public Replies(Ownership owner) {
+    this(owner, null);
+  }
 
   /**
    * Encodes the reply to INIT.
@@ -41,8 +46,11 @@ public record Replies(Ownership owner) {
         .clear();
   }
 
-  /** Returns the encoder for the program that has asked. */
-  public Replies to(FuseRequest asked) {
+  /** Returns the encoder for the program that has asked, in a top-level folder of this owner. */
+  public Replies to(FuseRequest asked, @Nullable FolderOwner top) {
+    if (top != null && owner.folders() == Ownership.Owners.SHOWN) {
+      return new Replies(new Ownership(top.uid(), top.gid(), owner.fileMode()), top);
+    }
     FuseRequest.Header caller = asked.header();
     return owner.isCaller()
         ? new Replies(new Ownership(caller.userId(), caller.groupId(), owner.fileMode()))
@@ -181,7 +189,7 @@ public record Replies(Ownership owner) {
         .putLong(modified.getEpochSecond())
         .putLong(changed.getEpochSecond());
     out.putInt(changed.getNano()).putInt(modified.getNano()).putInt(changed.getNano());
-    out.putInt(owner.mode(attributes.type()));
+    out.putInt(owner.mode(attributes.type(), folder));
     out.putInt(attributes.type() == Attributes.Type.DIRECTORY ? 2 : 1)
         .putInt(owner.userId())
         .putInt(owner.groupId());

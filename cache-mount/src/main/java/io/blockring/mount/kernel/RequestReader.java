@@ -28,6 +28,7 @@ final class RequestReader {
   static final int OPENDIR = 27;
   static final int READDIR = 28;
   static final int RELEASEDIR = 29;
+  static final int ACCESS = 34;
   static final int INTERRUPT = 36;
   static final int DESTROY = 38;
   static final int IOCTL = 39;
@@ -54,6 +55,9 @@ final class RequestReader {
   static final int FALLOCATE = 43;
   static final int RENAME2 = 45;
 
+  private static final int FATTR_MODE = 1;
+  private static final int FATTR_UID = 1 << 1;
+  private static final int FATTR_GID = 1 << 2;
   private static final int FATTR_SIZE = 1 << 3;
   private static final int FALLOC_KEEP_SIZE = 1;
   private static final int RENAME_NOREPLACE = 1;
@@ -111,6 +115,7 @@ final class RequestReader {
           new FuseRequest.ReadDirectory(
               header, body.getLong(0), body.getLong(8), body.getInt(16), opcode == READDIRPLUS);
       case RELEASEDIR -> new FuseRequest.ReleaseDirectory(header, body.getLong(0));
+      case ACCESS -> new FuseRequest.Access(header, body.getInt(0));
       case STATFS -> new FuseRequest.StatFs(header);
       case INTERRUPT -> new FuseRequest.Interrupt(header, body.getLong(0));
       case DESTROY -> new FuseRequest.Destroy(header);
@@ -130,7 +135,11 @@ final class RequestReader {
               (body.getInt(32) & Libc.O_APPEND) != 0);
       case SETATTR ->
           new FuseRequest.SetAttributes(
-              header, (body.getInt(0) & FATTR_SIZE) == 0 ? -1 : body.getLong(16));
+              header,
+              (body.getInt(0) & FATTR_SIZE) == 0 ? -1 : body.getLong(16),
+              (body.getInt(0) & FATTR_MODE) == 0 ? -1 : body.getInt(68),
+              (body.getInt(0) & FATTR_UID) == 0 ? -1 : body.getInt(76),
+              (body.getInt(0) & FATTR_GID) == 0 ? -1 : body.getInt(80));
       case FALLOCATE ->
           switch (body.getInt(24)) {
             case 0 -> new FuseRequest.Allocate(header, body.getLong(8) + body.getLong(16));
@@ -142,7 +151,7 @@ final class RequestReader {
           new FuseRequest.Locking(
               header, lock(body), header.opcode() == GETLK, header.opcode() == SETLKW);
       case FSYNC -> new FuseRequest.Sync(header);
-      case MKDIR -> new FuseRequest.MakeDirectory(header, name(from(body, 8)));
+      case MKDIR -> new FuseRequest.MakeDirectory(header, name(from(body, 8)), body.getInt(0));
       case SYMLINK -> {
         ByteBuffer rest = from(body, length(body) + 1);
         byte[] target = new byte[length(rest)];

@@ -165,14 +165,22 @@ final class BucketTimes {
     changes.incrementAndGet();
   }
 
-  private Stored ask(VolumeInfo volume, String prefix, ReadScope scope) throws ReadException {
-    OpenObject marker;
+  /** Returns a folder's marker; null if it has none that this mount may read. */
+  static @Nullable OpenObject marker(
+      Namespace cluster, VolumeInfo volume, String prefix, ReadScope scope) throws ReadException {
     try {
-      marker = cluster.open(volume, prefix, Namespace.Intent.STAT, scope);
+      return cluster.open(volume, prefix, Namespace.Intent.STAT, scope);
     } catch (ReadException e) {
       if (e.kind() != ReadException.Kind.NOT_FOUND && e.kind() != ReadException.Kind.DENIED) {
         throw e;
       }
+      return null;
+    }
+  }
+
+  private Stored ask(VolumeInfo volume, String prefix, ReadScope scope) throws ReadException {
+    OpenObject marker = marker(cluster, volume, prefix, scope);
+    if (marker == null) {
       Duration valid = Collections.min(List.of(volume.freshness(), LONGEST_UNMARKED));
       return new Stored(UNMARKED, false, nanoTime.getAsLong() + valid.toNanos());
     }

@@ -102,7 +102,7 @@ final class Directories {
     }
     Inode inode = present(parent, child, found.valid());
     Attributes.Entry entry = entry(inode, folder, found.valid());
-    if (!pending.answer(replies.to(pending.request()).entry(entry))) {
+    if (!pending.answer(replies.to(pending.request(), pending.folder).entry(entry))) {
       inodes.forget(entry.id(), 1);
     }
   }
@@ -125,7 +125,10 @@ final class Directories {
       shown = scope == null ? null : bucketTimes.current(directory, scope);
     }
     if (shown != null) {
-      pending.answer(replies.to(pending.request()).attributes(shown.attributes(), shown.valid()));
+      pending.answer(
+          replies
+              .to(pending.request(), pending.folder)
+              .attributes(shown.attributes(), shown.valid()));
     }
   }
 
@@ -139,7 +142,7 @@ final class Directories {
       PendingRequest pending,
       ReadScope scope)
       throws ErrnoException, IOException {
-    Replies.Names names = replies.to(asked).new Names(asked);
+    Replies.Names names = replies.to(asked, pending.folder).new Names(asked);
     for (long dots = asked.offset() + 1; dots <= DirectoryStream.AFTER_DOTS; dots++) {
       names.add(".".repeat((int) dots), dots, shown(directory.attributes()));
     }
@@ -240,7 +243,8 @@ final class Directories {
       throws ErrnoException {
     Stamp listed = child.stamp();
     if (listed == null) {
-      return true;
+      // Only a look-up finds the owner of a top-level folder.
+      return !parent.prefix().isEmpty() || !showsWrites(parent);
     }
     if (lookups.mayBeStaged(parent, child.name(), listed)) {
       return false;

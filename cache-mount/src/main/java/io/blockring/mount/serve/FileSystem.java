@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
@@ -49,6 +50,7 @@ public final class FileSystem {
   private final FileReads reads;
   private final @Nullable BackingFiles backing;
 
+  private final Permissions permissions;
   private final Locks locks;
   private final RenameTurns turns;
 
@@ -82,6 +84,7 @@ public final class FileSystem {
     ListingsAhead ahead = new ListingsAhead(folders, settings.deadline());
     StagedFiles staged = writing == null ? null : writing.files();
     this.lookups = new Lookups(cluster, folders, inodes, staged, settings.freshness());
+    this.permissions = new Permissions(cluster, folders, lookups, inodes, settings, nanoTime);
     this.locks = new Locks(settings.stateFile("locks"));
     this.turns = new RenameTurns(inodes);
     this.shared = staged == null ? null : new SharedInodes(inodes, staged, backing);
@@ -92,7 +95,8 @@ public final class FileSystem {
     this.names =
         writing == null
             ? null
-            : new NameChanges(cluster, folders, lookups, Objects.requireNonNull(shared), writing);
+            : new NameChanges(
+                cluster, folders, lookups, Objects.requireNonNull(shared), writing, permissions);
     this.directories =
         new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
     this.links = new Links(cluster, lookups);
@@ -117,11 +121,12 @@ public final class FileSystem {
           FuseRequest.Open _,
           FuseRequest.Read _,
           FuseRequest.ReadLink _,
+          FuseRequest.Access _,
+          FuseRequest.OpenDirectory _,
           FuseRequest.ReadDirectory _ ->
           false;
       case FuseRequest.Init _,
           FuseRequest.Forget _,
-          FuseRequest.OpenDirectory _,
           FuseRequest.ReleaseDirectory _,
           FuseRequest.StatFs _,
           FuseRequest.Interrupt _,
@@ -138,14 +143,40 @@ public final class FileSystem {
    */
   void handle(PendingRequest pending) throws ErrnoException, IOException {
     if (writes != null && isAboutStagedFile(pending.request())) {
-      writes.handle(pending, true);
+      if (admit(pending, true)) {
+        writes.handle(pending, true);
+      }
       return;
     }
     Runnable endTurn = turns.await(pending.request());
     try {
-      handleInTurn(pending);
+      if (admit(pending, true)) {
+        handleInTurn(pending);
+      }
     } finally {
       endTurn.run();
+    }
+  }
+
+  private boolean admit(PendingRequest pending, boolean mayBlock)
+      throws ErrnoException, IOException {
+    return !permissions.concern(pending.request())
+        || permissions.admit(pending, staged(pending.request()), mayBlock ? scope() : null);
+  }
+
+  /** Answers with a name of a directory. A top-level folder brings its own owner. */
+  private void answer(
+      Inode.Directory parent,
+      @Nullable String name,
+      Lookups.Found found,
+      PendingRequest pending,
+      @Nullable ReadScope scope)
+      throws ErrnoException, IOException {
+    Children.Child child = found.child();
+    if (child == null
+        || !parent.prefix().isEmpty()
+        || permissions.admitTo(pending, parent.child(child), 0, scope)) {
+      directories.answer(parent, name, found, pending, scope);
     }
   }
 
@@ -166,7 +197,7 @@ public final class FileSystem {
         ReadScope scope = scope();
         Lookups.Found found = lookups.find(parent, asked.name(), scope);
         if (writes == null || !writes.lookUp(parent, found, pending)) {
-          directories.answer(parent, asked.name(), found, pending, scope);
+          answer(parent, asked.name(), found, pending, scope);
         }
       }
       case FuseRequest.Forget forgotten -> forgotten.inodes().forEach(this::forget);
@@ -191,10 +222,23 @@ public final class FileSystem {
         directories.release(asked.handle());
         pending.answer();
       }
+      case FuseRequest.Access asked -> access(asked, pending);
       case FuseRequest.StatFs _ -> pending.answer(Replies.fileSystem());
       case FuseRequest.Destroy _ -> pending.answer();
       case FuseRequest.Unsupported asked -> pending.refuse(asked.errno());
       case FuseRequest.Init _, FuseRequest.Interrupt _ -> pending.refuse(Errno.ENOSYS);
+    }
+  }
+
+  /** The folder has allowed this. A file runs only if {@code --mode} says so too. */
+  private void access(FuseRequest.Access asked, PendingRequest pending)
+      throws ErrnoException, IOException {
+    if ((asked.wanted() & FolderOwner.SEARCH) != 0
+        && (settings.owner().fileMode() & 0111) == 0
+        && (staged(asked) != null || inode(asked) instanceof Inode.File)) {
+      pending.refuse(Errno.EACCES);
+    } else {
+      pending.answer();
     }
   }
 
@@ -205,6 +249,7 @@ public final class FileSystem {
       case FuseRequest.Forget _,
           FuseRequest.StatFs _,
           FuseRequest.Unsupported _,
+          FuseRequest.Access _,
           FuseRequest.Locking _ ->
           false;
       case FuseRequest.Release asked ->
@@ -259,12 +304,16 @@ public final class FileSystem {
           writes.stage(lookups.volume(file.volume()), file, pending);
           return;
         }
+        if (inode(asked) instanceof Inode.Directory folder
+            && names.changeOwner(folder, asked, pending)) {
+          permissions.admitTo(pending, folder, 0, scope());
+        }
         directories.answerAttributes(inode(asked), pending, scope());
       }
       case FuseRequest.MakeDirectory asked -> {
         names.makeDirectory(pending.user(), changing(asked.header().inode()), asked);
         var made = new Children.Child(Objects.requireNonNull(asked.name()), null);
-        directories.answer(
+        answer(
             directory(asked),
             asked.name(),
             new Lookups.Found(made, Duration.ZERO),
@@ -311,6 +360,10 @@ public final class FileSystem {
   /** Answers a request that is not always quick, if the answer is in memory. Does not block. */
   void handleCached(PendingRequest pending) throws ErrnoException, IOException {
     FuseRequest request = pending.request();
+    // A change that needs a permission is never answered here.
+    if (!(request instanceof FuseRequest.Change) && !admit(pending, false)) {
+      return;
+    }
     if (writes != null && isAboutStagedFile(request)) {
       if (request instanceof FuseRequest.Flush asked) {
         locks.close(asked, lockPath(asked));
@@ -327,8 +380,11 @@ public final class FileSystem {
       }
       Lookups.Found found = lookups.cached(parent, asked.name());
       if (found != null && (writes == null || !writes.lookUp(parent, found, pending))) {
-        directories.answer(parent, asked.name(), found, pending, null);
+        answer(parent, asked.name(), found, pending, null);
       }
+    } else if (request instanceof FuseRequest.OpenDirectory
+        || request instanceof FuseRequest.Access) {
+      handleInTurn(pending);
     } else if (request instanceof FuseRequest.GetAttributes asked) {
       directories.answerAttributes(inode(asked), pending, null);
     } else if (request instanceof FuseRequest.Open asked

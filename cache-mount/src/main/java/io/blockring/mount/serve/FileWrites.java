@@ -93,7 +93,7 @@ final class FileWrites {
   private ByteBuffer entry(StagedFile file, PendingRequest pending) {
     shared.inodes().addLookup(file.inode());
     return replies
-        .to(pending.request())
+        .to(pending.request(), pending.folder)
         .entry(new Attributes.Entry(file.inode(), file.attributes(), Duration.ZERO, Duration.ZERO));
   }
 
@@ -286,21 +286,28 @@ final class FileWrites {
 
   /** Returns a number from a thread's file in {@code /proc}; 0 when it cannot be read. */
   private static long field(int thread, String file, String name) {
+    String number = text(thread, file, name);
+    return number.isEmpty() ? 0 : Long.parseUnsignedLong(number);
+  }
+
+  /** Like {@link #field}, for any text; empty when it cannot be read. */
+  static String text(int thread, String file, String name) {
     try {
       byte[] text = Files.readAllBytes(Path.of("/proc", "" + thread, file));
       return new String(text, StandardCharsets.ISO_8859_1)
           .lines()
           .filter(line -> line.startsWith(name))
-          .mapToLong(line -> Long.parseUnsignedLong(line.substring(name.length()).strip()))
+          .map(line -> line.substring(name.length()).strip())
           .findFirst()
-          .orElse(0);
-    } catch (IOException | NumberFormatException e) {
-      return 0;
+          .orElse("");
+    } catch (IOException e) {
+      return "";
     }
   }
 
   private void answerAttributes(StagedFile file, PendingRequest pending) throws IOException {
-    pending.answer(replies.to(pending.request()).attributes(file.attributes(), Duration.ZERO));
+    pending.answer(
+        replies.to(pending.request(), pending.folder).attributes(file.attributes(), Duration.ZERO));
   }
 
   /** Returns the journal's entries below a directory, one in a line, as many as fit. */

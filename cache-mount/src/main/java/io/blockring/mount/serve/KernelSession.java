@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import io.blockring.client.flow.HostShare;
+import io.blockring.client.names.FolderOwner;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
@@ -23,6 +24,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -253,6 +256,11 @@ public final class KernelSession {
     private volatile FuseRequest request;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
+    private List<Integer> moreGroups = List.of();
+
+    /** The owner of the request's top-level folder, as {@link Permissions} has found it. */
+    @Nullable FolderOwner folder;
+
     PendingRequest(KernelChannel channel, FuseRequest request) {
       this.channel = channel;
       this.request = request;
@@ -265,7 +273,15 @@ public final class KernelSession {
     /** Returns who asks. */
     User user() {
       FuseRequest.Header header = request.header();
-      return User.newBuilder().setUid(header.userId()).addGroups(header.groupId()).build();
+      return User.newBuilder()
+          .setUid(header.userId())
+          .addGroups(header.groupId())
+          .addAllGroups(moreGroups)
+          .build();
+    }
+
+    void addGroup(int gid) {
+      moreGroups = Stream.concat(moreGroups.stream(), Stream.of(gid)).distinct().toList();
     }
 
     /** Lets this request outlast the channel's next one. */

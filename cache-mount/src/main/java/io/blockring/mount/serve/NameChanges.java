@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
@@ -9,6 +10,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.staging.Bucket;
 import io.blockring.mount.staging.Commits;
 import io.blockring.mount.staging.Commits.Move;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes and removes names: {@code mkdir}, {@code rmdir}, {@code unlink} and {@code rename}. A
@@ -39,6 +42,9 @@ final class NameChanges {
 
   static final int MAX_KEY_BYTES = 1_024;
 
+  /** The mode of a folder that gets its first owner without a mkdir. */
+  static final int USUAL_MODE = 0755;
+
   private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
@@ -47,13 +53,16 @@ final class NameChanges {
   private final StagedFiles files;
   private final Commits commits;
   private final Bucket bucket;
+  private final Permissions permissions;
 
   NameChanges(
       Namespace cluster,
       Folders folders,
       Lookups lookups,
       SharedInodes shared,
-      FileSystem.Writing writing) {
+      FileSystem.Writing writing,
+      Permissions permissions) {
+    this.permissions = permissions;
     this.cluster = cluster;
     this.folders = folders;
     this.lookups = lookups;
@@ -90,7 +99,10 @@ final class NameChanges {
     VolumeInfo volume = lookups.volume(parent.volume());
     boolean isNew;
     try {
-      isNew = bucket.putMarker(user, volume, prefix);
+      FolderOwner owner =
+          isTop(prefix) ? permissions.ofNewFolder(asked.header(), asked.mode()) : null;
+      isNew = bucket.putMarker(user, volume, prefix, owner, "", "");
+      permissions.forget(volume.name(), prefix);
     } catch (ErrnoException e) {
       commits.failed().addFolder(user.getUid(), volume.name(), prefix);
       throw e;
@@ -98,6 +110,41 @@ final class NameChanges {
     if (!isNew && !asked.header().isResent()) {
       throw new ErrnoException(Errno.EEXIST, prefix + " exists");
     }
+  }
+
+  private static boolean isTop(String prefix) {
+    return !prefix.isEmpty() && FolderOwner.topOf(prefix).equals(prefix);
+  }
+
+  /** Stores the chmod, chgrp or chown of a top-level folder. Returns false if nothing changes. */
+  boolean changeOwner(
+      Inode.Directory folder, FuseRequest.SetAttributes asked, PendingRequest pending)
+      throws ErrnoException {
+    String prefix = folder.prefix();
+    if (!isTop(prefix) || (asked.mode() == -1 && asked.uid() == -1 && asked.gid() == -1)) {
+      return false;
+    }
+    VolumeInfo volume = lookups.volume(folder.volume());
+    OpenObject marker = files.current(volume, prefix);
+    FolderOwner owner = permissions.changed(pending, asked, folder, Permissions.ownerIn(marker));
+    if (owner == null) {
+      return false;
+    }
+    try {
+      String etag = marker == null ? "" : marker.etag();
+      if (!bucket.putMarker(pending.user(), volume, prefix, owner, etag, "")) {
+        throw new ErrnoException(Errno.ESTALE, prefix + " was made or removed meanwhile");
+      }
+    } catch (ErrnoException e) {
+      if (e.errno() != Errno.EACCES || Permissions.ownerIn(marker) != null) {
+        throw e;
+      }
+      // This mount's key cannot state a user, and root's tar must work with it too.
+      LoggerFactory.getLogger(NameChanges.class)
+          .warn("a chown changes nothing: {}", e.getMessage());
+    }
+    permissions.forget(volume.name(), prefix);
+    return true;
   }
 
   void unlink(
@@ -275,8 +322,11 @@ final class NameChanges {
           Errno.EXDEV, from + " has more than " + MAX_MOVED_OBJECTS + " objects");
     }
 
+    ListPage.Entry marker = null;
     for (ListPage.Entry object : objects) {
-      if (!moved.containsKey(object.name())) {
+      if (isTop(to) && object.name().equals(from)) {
+        marker = object;
+      } else if (!moved.containsKey(object.name())) {
         moved.put(object.name(), shared.toMove(volume, object.name(), Stamp.of(object)));
       }
     }
@@ -287,8 +337,51 @@ final class NameChanges {
       String key = requireLength(to + one.getKey().substring(from.length()));
       moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, ""), false));
     }
+    if (!moves.isEmpty()) {
+      bucket.check(
+          user, volume, moves.getFirst().file().key()); // Its mode may bind even its owner.
+    }
     files.beginRename(asked.header().id());
+    if (isTop(to)) {
+      beginTop(user, volume, from, to, marker != null, asked);
+    }
     commits.move(user, moves, null);
+    if (marker != null) {
+      bucket.delete(user, volume, from, marker.etag());
+    }
+  }
+
+  /**
+   * Gives a folder's new name at the top its owner, before any file arrives there. A top-level
+   * folder keeps its owner, or its lack of one. Another folder becomes the user's, with the group
+   * and the mode that it had.
+   */
+  private void beginTop(
+      User user,
+      VolumeInfo volume,
+      String from,
+      String to,
+      boolean hasMarker,
+      FuseRequest.Rename asked)
+      throws ErrnoException {
+    FolderOwner owner = Permissions.ownerIn(files.current(volume, FolderOwner.topOf(from)));
+    if (!isTop(from)) {
+      owner =
+          owner == null
+              ? permissions.ofNewFolder(asked.header(), USUAL_MODE)
+              : new FolderOwner(
+                  user.getUid() == 0 ? owner.uid() : user.getUid(), owner.gid(), owner.mode());
+    }
+    OpenObject replaced = files.current(volume, to);
+    String etag = replaced == null ? "" : replaced.etag();
+    if (replaced != null && (owner == null || Permissions.ownerIn(replaced) == null)) {
+      bucket.delete(user, volume, to, etag); // No user may add or remove the owner of a marker.
+      etag = "";
+    }
+    if (!bucket.putMarker(user, volume, to, owner, etag, hasMarker ? from : "")) {
+      throw new ErrnoException(Errno.EEXIST, to + " exists");
+    }
+    permissions.forget(volume.name(), to);
   }
 
   /** Returns the objects at any depth below a prefix, or more than a rename moves. */

@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.WriteClient;
 import io.blockring.client.peer.WriteClient.Nodes;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -78,8 +80,25 @@ public final class Bucket {
 
   /** Writes the marker of a folder. Returns false when it was there already. */
   public boolean putMarker(User user, VolumeInfo volume, String prefix) throws ErrnoException {
+    return putMarker(user, volume, prefix, null, "", "");
+  }
+
+  /**
+   * Writes the marker of a top-level folder. Returns false when the key has not the expected ETag.
+   *
+   * @param propertiesOf the marker whose time of making it keeps; empty for none
+   */
+  public boolean putMarker(
+      User user,
+      VolumeInfo volume,
+      String prefix,
+      @Nullable FolderOwner owner,
+      String etag,
+      String propertiesOf)
+      throws ErrnoException {
     Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), prefix);
-    return isDone(send(put.setWriteId(ReadScope.newTraceId())));
+    put.setFolderOwner(Objects.toString(owner, "")).setPropertiesOf(propertiesOf);
+    return isDone(send(put.setExpectedEtag(etag).setWriteId(ReadScope.newTraceId())));
   }
 
   /** Writes the object of a symbolic link. Returns false when the key has an object already. */

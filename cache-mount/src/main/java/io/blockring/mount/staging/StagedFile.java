@@ -417,6 +417,14 @@ public final class StagedFile {
     return handles.containsKey(handle);
   }
 
+  public String volume() {
+    return volume;
+  }
+
+  public String key() {
+    return key;
+  }
+
   public boolean isNamed() {
     return isNamed;
   }

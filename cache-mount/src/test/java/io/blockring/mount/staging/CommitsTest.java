@@ -8,6 +8,7 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
+import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.FutureTask;
@@ -55,6 +56,20 @@ class CommitsTest {
     assertThatThrownBy(() -> here.journal.retry("/", "")).isInstanceOf(ErrnoException.class);
     assertThat(bucket.text("run/file")).isEqualTo("newer");
     assertThat(here.states()).containsExactly("conflict");
+  }
+
+  @Test
+  void a_retry_after_a_restart_states_the_writer() throws Exception {
+    bucket.fault = Fault.AWAY;
+    assertThat(save(here, Mode.TRUNCATE, "a")).isEqualTo(Errno.EIO);
+    here.restart(false);
+    bucket.fault = Fault.NONE;
+
+    here.journal.retryPending();
+
+    assertThat(bucket.text("run/file")).isEqualTo("a");
+    assertThat(bucket.lastCommit.getUser())
+        .isEqualTo(User.newBuilder().setUid(1).addGroups(100).setHost("gpu-1").build());
   }
 
   @Test
