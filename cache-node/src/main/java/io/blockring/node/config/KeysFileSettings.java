@@ -22,6 +22,7 @@ public record KeysFileSettings(Map<String, Key> keys) {
       MONITOR,
       READER,
       WRITER,
+      MOUNT,
       OPERATOR
     }
 

@@ -494,6 +494,9 @@ final class ConditionalWrite {
 
   private Map<String, String> headers() throws OriginException {
     String old = change.hasSource() ? change.getSource().getKey() : change.getPropertiesOf();
+    if (!change.getFolderOwner().isEmpty() && !change.getExpectedEtag().isEmpty()) {
+      old = key; // A chmod keeps the folder's time of making.
+    }
     return ObjectProperties.of(change, old.isEmpty() ? Map.of() : origin.properties(old));
   }
 

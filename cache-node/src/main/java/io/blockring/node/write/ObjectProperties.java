@@ -1,5 +1,6 @@
 package io.blockring.node.write;
 
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.origin.OriginWriter;
 import io.blockring.wire.v1.Change;
@@ -51,6 +52,11 @@ final class ObjectProperties {
     }
     if (change.getMadeEpochMillis() != 0) {
       headers.putIfAbsent(ObjectMetadata.MADE, "" + change.getMadeEpochMillis());
+    }
+    // Only the node's check of this field gives a folder its owner, so none is taken over.
+    headers.remove(FolderOwner.METADATA);
+    if (!change.getFolderOwner().isEmpty()) {
+      headers.put(FolderOwner.METADATA, change.getFolderOwner());
     }
     headers.remove(OriginWriter.RECEIPTS);
     if (!change.getReceipt().isEmpty()) {

@@ -9,8 +9,8 @@ import java.util.List;
  * One set of credentials and its permissions. Its text never shows a secret.
  *
  * @param role a monitor sees figures, names and residency. A reader also gets bytes and warms up, a
- *     writer also writes, and an operator also changes the cluster. The paths bound all but the
- *     operator
+ *     writer also writes, a mount does so for its users, and an operator also changes the cluster.
+ *     The paths bound all but the operator
  * @param accessKeyId for S3 signatures; empty when it has none
  * @param secretAccessKey belongs to {@code accessKeyId}
  * @param token for the admin port; not given when it has none
@@ -44,7 +44,12 @@ public record ApiKey(
 
   /** Whether it may write what it may read, in volumes that are writable. */
   public boolean mayWrite() {
-    return role == RoleName.WRITER || role == RoleName.OPERATOR;
+    return role == RoleName.WRITER || mayStateUser();
+  }
+
+  /** Whether a node believes the user that a change names. */
+  public boolean mayStateUser() {
+    return role == RoleName.MOUNT || role == RoleName.OPERATOR;
   }
 
   /** Whether it may fetch once what it may read, as reading all of it would. */
