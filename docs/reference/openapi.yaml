@@ -21,7 +21,7 @@ info:
 
     A node with keys (`security.keysFile`) wants the token of one. Each change is logged with the name of its key.
 
-    - `x-role` is the least role that an operation needs. The order is `none` (no token), `monitor`, `reader`, `writer`, `operator`.
+    - `x-role` is the least role that an operation needs. The order is `none` (no token), `monitor`, `reader`, `writer`, `mount`, `operator`.
     - A key with `paths` may use only the operations with `x-key-with-paths`. It sees only its own paths and volumes.
     - After 20 wrong tokens, an address may try one every 6 s. A right token is always let in.
 

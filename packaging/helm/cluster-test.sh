@@ -336,7 +336,7 @@ let_pods_write() {
   mkdir -p minio/checkpoints
   MINIO_ROOT_USER=acme MINIO_ROOT_PASSWORD=the-secret-of-the-bucket minio server --address $CONTROL:9001 minio &>minio.log &
   head -c 25 /dev/urandom | base32 >$config/etc/writer.token
-  echo "  saver: {role: writer, token: $(<$config/etc/writer.token)}" >>$config/etc/keys.yaml
+  echo "  saver: {role: mount, token: $(<$config/etc/writer.token)}" >>$config/etc/keys.yaml
   k create secret generic blockring --from-file $config/etc --dry-run=client -o yaml | k replace -f -
   helm -n blockring get values blockring -o json | jq '{settings: {volumes: {checkpoints:
     (.settings.volumes.models * {writable: true, origin: {url: "s3://checkpoints", endpoint: "http://s3.example:9001"}})}}}' >writes.json

@@ -101,7 +101,7 @@ mount:
   options: []
   # A second container with a writable mount, for PersistentVolumes that ask for it: see docs/operate/csi.md.
   writable:
-    # The Secret then needs the file writer.token: the token of a key with the role writer.
+    # The Secret then needs the file writer.token: the token of a key with the role mount.
     enabled: false
     # Files lie in STAGING_DIR/RELEASE.NAMESPACE.staging on the server while they are written, and after a failed commit.
     stagingDir: /var/lib/blockring-staging

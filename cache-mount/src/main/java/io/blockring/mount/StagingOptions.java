@@ -40,7 +40,7 @@ final class StagingOptions {
       names = "--write-token-file",
       paramLabel = "FILE",
       description =
-          "The token of a key with the role writer. Its paths say where the mount may write.")
+          "The token of a key with the role mount. Its paths say where the mount may write.")
   private @Nullable Path tokenFile;
 
   void check(Path target) throws MountFailure {

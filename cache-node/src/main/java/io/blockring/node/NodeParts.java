@@ -60,6 +60,7 @@ import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.WarmSetFreshness;
 import io.blockring.node.warm.Warmups;
 import io.blockring.node.write.CacheOnWrite;
+import io.blockring.node.write.FolderRights;
 import io.blockring.node.write.PendingBlocks;
 import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
@@ -329,6 +330,7 @@ final class NodeParts {
     Uploads uploads = new Uploads(buffers, routes, peers, pendingBlocks);
     return new Writes(
         volumes,
+        new FolderRights(volumes, metadata.client, metadata.markers),
         new WriteMarks(cluster::view, metadata, WriteMarks.TIMEOUT),
         uploads,
         closing(new CacheOnWrite(namespace, uploads, pendingBlocks, cluster::view, control)),

@@ -147,6 +147,24 @@ class InitTest {
         .allSatisfy(one -> assertThat(one).content().doesNotContain(operator));
   }
 
+  @Test
+  void mounts_get_a_key_that_no_job_has_also_in_a_cluster_from_before_owners() throws Exception {
+    String saver = "the-token-that-all-users-have";
+    SecretFile.create(work.resolve("saver.token"), saver);
+    SecretFile.create(
+        work.resolve("keys.yaml"), "keys:\n  saver: {role: writer, token: " + saver + "}");
+
+    assertThat(init("--bucket s3://acme --writable s3://acme/out --members a")).isZero();
+
+    String token = SecretFile.read(file("a", "write.token")).strip();
+    assertThat(ApiKeys.open(file("a", "keys.yaml")).get().ofToken(token))
+        .extracting("role")
+        .isEqualTo(RoleName.MOUNT);
+    assertThat(keyOfJobs("a").mayStateUser()).isFalse();
+    assertThat(file("a", "../jobs").toFile().listFiles())
+        .allSatisfy(one -> assertThat(one).content().doesNotContain(token));
+  }
+
   private ApiKey keyOfJobs(String server) throws Exception {
     Properties variables = new Properties();
     variables.load(new StringReader(Files.readString(file(server, "../jobs/cachectl.env"))));

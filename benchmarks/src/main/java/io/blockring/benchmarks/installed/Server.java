@@ -148,13 +148,13 @@ final class Server implements AutoCloseable {
     return mountWith(javaOptions, "");
   }
 
-  /** Makes the volume that was read writable, and adds a writer's key. */
+  /** Makes the volume that was read writable, and adds a key for mounts. */
   void allowWrites() throws IOException {
     Files.writeString(
         etc().resolve("node.yaml"), "    writable: true\n", StandardOpenOption.APPEND);
     Files.writeString(
         etc().resolve("keys.yaml"),
-        "  saver: {role: writer, token: %s, paths: [/models]}\n".formatted(WRITE_TOKEN),
+        "  saver: {role: mount, token: %s, paths: [/models]}\n".formatted(WRITE_TOKEN),
         StandardOpenOption.APPEND);
     SecretFile.create(etc().resolve("write.token"), WRITE_TOKEN);
   }

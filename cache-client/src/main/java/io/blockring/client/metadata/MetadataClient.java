@@ -139,6 +139,24 @@ public final class MetadataClient implements Folders {
     return open(volume, key, PageRequest.newBuilder().setNeed(need), scope);
   }
 
+  /**
+   * Opens a key for its headers. What stands in during an outage may lack them, or be from before a
+   * write, and is then refused.
+   *
+   * @return null when there is no such key
+   */
+  public @Nullable OpenObject openSettled(VolumeInfo volume, String key, ReadScope scope)
+      throws ReadException {
+    PageRequest.Builder request = PageRequest.newBuilder().setNeed(Need.STAT).setName(key);
+    Answer answer = answer(volume, Folder.ofKey(volume.id(), key), request, scope);
+    Copy copy = answer.copy();
+    if (!copy.terms().getIsDirect() && copy.validity.left(copy.page, answer.fact(), true) == 0) {
+      throw new ReadException(
+          ReadException.Kind.UNAVAILABLE, path(volume, key) + ": the origin does not answer");
+    }
+    return object(volume, key, answer);
+  }
+
   /** Opens a key with a new request to the origin, however fresh the known version is. */
   public OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope) throws ReadException {
     return open(volume, key, PageRequest.newBuilder().setNeed(Need.STAT).setAnew(true), scope);

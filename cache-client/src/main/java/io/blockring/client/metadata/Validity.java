@@ -1,5 +1,6 @@
 package io.blockring.client.metadata;
 
+import io.blockring.client.names.FolderOwner;
 import io.blockring.wire.v1.PageReply;
 import java.time.Duration;
 import java.util.Map;
@@ -54,9 +55,11 @@ public record Validity(PageReply terms) {
     long freshness = freshness(name);
     if (fact.entry() == null) {
       long ofListing = Math.min(freshness, listingFreshness());
-      return Math.max(
-          left(page.listed().sent(), ofListing),
-          left(fact.span().sent(), Math.min(ofListing, MAX_SINGLE_ABSENCE)));
+      // Every write below a top-level folder asks for that folder's marker.
+      boolean isTopMarker =
+          terms.getShowsWrites() && name.equals(FolderOwner.topOf(page.folder().prefix()));
+      long ofSingle = isTopMarker ? ofListing : Math.min(ofListing, MAX_SINGLE_ABSENCE);
+      return Math.max(left(page.listed().sent(), ofListing), left(fact.span().sent(), ofSingle));
     }
     if (!needsDetails) {
       return left(fact.span().sent(), freshness);

@@ -6,6 +6,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Validity;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.RevocationRequest;
@@ -42,6 +43,7 @@ public final class Leases {
     final CountDownLatch givenBack = new CountDownLatch(1);
     volatile long until;
     boolean isRevoked;
+    boolean isForMarker;
 
     Lease(long holder, Folder folder) {
       this.holder = holder;
@@ -98,9 +100,10 @@ public final class Leases {
    * Records a lease. Call it before the pages and marks are read, so that a write is either in the
    * reply or revokes it.
    *
+   * @param isForMarker whether only a write of the folder's marker has to revoke the lease
    * @return the length of the lease, which is 0 while the holder has yet to give one back
    */
-  synchronized long grant(long holder, Folder folder, long micros) {
+  synchronized long grant(long holder, Folder folder, long micros, boolean isForMarker) {
     long now = clock.uptimeMicros();
     Lease lease = byFolder.getOrDefault(folder, Map.of()).get(holder);
     if (lease == null ? count >= MAX_LEASES : lease.isRevoked && now < lease.until) {
@@ -109,6 +112,7 @@ public final class Leases {
     if (lease == null || lease.isRevoked) {
       count += lease == null ? weight(folder) : 0;
       lease = new Lease(holder, folder);
+      lease.isForMarker = isForMarker;
       byFolder.computeIfAbsent(folder, _ -> new HashMap<>()).put(holder, lease);
     }
     lease.until = Math.max(lease.until, now + micros);
@@ -116,8 +120,9 @@ public final class Leases {
   }
 
   /** Returns when all other leases on these folders have ended. That takes 2 s at most. */
-  void revoke(Collection<Folder> folders, OwnLease spared) throws InterruptedException {
-    for (Lease lease : startRevoking(folders, spared)) {
+  void revoke(Collection<Folder> folders, List<ObjectName> keys, OwnLease spared)
+      throws InterruptedException {
+    for (Lease lease : startRevoking(folders, keys, spared)) {
       long left = lease.until - clock.uptimeMicros();
       if (!lease.givenBack.await(left, TimeUnit.MICROSECONDS)) {
         counters.leasesWaitedOut.increment();
@@ -128,13 +133,18 @@ public final class Leases {
     }
   }
 
-  private synchronized List<Lease> startRevoking(Collection<Folder> folders, OwnLease spared) {
+  private synchronized List<Lease> startRevoking(
+      Collection<Folder> folders, List<ObjectName> keys, OwnLease spared) {
     long now = clock.uptimeMicros();
     List<Lease> held = new ArrayList<>();
     for (Folder folder : folders) {
       held.addAll(byFolder.getOrDefault(folder, Map.of()).values());
     }
     held.removeIf(lease -> now >= lease.until);
+    held.removeIf(
+        lease ->
+            lease.isForMarker
+                && keys.stream().noneMatch(name -> name.key().equals(lease.folder.prefix())));
     held.removeIf(
         lease ->
             lease.holder == spared.getHolder()

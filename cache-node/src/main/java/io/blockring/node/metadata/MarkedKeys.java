@@ -207,7 +207,7 @@ public final class MarkedKeys {
       }
     }
 
-    leases.revoke(revoked, mark.getOwnLease());
+    leases.revoke(revoked, keys, mark.getOwnLease());
   }
 
   /** A mount deletes one file after the other, so it would wait for the disk twice for each. */

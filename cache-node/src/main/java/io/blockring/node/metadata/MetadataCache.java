@@ -61,6 +61,9 @@ public final class MetadataCache implements AutoCloseable {
   /** This node's own readers ask here. */
   public final MetadataClient client;
 
+  /** This client answers only for folders' markers. Its leases outlast the writes beside them. */
+  public final MetadataClient markers;
+
   public final Listings listings;
   public final Notes notes;
   final Refresher refresher;
@@ -103,6 +106,13 @@ public final class MetadataCache implements AutoCloseable {
             store, pages, members.state(), quorum::maySplit, counters, limits.maxPagesInShard());
     client =
         new MetadataClient(members.calls(), this::ask, this::awaitRevocations, clock::nanoTime);
+    markers =
+        new MetadataClient(
+            members.calls(),
+            (member, request, scope) ->
+                ask(member, request.toBuilder().setIsForMarkers(true).build(), scope),
+            this::awaitRevocations,
+            clock::nanoTime);
     renewals = client.newRenewalTask();
     marked = new MarkedKeys(store, pages, leases, quorum, clock);
     OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
@@ -181,6 +191,7 @@ public final class MetadataCache implements AutoCloseable {
       membership = now;
       pages.unsettle();
       client.endLeases();
+      markers.endLeases();
       quorum.wake();
     }
   }

@@ -312,7 +312,7 @@ public final class Resolver {
         lease = Math.min(lease, right.leftMicros());
       }
       if (lease > 0 && request.getHolder() != 0) {
-        lease = rules.leases().grant(request.getHolder(), folder, lease);
+        lease = rules.leases().grant(request.getHolder(), folder, lease, request.getIsForMarkers());
       }
       terms.setShowsWrites(true).setNotBefore(right.since()).setLeaseMicros(lease);
     }

@@ -2,6 +2,7 @@ package io.blockring.node.write;
 
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.WireText;
 import io.blockring.client.peer.WriteClient;
@@ -82,9 +83,17 @@ public final class WriteService {
         return refusal(
             Status.DENIED, "the nodes have keys, and none of them has the mount's write token");
       } else if (!writer.mayWrite()) {
-        return refusal(Status.DENIED, "key " + writer.name() + " needs the role writer");
+        return refusal(Status.DENIED, "key " + writer.name() + " needs the role mount or writer");
       }
-      var holder = new Permits.Holder(writer.name(), caller.address);
+      // The users of one mount each get a share.
+      int uid =
+          request != null && writer.mayStateUser() ? request.getChange().getUser().getUid() : 0;
+      var holder =
+          new Permits.Holder(
+              writer.name(),
+              uid == 0
+                  ? caller.address
+                  : caller.address + " for uid " + Integer.toUnsignedString(uid));
       try (Permits.Permit _ = writes.permits().acquire(holder, 1, TIMEOUT)) {
         Change change = (request != null ? request : receive(caller, bytes)).getChange();
         Volume volume = volumes.byId(VolumeId.parse(change.getVolumeId()));
@@ -94,8 +103,12 @@ public final class WriteService {
         WriteReply refusal = refusal(change, volume, writer);
         return refusal != null
             ? refusal
-            : new ConditionalWrite(writes, volume, change, holder, progress).run(bytes);
+            : new ConditionalWrite(
+                    writes, volume, writes.rights().admit(writer, volume, change), holder, progress)
+                .run(bytes);
       }
+    } catch (FolderRights.DeniedException e) {
+      return refusal(Status.DENIED, String.valueOf(e.getMessage()));
     } catch (IOException | TimeoutException | InterruptedException e) {
       return refusal(Status.TRY_AGAIN, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
@@ -157,8 +170,17 @@ public final class WriteService {
                 change.getReceipt())
             .allMatch(text -> HEADER.matcher(text).matches())
         && Math.max(change.getPartEtagsCount(), change.getPartMembersCount()) <= MAX_PARTS
+        && (change.getFolderOwner().isEmpty() || isOwnerOfMarker(change))
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
+  }
+
+  private static boolean isOwnerOfMarker(Change change) {
+    FolderOwner owner = FolderOwner.parse(change.getFolderOwner());
+    return owner != null
+        && owner.toString().equals(change.getFolderOwner())
+        && change.getKind() == Change.Kind.PUT
+        && FolderRights.isTopMarker(change.getKey());
   }
 
   private static WriteReply refusal(Status status, String message) {

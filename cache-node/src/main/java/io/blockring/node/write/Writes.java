@@ -52,6 +52,7 @@ public final class Writes {
   private record Finding(boolean isHonoured, @Nullable OriginException failure) {}
 
   private final VolumeTable volumes;
+  private final FolderRights rights;
   private final WriteMarks marks;
   private final Uploads uploads;
   private final CacheOnWrite cache;
@@ -67,6 +68,7 @@ public final class Writes {
 
   public Writes(
       VolumeTable volumes,
+      FolderRights rights,
       WriteMarks marks,
       Uploads uploads,
       CacheOnWrite cache,
@@ -74,6 +76,7 @@ public final class Writes {
       Supplier<String> nodeId) {
     this.nodeId = nodeId;
     this.volumes = volumes;
+    this.rights = rights;
     this.marks = marks;
     this.uploads = uploads;
     this.cache = cache;
@@ -83,6 +86,10 @@ public final class Writes {
   /** Returns the pool that bounds the running writes of all ports. */
   public Permits permits() {
     return permits;
+  }
+
+  public FolderRights rights() {
+    return rights;
   }
 
   public Uploads uploads() {

@@ -153,7 +153,7 @@ class WriteLeasesTest {
     Folder other = new Folder(caches.volume.id(), "other/");
     long hour = TimeUnit.HOURS.toMicros(1);
     for (int holder = 1; holder <= Leases.MAX_LEASES; holder++) {
-      owner.cache.leases.grant(holder, other, hour);
+      owner.cache.leases.grant(holder, other, hour, false);
     }
     MetadataClient mount = owner.newClient();
 

@@ -52,6 +52,9 @@ public record InitDirectory(Path root, Installation installation) {
     addKey(
         job,
         "role: " + role + ", accessKeyId: " + job + ", secretAccessKey: '%1$s', token: '%1$s'");
+    if (!installation.writable().isEmpty()) {
+      addKey("mount", "role: mount, token: '%s'");
+    }
     // The folder gets its name when it is complete.
     Path draft = Files.createTempDirectory(root, "unfinished-");
     Path etc = SecretFile.createDirectories(draft.resolve("etc"));

@@ -31,6 +31,7 @@ public final class SystemdFiles implements InitDirectory.Launch {
       # The start of this mount waits for more than half of the nodes, which may not be installed yet.
       late='%s'
       install -m 0640 -g blockring etc/* /etc/blockring/
+      [ ! -f etc/write.token ] || chmod 0600 /etc/blockring/write.token
       mkdir -p /etc/blockring/jobs
       install -m 0644 jobs/* /etc/blockring/jobs/
       if [ -f etc/ca.pem ]; then
@@ -75,7 +76,7 @@ public final class SystemdFiles implements InitDirectory.Launch {
     if (!installation.writable().isEmpty()) {
       String staging = (disks.isEmpty() ? "/var/lib/blockring" : disks.getFirst()) + "-staging";
       makeStaging = "install -d -m 0700 " + staging + "\n";
-      files.put("etc/write.token", job + "\n");
+      files.put("etc/write.token", directory.secretOf("mount") + "\n");
       files.put(
           "etc/mount-" + Installation.WRITABLE_VOLUME + ".env",
           "MOUNT_OPTIONS=--allow-other --writable --mode=0666 --write-token-file=%s/write.token --staging-dir=%s/%s\n"

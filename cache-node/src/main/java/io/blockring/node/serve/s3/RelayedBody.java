@@ -1,7 +1,6 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.node.write.Uploads;
-import io.blockring.node.write.WriteMarks;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,8 +16,13 @@ import org.jspecify.annotations.Nullable;
  * checksum gets new, unsigned chunks, so that the bucket compares and keeps the checksum too.
  */
 final class RelayedBody extends InputStream {
+  /** Runs before the last piece leaves, and may still refuse the write. */
+  interface LastCheck {
+    void run() throws S3Exception;
+  }
+
   private final CheckedBody body;
-  private final WriteMarks.Mark mark;
+  private final LastCheck lastCheck;
   private final Uploads.@Nullable Body blocks;
   private final boolean isFramed;
   private final Deque<ByteBuffer> ready = new ArrayDeque<>();
@@ -28,9 +32,9 @@ final class RelayedBody extends InputStream {
   /**
    * @param blocks gets a copy of the bytes
    */
-  RelayedBody(CheckedBody body, WriteMarks.Mark mark, Uploads.@Nullable Body blocks) {
+  RelayedBody(CheckedBody body, LastCheck lastCheck, Uploads.@Nullable Body blocks) {
     this.body = body;
-    this.mark = mark;
+    this.lastCheck = lastCheck;
     this.blocks = blocks;
     this.isFramed = !body.trailer().isEmpty() && body.length() > 0;
   }
@@ -117,11 +121,7 @@ final class RelayedBody extends InputStream {
       blocks.append(piece);
     }
     if (body.isAtEnd()) {
-      try {
-        mark.renew();
-      } catch (IOException e) {
-        throw Write.notDone(e);
-      }
+      lastCheck.run();
       isReleased = true;
     }
     ready.add(ByteBuffer.wrap(piece));

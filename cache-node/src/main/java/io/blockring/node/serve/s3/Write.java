@@ -2,6 +2,7 @@ package io.blockring.node.serve.s3;
 
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
@@ -11,6 +12,8 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.CacheOnWrite;
+import io.blockring.node.write.FolderRights;
+import io.blockring.node.write.FolderRights.Act;
 import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.Writes;
@@ -35,14 +38,16 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write: checks its keys against the writer's paths, marks them, sends the request with the
- * bucket's names, and returns the bucket's answer with the volume's names.
+ * One write: checks its keys against the writer's paths and the folders' owners, marks them, sends
+ * the request with the bucket's names, and returns the bucket's answer with the volume's names.
  */
 final class Write {
   private static final String COPY_SOURCE = "x-amz-copy-source";
+  private static final String EMPTY_ETAG = "\"d41d8cd98f00b204e9800998ecf8427e\"";
   private static final int MAX_DELETED_KEYS = 1_000;
 
   /** The limit for one DeleteObjects. An escaped character takes up to six times its memory. */
@@ -102,6 +107,9 @@ final class Write {
     for (String id : List.of("uploadId", "versionId")) {
       withoutDotSegment(id, query.getOrDefault(id, ""));
     }
+    if (!writer.mayChange()) { // Some stores turn the underscores of a name into hyphens.
+      headers.keySet().removeIf(name -> name.replace('_', '-').equals(FolderOwner.METADATA));
+    }
     String source = headers.get(COPY_SOURCE);
     if (source != null) {
       headers.put(COPY_SOURCE, sourceInBucket(source));
@@ -128,6 +136,14 @@ final class Write {
     if (operation == WriteOperation.DELETE_OBJECTS) {
       document = deletionInBucket(document);
     }
+    if (remakesOwnedFolder(body)) {
+      requireRights(Act.CREATE);
+      body.next();
+      WriteResult unchanged = new WriteResult(200, Map.of("etag", EMPTY_ETAG), null);
+      unchanged.passOn(volume, request, reply);
+      return unchanged;
+    }
+    requireRights(act());
     requireConditionsHonoured();
     boolean isCached = volume.settings().cacheOnWrite();
     if (isCached && request.isUpload()) {
@@ -156,6 +172,56 @@ final class Write {
       if (blocks != null) {
         writes.cache().release(blocks);
       }
+    }
+  }
+
+  /** Tools such as PyArrow put the markers above a file again, which would drop the owner. */
+  private boolean remakesOwnedFolder(CheckedBody body) throws S3Exception {
+    try {
+      return operation == WriteOperation.PUT_OBJECT
+          && body.length() == 0
+          && Stream.of(COPY_SOURCE, "if-match", "if-none-match", FolderOwner.METADATA)
+              .noneMatch(headers::containsKey)
+          && writes.rights().holdsOwner(volume, request.key());
+    } catch (IOException e) {
+      throw notDone(e);
+    }
+  }
+
+  /** Returns null for a request that changes nothing. */
+  private @Nullable Act act() {
+    return switch (operation) {
+      case PUT_OBJECT, PUT_TAGS, DELETE_TAGS ->
+          headers.containsKey(COPY_SOURCE) ? Act.COPY : Act.REPLACE;
+      case DELETE_OBJECT, DELETE_OBJECTS, ABORT_UPLOAD ->
+          namesVersions || query.containsKey("versionId") ? Act.COPY : Act.REMOVE;
+      case CREATE_UPLOAD, UPLOAD_PART, COMPLETE_UPLOAD -> Act.COPY;
+      case LIST_PARTS, LIST_UPLOADS -> null;
+    };
+  }
+
+  private void requireRights(@Nullable Act act) throws S3Exception {
+    if (act == null) {
+      return;
+    }
+    try {
+      for (String key : changed.isEmpty() ? List.of(request.key()) : changed) {
+        writes.rights().require(writer, volume, key, act);
+      }
+    } catch (FolderRights.DeniedException e) {
+      throw new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + e.getMessage());
+    } catch (IOException e) {
+      throw notDone(e);
+    }
+  }
+
+  /** A writer can hold its last byte back until the folder is somebody else's. */
+  private void beforeLastPiece(WriteMarks.Mark mark) throws S3Exception {
+    requireRights(act());
+    try {
+      mark.renew();
+    } catch (IOException e) {
+      throw notDone(e);
     }
   }
 
@@ -218,7 +284,8 @@ final class Write {
       CheckedBody body, byte[] document, Consumer<S3Relay.Response> onKeepAlive)
       throws S3Exception {
     WriteMarks.Mark mark = mark();
-    RelayedBody upload = request.isUpload() ? new RelayedBody(body, mark, blocks) : null;
+    RelayedBody upload =
+        request.isUpload() ? new RelayedBody(body, () -> beforeLastPiece(mark), blocks) : null;
     try {
       long length = upload != null ? upload.prepare(headers) : document.length;
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
@@ -496,7 +563,7 @@ final class Write {
             .formatted(writer.name(), String.join(", ", writer.paths()), path));
   }
 
-  static S3Exception notDone(Exception cause) {
+  private static S3Exception notDone(Exception cause) {
     return unavailable("Nothing was written: " + cause.getMessage());
   }
 

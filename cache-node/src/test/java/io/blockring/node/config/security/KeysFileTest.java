@@ -76,7 +76,7 @@ class KeysFileTest {
         .contains("keys.d.token: key c has the same")
         .contains("keys.c.paths: they are for readers")
         .contains("keys.d.paths: 'm' is not /VOLUME")
-        .contains("'admin' is not one of [monitor, reader, writer, operator]")
+        .contains("'admin' is not one of [monitor, reader, writer, mount, operator]")
         .contains("keys.e.accessKeyId: is not set, but secretAccessKey is")
         .contains("keys.yaml:8: keys.f.tokn is not a setting; the nearest is keys.f.token")
         .contains("'h i' is not 1 to 64 of")
