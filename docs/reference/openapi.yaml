@@ -108,6 +108,35 @@ paths:
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
+  /api/v1/audit:
+    get:
+      operationId: searchAudit
+      tags: [Cluster]
+      x-role: operator
+      summary: Who has changed a file, a directory or the cluster
+      description: All members search their records. docs/operate/audit.md explains the fields and their values.
+      parameters:
+        - {name: path, in: query, schema: {type: string}, example: /models/sd, description: A file or a directory. Both names of a rename count.}
+        - {name: action, in: query, schema: {type: string}, example: rename}
+        - {name: outcome, in: query, schema: {type: string}, example: done}
+        - {name: before, in: query, schema: {type: string}, example: '2026-03-01T14:30', description: A day or a time in UTC.}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {$ref: '#/components/parameters/deadline'}
+      responses:
+        '200':
+          description: The newest lines that match, the oldest of them first.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/AuditReport'}
+              example:
+                entries:
+                  - {time: '2026-03-01T14:02:11.482113Z', node: gpu-01, key: mounts, address: '10.0.4.17', host: gpu-17, user: 1001,
+                     action: rename, path: "/models/sd/two\nlines", to: /models/sd/unet.pt, size: 2048, outcome: done, detail: ''}
+                lostLines: 0
+                unanswered: [{node: gpu-03, reason: away}]
+        4XX: {$ref: '#/components/responses/Refusal'}
+        5XX: {$ref: '#/components/responses/Failure'}
+
   /api/v1/reads:
     get:
       operationId: getReads
@@ -2412,6 +2441,29 @@ components:
           description: The node, volume or warm set that has the problem. A key with paths sees only its own volumes here.
         message: {type: string, description: A sentence for people. It is empty for a key with paths.}
         nodes: {type: array, items: {type: string}, description: 'The nodes that report it; none when it follows from the cluster state.'}
+    AuditReport:
+      type: object
+      required: [entries, lostLines, unanswered]
+      properties:
+        entries: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
+        lostLines: {type: integer, format: int64, description: The lines about any path that the nodes have lost since their starts.}
+        unanswered: {type: array, items: {$ref: '#/components/schemas/Unanswered'}}
+    AuditEntry:
+      type: object
+      required: [time, node, key, address, host, user, action, path, to, size, outcome, detail]
+      properties:
+        time: {type: string}
+        node: {type: string}
+        key: {type: string}
+        address: {type: string}
+        host: {type: string}
+        user: {type: [integer, 'null'], format: int64}
+        action: {type: string}
+        path: {type: string}
+        to: {type: string}
+        size: {type: [integer, 'null'], format: int64}
+        outcome: {type: string}
+        detail: {type: string}
     ReadReport:
       type: object
       required: [cause, verdict, evidence, nextStep, windowMillis, ageMillis, readers, blocks, paths, nodes, unanswered]

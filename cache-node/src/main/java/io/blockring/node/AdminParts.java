@@ -11,6 +11,7 @@ import io.blockring.node.admin.api.RingHandler;
 import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.api.VolumesHandler;
 import io.blockring.node.admin.api.WarmupsHandler;
+import io.blockring.node.admin.audit.AuditHandler;
 import io.blockring.node.admin.doctor.BucketChecks;
 import io.blockring.node.admin.doctor.CertificateChecks;
 import io.blockring.node.admin.doctor.DiskChecks;
@@ -170,6 +171,7 @@ final class AdminParts {
     ClusterMeters.bindNode(metrics, node.nodeId, node.settings.node().zone(), LocalStats.version());
     ClusterMeters.bind(metrics, node.cluster, node.clusterState);
     ClusterMeters.bindHandoff(metrics, node.handoff);
+    EdgeMeters.bindAudit(metrics, node.audit::lostLines);
     ClusterMeters.bindDrift(metrics, declared::drifted);
     StoreMeters.bind(metrics, node.store.counters(), node.store::statistics);
     StoreMeters.bindMemory(metrics, node.memory, node.buffers);
@@ -216,6 +218,9 @@ final class AdminParts {
     DoctorHandler doctor =
         new DoctorHandler(
             gatherer, (other, deadline) -> node.control.examine(other.address(), deadline));
+    AuditHandler audit =
+        new AuditHandler(
+            gatherer, query -> (other, left) -> node.control.audit(other.address(), query, left));
     RingHandler ring = new RingHandler(cluster, gatherer, node.handoff.usualRate());
     List<Supplier<List<Problem>>> problems =
         List.of(node.mirrors::problems, node.warmups::problems);
@@ -224,7 +229,7 @@ final class AdminParts {
             new StatusHandler(name, cluster, gatherer, history::now, problems).routes(),
             new NodesHandler(cluster, gatherer, ring).routes(),
             ring.routes(),
-            List.of(doctor.route(), AdminServer.readiness(isReady)),
+            List.of(doctor.route(), audit.route(), AdminServer.readiness(isReady)),
             new ReadsHandler(gatherer, namespace).routes(),
             new VolumesHandler(cluster, node.volumes, node.mirrors, new AllowedOrigins(settings))
                 .routes(),

@@ -8,6 +8,7 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.ReadAhead;
+import io.blockring.node.admin.audit.AuditLog;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.OriginMeters;
 import io.blockring.node.admin.metrics.ReadMeters;
@@ -91,6 +92,7 @@ final class NodeParts {
   final MemoryPlan memoryPlan;
   final StateDirectory state;
   final String nodeId;
+  final AuditLog audit;
   final NodeSecurity security;
   final ClusterState clusterState;
   final DeclaredVolumes declaredVolumes;
@@ -143,6 +145,7 @@ final class NodeParts {
     memoryPlan = MemoryPlan.of(settings).requireFit();
     state = closing(StateDirectory.open(settings.node().stateDir(), settings.node().id()));
     nodeId = state.nodeId();
+    audit = closing(new AuditLog(state.path().resolve("audit"), nodeId, AuditLog.FILE_BYTES));
     security = NodeSecurity.open(settings.security(), settings.advertisedHost());
     clusterState = ClusterState.open(state.path().resolve("cluster-state"), nodeId);
     declaredVolumes = new DeclaredVolumes(clusterState, settings);

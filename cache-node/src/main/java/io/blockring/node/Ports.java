@@ -14,6 +14,7 @@ import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.serve.blocks.BlockPort;
 import io.blockring.node.serve.blocks.BlockPortSettings;
+import io.blockring.node.serve.control.AuditService;
 import io.blockring.node.serve.control.BlockService;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.ControlService;
@@ -104,6 +105,7 @@ final class Ports {
           node.background),
       new MountService(admin.mounts::add),
       new WriteEndService(node.writes.uploads(), node.pendingBlocks),
+      new AuditService(node.audit::search),
       new DoctorService(admin.checks()::examine)
     };
 
@@ -213,7 +215,14 @@ final class Ports {
         new AdminAccess(node.security.keys(), settings.security().openMetrics(), hostNames());
     AdminServer server =
         node.closing(
-            new AdminServer(host, port, node.security.tls(), access, routes, node.metrics::scrape));
+            new AdminServer(
+                host,
+                port,
+                node.security.tls(),
+                access,
+                routes,
+                node.metrics::scrape,
+                node.audit::add));
     admin.watch(server.connectionLimit(), server.pools());
     try {
       health.start();

@@ -24,7 +24,8 @@ final class EscapingStream extends PrintStream {
     StringBuilder shown = new StringBuilder(text.length());
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
-      if (Character.isISOControl(c) && c != '\n' && c != '\t') {
+      boolean breaksOrTurnsLine = c >= 0x2028 && c <= 0x202e;
+      if (breaksOrTurnsLine || (Character.isISOControl(c) && c != '\n' && c != '\t')) {
         shown.append("\\u%04x".formatted((int) c));
       } else {
         shown.append(c);

@@ -11,6 +11,9 @@ import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ReadScope;
 import io.blockring.wire.v1.AdmitRequest;
+import io.blockring.wire.v1.AuditGrpc;
+import io.blockring.wire.v1.AuditQuery;
+import io.blockring.wire.v1.AuditReport;
 import io.blockring.wire.v1.BlockOffer;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
@@ -319,6 +322,12 @@ public final class MemberClient extends ControlClient {
         deadline,
         DoctorGrpc::newBlockingStub,
         stub -> stub.examine(ExamineRequest.getDefaultInstance()));
+  }
+
+  /** Searches a node's record of changes. */
+  public AuditReport audit(ControlAddress node, AuditQuery query, Duration deadline)
+      throws ControlException {
+    return call(node, deadline, AuditGrpc::newBlockingStub, stub -> stub.search(query));
   }
 
   /** Pins, unpins or evicts blocks of a version that the node holds. */

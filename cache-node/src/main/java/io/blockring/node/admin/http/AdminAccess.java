@@ -81,7 +81,7 @@ public final class AdminAccess {
       requireKnownHost(request);
       return ApiKey.ANYONE;
     }
-    ApiKey asker = login(request, now);
+    ApiKey asker = login(request);
     requireAllowed(asker, route);
     return asker;
   }
@@ -133,17 +133,22 @@ public final class AdminAccess {
         || template.startsWith("/ui/");
   }
 
-  private ApiKey login(HttpServerRequest request, ApiKeys now) throws OperationException {
+  /** Returns the key whose token a request shows; null when there is none. */
+  @Nullable ApiKey keyOf(HttpServerRequest request) {
+    String authorization = String.valueOf(request.getHeader("authorization"));
+    return authorization.toLowerCase(Locale.ROOT).startsWith(BEARER)
+        ? keys.get().ofToken(authorization.substring(BEARER.length()).strip())
+        : null;
+  }
+
+  private ApiKey login(HttpServerRequest request) throws OperationException {
     String authorization = request.getHeader("authorization");
     if (authorization == null) {
       throw new OperationException(
           OperationException.Kind.UNAUTHORIZED,
           "this node has keys: send the token of one as Authorization: Bearer TOKEN");
     }
-    ApiKey found =
-        authorization.toLowerCase(Locale.ROOT).startsWith(BEARER)
-            ? now.ofToken(authorization.substring(BEARER.length()).strip())
-            : null;
+    ApiKey found = keyOf(request);
     if (found == null) {
       // The limit comes after the check, so wrong guesses lock out no other caller at that address.
       throw failedLogin(
@@ -166,7 +171,8 @@ public final class AdminAccess {
 
   private static void requireAllowed(ApiKey asker, Route route) throws OperationException {
     boolean isForReaders = FOR_READERS.contains(route.template());
-    if (!route.method().equals("GET") && !(isForReaders ? asker.mayWarmUp() : asker.mayChange())) {
+    boolean isForAll = route.method().equals("GET") && !route.template().equals("/api/v1/audit");
+    if (!isForAll && !(isForReaders ? asker.mayWarmUp() : asker.mayChange())) {
       throw new OperationException(
           OperationException.Kind.FORBIDDEN,
           "key %s may not do this; use a key with the role %s"

@@ -1,6 +1,7 @@
 package io.blockring.node.admin.http;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.cfg.EnumFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -12,11 +13,13 @@ import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.wire.v1.AuditEntry;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +50,7 @@ final class AdminExchange {
 
   private final Vertx vertx;
   private final AdminAccess access;
+  private final Consumer<AuditEntry.Builder> audit;
   private final Context eventLoop;
   private final HttpServerRequest request;
   private final HttpServerResponse response;
@@ -56,7 +61,12 @@ final class AdminExchange {
   private @Nullable Thread handlerThread;
 
   /** Call it on the request's event loop. */
-  AdminExchange(Vertx vertx, HttpServerRequest request, AdminAccess access) {
+  AdminExchange(
+      Vertx vertx,
+      HttpServerRequest request,
+      AdminAccess access,
+      Consumer<AuditEntry.Builder> audit) {
+    this.audit = audit;
     this.access = access;
     this.vertx = vertx;
     this.eventLoop = vertx.getOrCreateContext();
@@ -99,8 +109,42 @@ final class AdminExchange {
       guard(deadline, pool);
       readBody(() -> run(found, asker, pool, deadlineNanos));
     } catch (OperationException e) {
+      ApiKey asker = access.keyOf(request);
+      if (asker != null) {
+        record(asker, Map.of(), Reply.status(e.kind()));
+      }
       send(Reply.error(e, traceId));
     }
+  }
+
+  /** Records a change. Texts may be secrets, so it takes only a path and numbers from the body. */
+  private void record(ApiKey asker, Map<String, String> variables, int status) {
+    if (request.method().name().equals("GET") || AdminAccess.EVENTS.equals(request.path())) {
+      return;
+    }
+    String path = "/" + variables.getOrDefault("volume", "");
+    StringBuilder detail =
+        new StringBuilder(status + " " + request.method() + " " + request.path());
+    try {
+      for (var field : JSON.readTree(body.getBytes()).properties()) {
+        JsonNode value = field.getValue().isArray() ? field.getValue().path(0) : field.getValue();
+        if (field.getKey().startsWith("path") && value.asText().startsWith("/")) {
+          path = value.asText();
+        } else if (value.isNumber() || value.isBoolean()) {
+          detail.append(" ").append(field.getKey()).append("=").append(value);
+        }
+      }
+    } catch (IOException e) {
+      // The line does without the fields of a malformed body.
+    }
+    audit.accept(
+        AuditEntry.newBuilder()
+            .setKey(asker.name())
+            .setAddress(request.remoteAddress().hostAddress())
+            .setAction("admin")
+            .setPath(path)
+            .setOutcome(status < 300 ? "done" : status < 500 ? "refused" : "failed")
+            .setDetail(detail + ", trace " + traceId));
   }
 
   private record Found(Route route, Map<String, String> variables, Map<String, String> query) {}
@@ -251,16 +295,6 @@ final class AdminExchange {
       turn.close();
       return;
     }
-    // The signature of an event is not checked yet, so a stranger could fill the log here.
-    if (!found.route.method().equals("GET") && !found.route.template().equals(AdminAccess.EVENTS)) {
-      LOG.info(
-          "{} {} by {} from {}, trace {}",
-          request.method(),
-          request.path(),
-          call.asker().name(),
-          request.remoteAddress().hostAddress(),
-          traceId);
-    }
     // The kernel preempts a platform thread, so operators' work cannot occupy the readers'
     // carriers.
     boolean isRead = found.route.kind() == RequestKind.OBJECTS;
@@ -272,6 +306,11 @@ final class AdminExchange {
   private void answer(Route route, Permits.Permit turn, Call call) {
     try (turn) {
       Reply reply = replyOf(route, call);
+      if (!call.parameter("dry-run", "").equals("true")) {
+        // Every change answers with JSON, unless its handler was interrupted.
+        record(
+            call.asker(), call.variables(), reply instanceof Reply.Json json ? json.status() : 504);
+      }
       if (reply != null) {
         eventLoop.runOnContext(now -> send(reply));
       }

@@ -5,6 +5,7 @@ import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.ui.ConsoleFiles;
+import io.blockring.wire.v1.AuditEntry;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ public final class AdminServer implements AutoCloseable {
   private final Vertx vertx;
   private final @Nullable TlsIdentity tls;
   private final AdminAccess access;
+  private final Consumer<AuditEntry.Builder> audit;
   private final String host;
   private final int port;
   private final Map<RequestKind, Permits> pools = new EnumMap<>(RequestKind.class);
@@ -54,7 +57,9 @@ public final class AdminServer implements AutoCloseable {
       @Nullable TlsIdentity tls,
       AdminAccess access,
       List<Route> api,
-      Supplier<String> metrics) {
+      Supplier<String> metrics,
+      Consumer<AuditEntry.Builder> audit) {
+    this.audit = audit;
     this.tls = tls;
     this.access = access;
     this.vertx = HttpServers.start(1, connections); // People and tools are few.
@@ -100,7 +105,8 @@ public final class AdminServer implements AutoCloseable {
 
     starting.requestHandler(
         request ->
-            new AdminExchange(vertx, request, access).begin(routes, pools, connections, health));
+            new AdminExchange(vertx, request, access, audit)
+                .begin(routes, pools, connections, health));
     try {
       starting.listen().await(START_SECONDS, TimeUnit.SECONDS);
     } catch (Exception e) {

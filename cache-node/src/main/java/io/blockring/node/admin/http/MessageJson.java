@@ -19,10 +19,10 @@ import java.util.Locale;
  * camel case, every field is written, numbers are numbers (64-bit ones too, unlike in protobuf's
  * own JSON), values of enums are in lower case, and an optional field without a value is null.
  */
-final class MessageJson extends StdSerializer<Message> {
+public final class MessageJson extends StdSerializer<Message> {
   private static final long serialVersionUID = 1L;
 
-  MessageJson() {
+  public MessageJson() {
     super(Message.class);
   }
 
@@ -70,7 +70,7 @@ final class MessageJson extends StdSerializer<Message> {
    *
    * @throws OperationException when a field is not known, or its value is not of the field's type
    */
-  static void read(JsonNode object, Message.Builder message) throws OperationException {
+  public static void read(JsonNode object, Message.Builder message) throws OperationException {
     List<FieldDescriptor> fields = message.getDescriptorForType().getFields();
     for (var entry : object.properties()) {
       String name = entry.getKey();

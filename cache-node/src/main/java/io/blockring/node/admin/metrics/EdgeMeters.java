@@ -52,4 +52,8 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.POOL_REFUSED, () -> pool.stats().refused(), pool.name());
     metrics.counter(NodeMeter.POOL_EVICTED, () -> pool.stats().evicted(), pool.name());
   }
+
+  public static void bindAudit(Metrics metrics, LongSupplier lostLines) {
+    metrics.counter(NodeMeter.AUDIT_LOST_LINES, lostLines::getAsLong);
+  }
 }

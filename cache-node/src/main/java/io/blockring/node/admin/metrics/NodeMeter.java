@@ -271,6 +271,8 @@ public enum NodeMeter {
   WRITE_LEASES_WAITED_OUT(
       Type.COUNTER, "Times that a write waited here for the end of a silent holder's lease."),
   WRITE_PENDING_BLOCKS(Type.GAUGE, "Blocks of unfinished writes that wait here for their commit."),
+  AUDIT_LOST_LINES(
+      Type.COUNTER, "Lines that the record of changes has lost to a full queue or a failing disk."),
   WRITE_UNCACHED(Type.COUNTER, "Written objects whose owners have not got all their blocks."),
   S3_REQUESTS(Type.COUNTER, "Requests read by the S3 endpoint."),
   S3_ERRORS(

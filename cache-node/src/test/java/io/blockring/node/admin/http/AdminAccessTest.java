@@ -15,6 +15,7 @@ import io.blockring.node.config.security.Certificates;
 import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.ReadHealth;
+import io.blockring.wire.v1.AuditEntry;
 import io.blockring.wire.v1.Problem.Health;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,6 +30,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -49,6 +51,7 @@ class AdminAccessTest {
   private static final ApiKey LIMITED = key("limited", RoleName.READER, List.of("/models/sd"));
 
   @TempDir private Path folder;
+  private final List<AuditEntry.Builder> recorded = new CopyOnWriteArrayList<>();
   private LoneNode node;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -76,7 +79,8 @@ class AdminAccessTest {
             tls,
             new AdminAccess(() -> keys, false, new HostNames(List.of("cache.example.org"))),
             node.routes,
-            () -> "reads_total 42\n");
+            () -> "reads_total 42\n",
+            recorded::add);
     port = server.start(health);
   }
 
@@ -410,5 +414,21 @@ class AdminAccessTest {
         (SSLSocket) context(authority).getSocketFactory().createSocket("127.0.0.1", port)) {
       return socket.getSession().getPeerPrincipal().getName();
     }
+  }
+
+  @Test
+  void changes_and_their_refusals_are_recorded_without_secrets() throws Exception {
+    as(OPERATOR, "GET", "/api/v1/nodes");
+    as(OPERATOR, "DELETE", "/api/v1/volumes/old?dry-run=true");
+    as(READER, "POST", "/api/v1/nodes/gpu-02/weight");
+    as(OPERATOR, "POST", "/api/v1/nodes/gpu-02/weight");
+    as(OPERATOR, "DELETE", "/api/v1/volumes/own?owner=a-token");
+
+    assertThat(recorded)
+        .extracting(one -> one.getKey() + " " + one.getOutcome() + " " + one.getPath())
+        .containsExactly("reader refused /", "operator done /", "operator refused /own");
+    assertThat(recorded.get(1).getDetail())
+        .startsWith("200 POST /api/v1/nodes/gpu-02/weight weight=0");
+    assertThat(recorded.toString()).doesNotContain("token");
   }
 }

@@ -11,6 +11,7 @@ import io.blockring.node.admin.api.RingHandler;
 import io.blockring.node.admin.api.StatusHandler;
 import io.blockring.node.admin.api.VolumesHandler;
 import io.blockring.node.admin.api.WarmupsHandler;
+import io.blockring.node.admin.audit.AuditHandler;
 import io.blockring.node.admin.doctor.DoctorHandler;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.why.ReadsHandler;
@@ -42,6 +43,7 @@ import io.blockring.node.warm.Warmups;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
+import io.blockring.wire.v1.AuditReport;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Finding;
@@ -146,6 +148,9 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new NodesHandler(cluster, gatherer, ring).routes(),
                 ring.routes(),
+                List.of(
+                    new AuditHandler(gatherer, _ -> (_, _) -> AuditReport.getDefaultInstance())
+                        .route()),
                 new ReadsHandler(gatherer, namespace).routes(),
                 new VolumesHandler(
                         cluster,
@@ -188,7 +193,8 @@ final class LoneNode implements AutoCloseable {
         null,
         new AdminAccess(ApiKeys::none, false, HostNames.PRIVATE_ONLY),
         all,
-        () -> "reads_total 42\n");
+        () -> "reads_total 42\n",
+        _ -> {});
   }
 
   @Override

@@ -69,7 +69,9 @@ class OpenApiTest {
             key(READER_WITH_PATHS, RoleName.READER, "/models"));
     AdminAccess access = new AdminAccess(() -> keys, false, HostNames.PRIVATE_ONLY);
     node = new LoneNode(folder);
-    server = new AdminServer("127.0.0.1", 0, null, access, node.routes, () -> "reads_total 42\n");
+    server =
+        new AdminServer(
+            "127.0.0.1", 0, null, access, node.routes, () -> "reads_total 42\n", _ -> {});
     port = server.start(new ReadHealth(Runnable::run));
   }
 
