@@ -293,7 +293,7 @@ public final class FileSystem {
         locks.rename(lockPath(asked) + asked.name() + "/", to);
       }
       case FuseRequest.SetXattr asked when Journal.ATTRIBUTE.equals(asked.name()) ->
-          writes.command(directory(asked), asked.value());
+          writes.command(asked.header().userId(), directory(asked), asked.value());
       case FuseRequest.SetXattr _, FuseRequest.Write _, FuseRequest.Allocate _ ->
           throw new ErrnoException(Errno.EOPNOTSUPP, "an object cannot be changed in this way");
       case FuseRequest.Flush _, FuseRequest.Sync _ -> {} // An object has no unsaved bytes.
@@ -410,7 +410,8 @@ public final class FileSystem {
     if (writes != null
         && (Journal.ATTRIBUTE.equals(asked.name()) || Journal.UNSAVED.equals(asked.name()))
         && inode(asked) instanceof Inode.Directory directory) {
-      ByteBuffer entries = writes.journal(directory, Journal.UNSAVED.equals(asked.name()));
+      ByteBuffer entries =
+          writes.journal(asked.header().userId(), directory, Journal.UNSAVED.equals(asked.name()));
       return xattr(asked, entries, entries.limit());
     }
     if (backing == null

@@ -106,6 +106,7 @@ final class FileWrites {
     if (file == null) {
       writing.bucket().check(pending.user(), volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
+      files.requireShare(asked.header().userId());
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
     try {
@@ -125,6 +126,7 @@ final class FileWrites {
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
     }
     writing.bucket().check(pending.user(), volume, key);
+    files.requireShare(asked.header().userId());
     OpenObject current = files.current(volume, key);
 
     if (asked instanceof FuseRequest.Open open
@@ -304,12 +306,12 @@ final class FileWrites {
   }
 
   /** Returns the journal's entries below a directory, one in a line, as many as fit. */
-  ByteBuffer journal(Inode.Directory directory, boolean isWithOpenFiles) {
+  ByteBuffer journal(int user, Inode.Directory directory, boolean isWithOpenFiles) {
     ByteBuffer lines = ByteBuffer.allocate(MAX_ATTRIBUTE_BYTES);
     for (Journal.Entry entry :
         isWithOpenFiles
             ? writing.journal().unsaved(path(directory))
-            : writing.journal().entries(path(directory))) {
+            : writing.journal().entries(user, path(directory))) {
       byte[] line = (entry.line() + "\n").getBytes(StandardCharsets.US_ASCII);
       if (line.length > lines.remaining()) {
         break;
@@ -320,11 +322,11 @@ final class FileWrites {
   }
 
   /** Carries out {@code retry} or {@code discard}, which the id of one entry may follow. */
-  void command(Inode.Directory directory, String command) throws ErrnoException {
+  void command(int user, Inode.Directory directory, String command) throws ErrnoException {
     String[] words = (command.strip() + " ").split(" ", 2);
     switch (words[0]) {
-      case "retry" -> writing.journal().retry(path(directory), words[1].strip());
-      case "discard" -> writing.journal().discard(path(directory), words[1].strip());
+      case "retry" -> writing.journal().retry(user, path(directory), words[1].strip());
+      case "discard" -> writing.journal().discard(user, path(directory), words[1].strip());
 
       default -> throw new ErrnoException(Errno.EINVAL, "a command is retry or discard");
     }

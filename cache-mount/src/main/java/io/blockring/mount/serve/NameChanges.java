@@ -201,6 +201,7 @@ final class NameChanges {
     VolumeInfo volume = lookups.volume(parent.volume());
     bucket.check(user, volume, to);
     bucket.check(user, volume, from);
+    files.requireShare(user.getUid());
     boolean isReplacing =
         files.named(volume.name(), to) != null || files.current(volume, to) != null;
     commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));

@@ -10,6 +10,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.Rename;
 import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
@@ -111,6 +112,11 @@ public final class Bucket {
         .setVolumeId(volumeId)
         .setKey(key)
         .setMadeEpochMillis(made);
+  }
+
+  /** Tells the record of changes that this is a step of a rename, if the keys differ. */
+  static Change.Builder asRename(Change.Builder change, String from, String to) {
+    return from.equals(to) ? change : change.setRename(Rename.newBuilder().setFrom(from).setTo(to));
   }
 
   static boolean isDone(WriteReply reply) {

@@ -153,6 +153,7 @@ public final class Commits {
 
   /** Sets a file's size. No close follows a truncation by name, so that one is saved at once. */
   public void truncate(User user, StagedFile file, long size) throws ErrnoException {
+    file.requireMayChange(user.getUid());
     if (!file.hasWriters()) {
       file.changeAs(user);
     }
@@ -401,7 +402,8 @@ public final class Commits {
     file.lock.acquireUninterruptibly();
     try {
       requireCurrent(file);
-      deleteObject(user, file);
+      file.requireMayChange(user.getUid());
+      deleteObject(user, file, file.key);
       discard(file);
     } finally {
       file.lock.release();
@@ -414,12 +416,16 @@ public final class Commits {
     }
   }
 
-  private void deleteObject(User user, StagedFile file) throws ErrnoException {
+  /**
+   * @param newKey where a rename has stored the file; else its own key
+   */
+  private void deleteObject(User user, StagedFile file, String newKey) throws ErrnoException {
     // After a failed commit, the bucket may have an object that this mount has not heard of.
     if (file.baseEtag.isEmpty() && !file.state.isFailed()) {
       return;
     }
     Change.Builder delete = Bucket.change(user, Change.Kind.DELETE, file.volumeId, file.key);
+    Bucket.asRename(delete, file.key, newKey).setDeletedBytes(file.size);
     WriteReply reply = bucket.send(delete.setExpectedEtag(file.baseEtag));
     if (file.hasWritten(reply.getWriteId())) {
       bucket.send(delete.setExpectedEtag(reply.getEtag()));
@@ -444,6 +450,8 @@ public final class Commits {
     try {
       for (StagedFile file : locked) {
         requireCurrent(file);
+        file.requireMayChange(user.getUid());
+        file.countFor(user.getUid());
         writers.put(file, file.actor);
         file.actor = user;
       }
@@ -476,7 +484,8 @@ public final class Commits {
       BoundedThreads.forEach(
           CONCURRENT_MOVES,
           wave,
-          move -> unlessFailed(hasFailed, () -> deleteObject(move.file.actor, move.file)));
+          move ->
+              unlessFailed(hasFailed, () -> deleteObject(move.file.actor, move.file, move.key)));
     }
     for (Move move : moves) {
       saved(move.file, Objects.requireNonNull(etags.get(move)));

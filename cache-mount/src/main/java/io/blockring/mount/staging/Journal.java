@@ -11,6 +11,7 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -87,9 +88,13 @@ public final class Journal {
     PeriodicTask.onVirtualThread("unused-files", PAUSE, this::dropUnused).start();
   }
 
-  /** Returns the entries at any depth below a folder, the oldest first. */
-  public List<Entry> entries(String folder) {
-    return entries(below(folder, "").stream());
+  /**
+   * Returns the entries at any depth below a folder, the oldest first. Those of this user come
+   * before all others, because a long list is cut.
+   */
+  public List<Entry> entries(int user, String folder) {
+    return entries(
+        below(folder, "").stream().sorted(Comparator.comparing(file -> !file.obeys(user))));
   }
 
   /** Returns the entries, and then the files that wait for a commit, with the state "changed". */
@@ -199,16 +204,17 @@ public final class Journal {
   }
 
   /**
-   * Commits the entries below a folder now, the newest version of each file first. None replaces an
-   * object that is newer than its failure.
+   * Commits a user's entries below a folder now, the newest version of each file first. None
+   * replaces an object that is newer than its failure.
    *
    * @param id names one entry; empty for all. Only by its id does a file that may be incomplete
    *     replace an object
-   * @throws ErrnoException a failure; ENOENT when no entry has the id
+   * @throws ErrnoException a failure; ENOENT when no entry has the id; EACCES when all are of other
+   *     users
    */
-  public void retry(String folder, String id) throws ErrnoException {
+  public void retry(int user, String folder, String id) throws ErrnoException {
     Map<String, List<StagedFile>> versions =
-        chosen(folder, id).stream()
+        chosen(user, folder, id).stream()
             .collect(
                 Collectors.groupingBy(
                     StagedFile::toString, LinkedHashMap::new, Collectors.toList()));
@@ -239,12 +245,12 @@ public final class Journal {
   }
 
   /** Like {@link #retry}, but gives the bytes up. */
-  public void discard(String folder, String id) throws ErrnoException {
-    for (StagedFile file : chosen(folder, id)) {
+  public void discard(int user, String folder, String id) throws ErrnoException {
+    for (StagedFile file : chosen(user, folder, id)) {
       file.lock.acquireUninterruptibly();
       try {
         if (file.state.isFailed()) {
-          log.warn("{} is discarded by a command", file);
+          log.warn("{} is discarded by user {}", file, user);
           file.writeErrno =
               Errno.ESTALE; // A program that has it open must not think that it is saved.
           commits.discard(file);
@@ -255,12 +261,16 @@ public final class Journal {
     }
   }
 
-  private List<StagedFile> chosen(String folder, String id) throws ErrnoException {
+  private List<StagedFile> chosen(int user, String folder, String id) throws ErrnoException {
     List<StagedFile> chosen = below(folder, id);
     if (chosen.isEmpty() && !id.isEmpty()) {
       throw new ErrnoException(Errno.ENOENT, "no entry below " + folder + " has the id " + id);
     }
-    return chosen;
+    List<StagedFile> own = chosen.stream().filter(file -> file.obeys(user)).toList();
+    if (own.isEmpty() && !chosen.isEmpty()) {
+      chosen.getFirst().requireMayChange(user);
+    }
+    return own;
   }
 
   /** Aborts the uploads that no commit will complete. Each gets one attempt. */

@@ -105,7 +105,7 @@ final class StagedBytes implements Source {
   }
 
   void write(long offset, ByteBuffer bytes) throws ErrnoException {
-    directory.requireRoom(bytes.remaining());
+
     change(
         offset,
         offset + bytes.remaining(),

@@ -21,6 +21,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -159,6 +160,11 @@ public final class StagedFile {
   /** The bytes before this offset have no gap. */
   long writtenEnd;
 
+  /**
+   * What the user's share counts of the bytes; -1 while it lacks this file. The shares guard it.
+   */
+  private volatile long countedBytes = -1;
+
   /** Whether an earlier daemon has staged this file. */
   final boolean isInherited;
 
@@ -225,6 +231,7 @@ public final class StagedFile {
       hasBytes = false;
       writeErrno = Errno.EIO;
     }
+    count(user, _ -> hasBytes ? size : 0);
     for (String field : saved.stringPropertyNames()) {
       String[] words = field.split(" ", 3);
       if (words[0].equals("handle")) {
@@ -378,6 +385,7 @@ public final class StagedFile {
   /** Deletes all that the disk has of this file. */
   synchronized void drop() {
     isDropped = true;
+    count(user, _ -> 0);
     closeData();
     directory.deleteAll(name);
   }
@@ -437,7 +445,7 @@ public final class StagedFile {
 
   /** Describes a new write of this file under a key. The first digits of its id name this file. */
   Change.Builder newWrite(String target) {
-    return Bucket.change(actor, Change.Kind.PUT, volumeId, target)
+    return Bucket.asRename(Bucket.change(actor, Change.Kind.PUT, volumeId, target), key, target)
         .setWriteId(name + HexFormat.of().toHexDigits((short) RANDOM.nextInt()))
         .setPropertiesOf(!baseEtag.isEmpty() && changes.continuesBase() ? key : "");
   }
@@ -446,7 +454,44 @@ public final class StagedFile {
   void changeAs(User writer) {
     actor = writer;
     if (!holdsBack) {
-      user = writer.getUid();
+      count(writer.getUid(), bytes -> bytes);
+    }
+  }
+
+  /** Lets a file that nobody has written count for the user who renames it. */
+  void countFor(int renamer) {
+    if (countedBytes < 0) {
+      count(renamer, _ -> 0);
+    }
+  }
+
+  /** Gives this file to a user, and changes what it takes of that user's share. */
+  private void count(int newUser, LongUnaryOperator bytes) {
+    synchronized (directory.shares) {
+      long old = countedBytes;
+      if (old >= 0) {
+        directory.shares.count(user, -1, old);
+      }
+      user = newUser;
+      countedBytes = isDropped ? -1 : bytes.applyAsLong(Math.max(0, old));
+      if (countedBytes >= 0) {
+        directory.shares.count(user, 1, countedBytes);
+      }
+    }
+  }
+
+  /** Whether a user may decide what becomes of the unsaved bytes. */
+  public boolean obeys(int uid) {
+    return uid == user || uid == 0;
+  }
+
+  /** Keeps other users from saving, changing or deleting a failed save, which is an only copy. */
+  void requireMayChange(int uid) throws ErrnoException {
+    if (state.isFailed() && !obeys(uid)) {
+      throw new ErrnoException(
+          Errno.EACCES,
+          "%s is an unsaved file of user %s, so only that user and root may retry, change or discard it"
+              .formatted(this, Integer.toUnsignedString(user)));
     }
   }
 
@@ -496,11 +541,17 @@ public final class StagedFile {
   }
 
   void write(long offset, ByteBuffer bytes) throws ErrnoException {
+    int length = bytes.remaining();
+    directory.requireRoom(user, length);
     data.write(offset, bytes);
+    // Holes take no room, but a write into one takes whole blocks for its ends and its sums.
+    count(
+        user, old -> Math.min(Math.max(size, offset + length), old + length + Shares.SLACK_BYTES));
   }
 
   void setLength(long length) throws ErrnoException {
     data.setLength(length);
+    count(user, old -> Math.min(old, length));
   }
 
   void sync() throws ErrnoException {
@@ -520,6 +571,7 @@ public final class StagedFile {
     // disk.
     if (saveIfPossible() || state == State.LOST) {
       directory.deleteData(name);
+      count(user, _ -> 0);
     }
   }
 

@@ -47,6 +47,7 @@ public final class StagedFiles {
       "its mount ended before its close returned, so it may be incomplete";
 
   private static final int MAX_FILES = 50_000;
+  private static final int FILES_PER_ROOM_CHECK = 256;
   private static final int LOAD_BYTES = 1 << 20;
 
   /** The largest object of S3, and 10,000 parts of about 500 MiB. */
@@ -272,6 +273,20 @@ public final class StagedFiles {
         });
   }
 
+  /** Refuses a further staged file to a user whose {@link Shares share} is used up. */
+  public void requireShare(int user) throws ErrnoException {
+    int held = directory.shares.of(user).files();
+    if (held >= Shares.TIMES_FREE * (MAX_FILES - Math.max(held, byId.size()))) {
+      throw new ErrnoException(
+          Errno.ENOSPC,
+          "user %s has %d open or unsaved files, and must leave the rest of the mount's %d to others"
+              .formatted(Integer.toUnsignedString(user), held, MAX_FILES));
+    }
+    if (held > 0 && held % FILES_PER_ROOM_CHECK == 0) { // Empty files take room too.
+      directory.requireRoom(user, 0);
+    }
+  }
+
   /** Returns a file that stands for an object, and that no look-up finds. */
   public StagedFile unnamed(VolumeInfo volume, String key, String etag, long size)
       throws ErrnoException {
@@ -298,6 +313,9 @@ public final class StagedFiles {
           (file.isDeleted && !file.handles.isEmpty()) || (!mayWrite && !file.readAs.isEmpty());
       if (file.isDropped || (!file.isNamed && !isReopened && !regainsName(file, mayWrite))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
+      }
+      if (mayWrite) {
+        file.requireMayChange(user.getUid());
       }
       if (mayWrite && file.state == State.SAVED) {
         file.changes.reopened(file.hasWriters());
@@ -564,7 +582,7 @@ public final class StagedFiles {
 
   private void load(StagedFile file, long length) throws ErrnoException {
     file.setLength(0);
-    directory.requireRoom(length);
+    directory.requireRoom(file.user, length);
     ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(LOAD_BYTES, length));
     for (long offset = 0; offset < length; offset += bytes.limit()) {
       readBase(file, offset, bytes.clear().limit((int) Math.min(LOAD_BYTES, length - offset)));

@@ -63,6 +63,8 @@ public final class StagingDirectory implements AutoCloseable {
   /** The id of the running kernel. What was written under another id may have met a power loss. */
   final String boot;
 
+  final Shares shares = new Shares();
+
   private final Path path;
   private final FileChannel lock;
   private final WorkerPool disk =
@@ -216,14 +218,16 @@ public final class StagingDirectory implements AutoCloseable {
     }
   }
 
-  /** Refuses bytes that would fill the disk. */
-  void requireRoom(long bytes) throws ErrnoException {
+  /** Refuses bytes that would fill the disk, or exceed their user's share of it. */
+  void requireRoom(int user, long bytes) throws ErrnoException {
     long free = onDisk(() -> path.toFile().getUsableSpace());
-    if (free - bytes < FLOOR_BYTES) {
+    long held = shares.of(user).bytes();
+    long kept = FLOOR_BYTES + (held + bytes) / Shares.TIMES_FREE;
+    if (free - bytes < kept) {
       throw new ErrnoException(
           Errno.ENOSPC,
-          "--staging-dir %s has %d bytes free, and needs %d"
-              .formatted(path, free, bytes + FLOOR_BYTES));
+          "--staging-dir %s has %d bytes free. User %s holds %d, needs %d more, and must leave %d for others"
+              .formatted(path, free, Integer.toUnsignedString(user), held, bytes, kept));
     }
   }
 

@@ -32,7 +32,8 @@ class ConsolePagesTest {
             null,
             new AdminAccess(ApiKeys::none, false, HostNames.PRIVATE_ONLY),
             List.of(),
-            () -> "");
+            () -> "",
+            _ -> {});
     port = server.start(new ReadHealth(Runnable::run));
   }
 
