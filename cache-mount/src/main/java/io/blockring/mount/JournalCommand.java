@@ -70,12 +70,13 @@ final class JournalCommand implements Callable<Integer> {
         throw new MountFailure(
             MountFailure.NOT_FOUND, "no file below " + directory + " has the id " + id);
       }
+      // The list may be cut or old, and no file is discarded without being named.
+      List<String> ids =
+          isDiscard && id.isEmpty()
+              ? entries.stream().map(Journal.Entry::id).toList()
+              : List.of(id);
       try {
-        // The list may be cut or old, and no file is discarded without being named.
-        for (String one :
-            isDiscard && id.isEmpty()
-                ? entries.stream().map(Journal.Entry::id).toList()
-                : List.of(id)) {
+        for (String one : ids) { // The caller's own files come first.
           attributes.write(
               ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + one));
         }
@@ -85,7 +86,10 @@ final class JournalCommand implements Callable<Integer> {
             Mount.PREFIX
                 + "not all files were "
                 + (isRetry ? "saved" : "discarded")
-                + reason.substring(Math.max(0, reason.lastIndexOf(':'))));
+                + reason.substring(Math.max(0, reason.lastIndexOf(':')))
+                + (reason.endsWith("denied")
+                    ? ". Only its writer and root may retry or discard a file."
+                    : ""));
       } catch (IOException e) {
         throw new MountFailure(MountFailure.INTERNAL, e.toString(), e);
       }

@@ -110,6 +110,18 @@ class CommandsTest {
   }
 
   @Test
+  void audit_prints_one_row_for_each_change_and_names_the_silent_nodes() {
+    Cli.Run run = cli.run("audit", "/models/sd", "--action", "rename");
+
+    assertThat(lastRequest()).contains("action=rename");
+    assertThat(run.out().replaceAll(" +", " ").lines())
+        .containsExactly(
+            "TIME KEY HOST USER ACTION OUTCOME SIZE PATH DETAIL",
+            "2026-03-01T14:02:11Z mounts gpu-17 1001 rename done 2.0 KiB /models/sd/two\\nlines to /models/sd/unet.pt",
+            "The lines of gpu-03 are missing: away");
+  }
+
+  @Test
   void why_prints_the_verdict_its_evidence_and_the_blocks() {
     Cli.Run run = cli.run("why", "/models/sd", "--client", "10.0.4.17");
 

@@ -52,7 +52,7 @@ class CommitsTest {
     save(there, Mode.TRUNCATE, "winner");
     assertThat(loser.close()).isEqualTo(Errno.ESTALE);
     save(there, Mode.TRUNCATE, "newer");
-    assertThatThrownBy(() -> here.journal.retry("/", "")).isInstanceOf(ErrnoException.class);
+    assertThatThrownBy(() -> here.journal.retry(0, "/", "")).isInstanceOf(ErrnoException.class);
     assertThat(bucket.text("run/file")).isEqualTo("newer");
     assertThat(here.states()).containsExactly("conflict");
   }
@@ -121,7 +121,7 @@ class CommitsTest {
     here.restart(false);
     here.journal.retryPending();
     assertThat(bucket.objects).isEmpty();
-    here.journal.retry("/", "");
+    here.journal.retry(0, "/", "");
     assertThat(bucket.text("run/file")).isEqualTo("PK\3\4\n");
   }
 
@@ -164,7 +164,7 @@ class CommitsTest {
     save(here, Mode.TRUNCATE, "older");
     save(here, Mode.TRUNCATE, "newest");
     bucket.fault = Fault.NONE;
-    here.journal.retry("/", "");
+    here.journal.retry(0, "/", "");
     assertThat(bucket.text("run/file")).isEqualTo("newest");
     assertThat(here.states()).isEmpty();
   }
@@ -174,9 +174,9 @@ class CommitsTest {
     save(here, Mode.TRUNCATE, "good");
     here.open(1, "run/file", Mode.TRUNCATE).write("half");
     here.restart(false);
-    here.journal.retry("/", "");
+    here.journal.retry(0, "/", "");
     assertThat(bucket.text("run/file")).isEqualTo("good");
-    here.journal.retry("/", here.journal.entries("/").getFirst().id());
+    here.journal.retry(0, "/", here.journal.entries(0, "/").getFirst().id());
     assertThat(bucket.text("run/file")).isEqualTo("half");
   }
 

@@ -105,7 +105,7 @@ final class Host implements AutoCloseable {
   }
 
   List<String> states() {
-    return journal.entries("/").stream().map(Journal.Entry::state).toList();
+    return journal.entries(0, "/").stream().map(Journal.Entry::state).toList();
   }
 
   @Override

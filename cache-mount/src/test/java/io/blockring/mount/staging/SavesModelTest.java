@@ -83,7 +83,7 @@ class SavesModelTest {
     bucket.fault = Fault.NONE;
     for (Host host : List.of(here, there)) {
       host.restart(false);
-      host.journal.retry("/runs/logs/", "");
+      host.journal.retry(0, "/runs/logs/", "");
     }
     assertThat(bucket.text(LOG).lines()).containsExactlyInAnyOrderElementsOf(lines);
   }

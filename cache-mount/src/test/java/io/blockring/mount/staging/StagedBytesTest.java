@@ -86,7 +86,7 @@ class StagedBytesTest {
     flip(1);
     restartWith("boot=earlier");
 
-    assertThatThrownBy(() -> host.journal.retry("/", "")).hasMessageContaining("staging disk");
+    assertThatThrownBy(() -> host.journal.retry(0, "/", "")).hasMessageContaining("staging disk");
     assertThat(bucket.objects).isEmpty();
   }
 
@@ -96,7 +96,7 @@ class StagedBytesTest {
     Files.delete(file(".sums"));
     restartWith("");
 
-    host.journal.retry("/", "");
+    host.journal.retry(0, "/", "");
     assertThat(bucket.text("file")).isEqualTo("one\n");
   }
 
@@ -106,7 +106,7 @@ class StagedBytesTest {
     Files.writeString(file(".data"), "one\ntwo\n");
     restartWith("boot=earlier");
 
-    host.journal.retry("/", "");
+    host.journal.retry(0, "/", "");
     assertThat(bucket.text("file")).isEqualTo("one\ntwo\n");
   }
 
