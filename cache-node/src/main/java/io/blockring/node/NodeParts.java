@@ -338,6 +338,6 @@ final class NodeParts {
         uploads,
         closing(new CacheOnWrite(namespace, uploads, pendingBlocks, cluster::view, control)),
         namespace,
-        () -> cluster.view().selfId());
+        audit::add);
   }
 }

@@ -164,6 +164,25 @@ class MountWritesIT {
     assertThat(ended.status()).as(ended.output()).isZero();
   }
 
+  @Test
+  void the_record_has_one_line_for_each_change_of_a_mount() throws Exception {
+    Path folder = Files.createDirectory(here.path("audited"));
+    Files.move(Files.writeString(folder.resolve("a"), "12345"), folder.resolve("b"));
+    Files.delete(there.path("audited/b"));
+
+    List<String> lines = new ArrayList<>();
+    for (var entry : AUDIT.path("entries")) {
+      lines.add(
+          String.join(
+              " ",
+              Stream.of("user", "action", "path", "to", "size")
+                  .map(field -> entry.path(field).asText().replace("/models/team/audited", ""))
+                  .toList()));
+    }
+    assertThat(lines)
+        .containsExactly("0 mkdir /  0", "0 write /a  5", "0 rename /a /b 5", "0 delete /b  5");
+  }
+
   private static double sum(String metric) throws IOException, InterruptedException {
     return stage.metric(1, metric) + stage.metric(2, metric);
   }

@@ -164,7 +164,7 @@ public sealed interface FuseRequest {
   /** A program closes one descriptor of a handle. {@link Release} follows the last one. */
   record Flush(Header header, long handle, long lockOwner) implements Change {}
 
-  record Sync(Header header) implements Change {}
+  record Sync(Header header, long handle) implements Change {}
 
   record MakeDirectory(Header header, @Nullable String name) implements Change {}
 

@@ -141,7 +141,7 @@ final class RequestReader {
       case GETLK, SETLK, SETLKW ->
           new FuseRequest.Locking(
               header, lock(body), header.opcode() == GETLK, header.opcode() == SETLKW);
-      case FSYNC -> new FuseRequest.Sync(header);
+      case FSYNC -> new FuseRequest.Sync(header, body.getLong(0));
       case MKDIR -> new FuseRequest.MakeDirectory(header, name(from(body, 8)));
       case SYMLINK -> {
         ByteBuffer rest = from(body, length(body) + 1);

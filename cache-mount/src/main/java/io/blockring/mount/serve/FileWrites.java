@@ -265,7 +265,12 @@ final class FileWrites {
           commits.close(file);
         }
       }
-      case FuseRequest.Sync _ -> commits.commit(file);
+      case FuseRequest.Sync asked -> {
+        // A reader must not publish another user's unfinished file, or retry a failed one.
+        if (file.isWritableBy(asked.handle()) || file.obeys(asked.header().userId())) {
+          commits.commit(file);
+        }
+      }
       case FuseRequest.Release asked -> release(file, asked.handle());
       default -> throw new ErrnoException(Errno.EOPNOTSUPP, "a staged file has no such request");
     }

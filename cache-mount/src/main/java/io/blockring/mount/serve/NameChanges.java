@@ -119,7 +119,7 @@ final class NameChanges {
     keepFolder(user, volume, parent.prefix(), key, scope.get());
     if (staged != null) {
       commits.delete(user, staged);
-    } else if (object != null && !bucket.delete(user, volume, key, object.etag())) {
+    } else if (object != null && !bucket.delete(user, volume, key, object)) {
       // The kernel tries once more, and then this mount knows the new object.
       throw new ErrnoException(Errno.ESTALE, key + " was replaced");
     }
@@ -138,7 +138,7 @@ final class NameChanges {
       return;
     }
     keepFolder(user, volume, parent.prefix(), prefix, scope);
-    bucket.delete(user, volume, prefix, entries.getFirst().etag());
+    bucket.delete(user, volume, prefix, entries.getFirst());
     inodes.retireDirectory(volume.name(), prefix);
   }
 
@@ -199,8 +199,8 @@ final class NameChanges {
       throw new ErrnoException(Errno.EXDEV, "a rename stays within its volume");
     }
     VolumeInfo volume = lookups.volume(parent.volume());
-    bucket.check(user, volume, to);
-    bucket.check(user, volume, from);
+    bucket.check(user, volume, to, from, to);
+    bucket.check(user, volume, from, from, to);
     files.requireShare(user.getUid());
     boolean isReplacing =
         files.named(volume.name(), to) != null || files.current(volume, to) != null;

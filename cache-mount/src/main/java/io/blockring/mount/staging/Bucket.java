@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.WriteClient;
 import io.blockring.client.peer.WriteClient.Nodes;
@@ -59,9 +60,15 @@ public final class Bucket {
    * @throws ErrnoException EROFS, EACCES, or EIO when nobody can say
    */
   public void check(User user, VolumeInfo volume, String key) throws ErrnoException {
+    check(user, volume, key, key, key);
+  }
+
+  /** Like the other check, for one of the two names of a rename. */
+  public void check(User user, VolumeInfo volume, String key, String from, String to)
+      throws ErrnoException {
     String folder = user.getUid() + StagedFile.folder(volume.name(), key);
     if (allowed.getIfPresent(folder) == null) {
-      send(change(user, Change.Kind.CHECK, volume.id().toString(), key));
+      send(asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), from, to));
       allowed.put(folder, true);
     }
   }
@@ -93,10 +100,10 @@ public final class Bucket {
   }
 
   /** Deletes an object. Returns false when the key has another object by now. */
-  public boolean delete(User user, VolumeInfo volume, String key, String etag)
+  public boolean delete(User user, VolumeInfo volume, String key, ListPage.Entry object)
       throws ErrnoException {
-    return isDone(
-        send(change(user, Change.Kind.DELETE, volume.id().toString(), key).setExpectedEtag(etag)));
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), key);
+    return isDone(send(delete.setExpectedEtag(object.etag()).setDeletedBytes(object.size())));
   }
 
   /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */

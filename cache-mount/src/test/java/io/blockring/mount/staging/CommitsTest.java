@@ -10,7 +10,10 @@ import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.FutureTask;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,6 +126,63 @@ class CommitsTest {
     assertThat(bucket.objects).isEmpty();
     here.journal.retry(0, "/", "");
     assertThat(bucket.text("run/file")).isEqualTo("PK\3\4\n");
+  }
+
+  @Test
+  void only_its_writer_and_root_decide_about_a_failed_save() throws Exception {
+    bucket.fault = Fault.DENIED;
+    save(here, Mode.TRUNCATE, "x");
+    here.open(2, "other/file", Mode.TRUNCATE).write("y").close();
+    bucket.fault = Fault.NONE;
+    here.restart(false);
+    StagedFile file = Objects.requireNonNull(here.files.named("runs", "run/file"));
+    assertThat(here.journal.entries(2, "/").getFirst().path()).endsWith("other/file");
+    here.journal.discard(2, "/", "");
+
+    for (ThrowingCallable attempt :
+        List.<ThrowingCallable>of(
+            () -> here.journal.discard(2, "/", ""),
+            () -> here.journal.retry(2, "/", file.name),
+            () -> here.unlink(2, "run/file"),
+            () -> here.open(2, "run/file", Mode.TRUNCATE),
+            () -> here.commits.truncate(Host.user(2), file, 0),
+            () ->
+                here.commits.move(
+                    Host.user(2), List.of(new Commits.Move(file, "run/b", "", true)), null))) {
+      assertThatThrownBy(attempt).hasMessageContaining("unsaved file of user 1");
+    }
+
+    here.journal.retry(1, "/", "");
+    assertThat(bucket.text("run/file")).isEqualTo("x");
+    assertThat(here.states()).isEmpty();
+  }
+
+  @Test
+  void a_share_counts_no_holes_outlasts_a_daemon_and_is_given_back() throws Exception {
+    here.open(2, "run/sparse", Mode.TRUNCATE).write(1L << 30, "x");
+    assertThat(here.directory.shares.of(2).bytes()).isLessThan(50_000);
+    Host.Handle open = here.open(1, "run/file", Mode.TRUNCATE).write("x".repeat(100_000));
+    here.restart(true);
+    assertThat(here.directory.shares.of(1).bytes()).isEqualTo(100_000 + Shares.SLACK_BYTES);
+
+    open.close();
+    assertThat(here.directory.shares.of(1).bytes()).isEqualTo(Shares.SLACK_BYTES);
+    here.files.all().forEach(here.files::drop);
+    assertThat(here.directory.shares.of(1)).isEqualTo(Shares.Use.NONE);
+  }
+
+  @Test
+  void a_user_whose_share_is_used_up_leaves_room_for_others() throws Exception {
+    for (int i = 0; i < 45_000; i++) {
+      here.files.requireShare(1);
+      here.directory.shares.count(1, 1, 0);
+    }
+    here.directory.shares.count(1, 1, 1L << 60);
+
+    assertThatThrownBy(() -> here.files.requireShare(1)).hasMessageContaining("45001 open");
+    assertThatThrownBy(() -> save(here, Mode.TRUNCATE, "x")).hasMessageContaining("User 1 holds");
+    here.files.requireShare(2);
+    assertThat(here.open(2, "other/file", Mode.TRUNCATE).write("y").close()).isZero();
   }
 
   @Test

@@ -28,9 +28,9 @@ final class Host implements AutoCloseable {
 
   private final Path folder;
   private final FakeBucket nodes;
-  private StagingDirectory directory;
-  private StagedFiles files;
-  private Commits commits;
+  StagingDirectory directory;
+  StagedFiles files;
+  Commits commits;
   private long handles;
   Journal journal;
 
@@ -100,7 +100,7 @@ final class Host implements AutoCloseable {
     commits.endFailures(user, VOLUME.name(), key);
   }
 
-  private static User user(int uid) {
+  static User user(int uid) {
     return User.newBuilder().setUid(uid).addGroups(100).build();
   }
 

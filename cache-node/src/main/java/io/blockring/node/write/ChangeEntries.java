@@ -29,16 +29,17 @@ final class ChangeEntries {
     if (isStep && !isRefused) {
       return Optional.empty();
     }
+    String owner = writer.mayStateUser() ? change.getFolderOwner() : "";
     String root = "/" + volume + "/";
     AuditEntry.Builder entry =
         AuditEntry.newBuilder()
             .setKey(writer.name())
             .setAddress(address)
-            .setAction(isRename ? "rename" : action(change))
+            .setAction(isRename ? "rename" : action(change, owner))
             .setPath(root + (isRename ? change.getRename().getFrom() : change.getKey()))
             .setTo(isRename ? root + change.getRename().getTo() : "")
             .setOutcome(isDone ? "done" : status == Status.TRY_AGAIN ? "failed" : "refused")
-            .setDetail(isDone ? change.getFolderOwner() : status.name().toLowerCase(Locale.ROOT));
+            .setDetail(isDone ? owner : status.name().toLowerCase(Locale.ROOT));
     if (writer.mayStateUser() && change.hasUser()) {
       entry
           .setHost(change.getUser().getHost())
@@ -49,13 +50,13 @@ final class ChangeEntries {
     return Optional.of(isStep || size < 0 ? entry : entry.setSize(size));
   }
 
-  private static String action(Change change) {
+  private static String action(Change change, String owner) {
     if (change.getKind() == Change.Kind.DELETE) {
       return "delete";
     } else if (change.getKind() == Change.Kind.ABORT_UPLOAD) {
       return "abort";
     } else if (change.getKey().endsWith("/")) {
-      return change.getFolderOwner().isEmpty() ? "mkdir" : "owner";
+      return owner.isEmpty() ? "mkdir" : "owner";
     }
     return change.getReceipt().isEmpty() ? "write" : "append";
   }

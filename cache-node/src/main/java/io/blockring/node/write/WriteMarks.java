@@ -316,4 +316,8 @@ public final class WriteMarks {
       throw new IOException(cause.getMessage(), cause);
     }
   }
+
+  String nodeId() {
+    return view.get().selfId();
+  }
 }

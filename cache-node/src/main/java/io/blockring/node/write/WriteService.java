@@ -68,6 +68,32 @@ public final class WriteService {
 
   /** Carries out a mount's change, or takes a member's block. Every failure is a reply. */
   public WriteReply write(Caller caller, WriteBytes bytes, WriteProgress progress) {
+    Asked asked = new Asked();
+    WriteReply reply = write(caller, bytes, progress, asked);
+    Change change = asked.change;
+    if (asked.writer != null && asked.volume != null) {
+      ChangeEntries.of(change, asked.volume.name(), asked.writer, caller.address, reply.getStatus())
+          .ifPresent(writes::record);
+    }
+    return reply;
+  }
+
+  /** What a call has shown of itself before it ended. */
+  private final class Asked {
+    @Nullable ApiKey writer;
+    @Nullable Volume volume;
+    Change change = Change.getDefaultInstance();
+
+    void learn(ApiKey key, @Nullable WriteRequest request) {
+      if (request != null) {
+        writer = key;
+        change = request.getChange();
+        volume = volumes.byId(VolumeId.parse(change.getVolumeId()));
+      }
+    }
+  }
+
+  private WriteReply write(Caller caller, WriteBytes bytes, WriteProgress progress, Asked asked) {
     try {
       // A block must not wait behind changes, and a long request takes memory only with a permit.
       WriteRequest request =
@@ -83,6 +109,7 @@ public final class WriteService {
         return refusal(
             Status.DENIED, "the nodes have keys, and none of them has the mount's write token");
       } else if (!writer.mayWrite()) {
+        asked.learn(writer, request);
         return refusal(Status.DENIED, "key " + writer.name() + " needs the role mount or writer");
       }
       // The users of one mount each get a share.
@@ -95,8 +122,9 @@ public final class WriteService {
                   ? caller.address
                   : caller.address + " for uid " + Integer.toUnsignedString(uid));
       try (Permits.Permit _ = writes.permits().acquire(holder, 1, TIMEOUT)) {
-        Change change = (request != null ? request : receive(caller, bytes)).getChange();
-        Volume volume = volumes.byId(VolumeId.parse(change.getVolumeId()));
+        asked.learn(writer, request != null ? request : receive(caller, bytes));
+        Change change = asked.change;
+        Volume volume = asked.volume;
         if (volume == null) {
           return refusal(Status.TRY_AGAIN, "this node does not have the volume");
         }

@@ -19,6 +19,7 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginWriter.Conditional;
+import io.blockring.wire.v1.AuditEntry;
 import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
@@ -29,7 +30,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +58,7 @@ public final class Writes {
   private final Uploads uploads;
   private final CacheOnWrite cache;
   private final Namespace namespace;
-  private final Supplier<String> nodeId;
+  private final Consumer<AuditEntry.Builder> audit;
   private final Permits permits = new Permits("writes", MAX_WRITES);
 
   private final AsyncCache<Probe, Finding> probes =
@@ -73,8 +74,8 @@ public final class Writes {
       Uploads uploads,
       CacheOnWrite cache,
       Namespace namespace,
-      Supplier<String> nodeId) {
-    this.nodeId = nodeId;
+      Consumer<AuditEntry.Builder> audit) {
+    this.audit = audit;
     this.volumes = volumes;
     this.rights = rights;
     this.marks = marks;
@@ -101,7 +102,12 @@ public final class Writes {
   }
 
   String nodeId() {
-    return nodeId.get();
+    return marks.nodeId();
+  }
+
+  /** Adds a line to the record of changes. It never waits. */
+  public void record(AuditEntry.Builder entry) {
+    audit.accept(entry);
   }
 
   public Namespace namespace() {
@@ -155,8 +161,9 @@ public final class Writes {
    *
    * @param written null when the answer does not describe the object
    * @throws IOException when readers may not see the write yet: it must not be acknowledged
+   * @return the size of the written object; -1 if it is unknown
    */
-  public void end(
+  public long end(
       WriteMarks.Mark mark,
       Volume volume,
       List<String> keys,
@@ -167,8 +174,9 @@ public final class Writes {
     // The answer to a copy or a completion has no size, and a deletion may have uncovered a
     // version.
     if (written == null && (outcome == Outcome.WRITTEN || outcome == Outcome.UNKNOWN)) {
-      learn(volume, keys);
+      return learn(volume, keys);
     }
+    return written == null ? -1 : written.size();
   }
 
   /**
@@ -210,7 +218,7 @@ public final class Writes {
 
   private Finding probe(Volume volume, Conditional conditional, String folder) {
     // The series outlasts a restart, so that a probe finds what the one before it has left.
-    String series = Long.toHexString(Digest.of(nodeId.get(), volume.name() + conditional).high());
+    String series = Long.toHexString(Digest.of(nodeId(), volume.name() + conditional).high());
     String key = folder + Origin.PROBE_KEY + "-" + series + "-" + ReadScope.newTraceId();
     try {
       WriteMarks.Mark mark = begin(volume, List.of(key), true);
@@ -229,18 +237,22 @@ public final class Writes {
   }
 
   /** Has the metadata cache ask the bucket about keys that were just written, for 5 s at most. */
-  private void learn(Volume volume, List<String> keys) {
+  private long learn(Volume volume, List<String> keys) {
     ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, LEARN_TIMEOUT);
     try {
-      BoundedThreads.forEach(
-          MAX_CONCURRENT,
-          keys,
-          key -> namespace.open(volume.info(), key, Namespace.Intent.STAT, scope));
+      return BoundedThreads.map(
+              MAX_CONCURRENT,
+              keys,
+              key -> namespace.open(volume.info(), key, Namespace.Intent.STAT, scope).size())
+          .stream()
+          .findFirst()
+          .orElse(-1L);
     } catch (ReadException e) {
       // A key is absent, or its next reader asks again.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    return -1;
   }
 
   /** Returns the names of these keys in every volume that shows them: volumes may overlap. */

@@ -61,6 +61,7 @@ final class Write {
   private final Volume volume;
   private final S3Request request;
   private final ApiKey writer;
+  private final WriteEntries entries;
   private final WriteOperation operation;
   private final Map<String, String> query;
   private final Map<String, String> headers;
@@ -83,7 +84,9 @@ final class Write {
   /**
    * @throws S3Exception when the head of the request is reason enough to refuse it
    */
-  Write(Writes writes, Volume volume, S3Request request, ApiKey writer) throws S3Exception {
+  Write(Writes writes, Volume volume, S3Request request, ApiKey writer, WriteEntries entries)
+      throws S3Exception {
+    this.entries = entries;
     this.writes = writes;
     this.volume = volume;
     this.request = request;
@@ -140,6 +143,7 @@ final class Write {
       requireRights(Act.CREATE);
       body.next();
       WriteResult unchanged = new WriteResult(200, Map.of("etag", EMPTY_ETAG), null);
+      entries.answer = unchanged;
       unchanged.passOn(volume, request, reply);
       return unchanged;
     }
@@ -294,6 +298,7 @@ final class Write {
       S3Origin bucket = Objects.requireNonNull(volume.origin().unwrap(S3Origin.class));
       WriteResult answer = WriteResult.of(bucket.relay().send(sent, onKeepAlive));
       if (answer.isFinal()) {
+        entries.answer = answer;
         end(mark, answer, body.length());
       }
       return answer;
@@ -318,7 +323,8 @@ final class Write {
             ? Writes.entry(size, etag, writeId)
             : null;
     try {
-      writes.end(mark, volume, changed, outcome, written);
+      long stored = writes.end(mark, volume, changed, outcome, written);
+      entries.size = outcome == Outcome.WRITTEN ? stored : -1;
     } catch (IOException e) {
       if (answer.isSuccess()) {
         throw unavailable(
@@ -450,6 +456,7 @@ final class Write {
           "DeleteObjects takes well-formed XML with 1 to %d objects; found %d"
               .formatted(MAX_DELETED_KEYS, objects.size()));
     }
+    entries.keys = objects.stream().map(object -> object.textOf("Key")).toList();
     long escaped =
         objects.stream()
             .flatMap(object -> object.children().stream())

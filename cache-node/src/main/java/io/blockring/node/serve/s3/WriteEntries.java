@@ -1,10 +1,11 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.write.Writes;
 import io.blockring.wire.v1.AuditEntry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,12 +25,8 @@ final class WriteEntries {
     this.keys = List.of(request.key());
   }
 
-  /**
-   * Records one line for each key. A step of an upload gets one only if it is refused.
-   *
-   * @param prefix what the bucket's keys have before those of the volume
-   */
-  void record(String writer, String address, String prefix, Consumer<AuditEntry.Builder> audit) {
+  /** Records one line for each key. A step of an upload gets one only if it is refused. */
+  void record(String writer, String address, Writes writes) {
     int status = answer == null ? error.status() : answer.status();
     boolean isRefused = status / 100 == 4 || status == 501;
     if (request.method().equals("GET") || (!isRefused && (has("uploads") || has("partNumber")))) {
@@ -42,9 +39,11 @@ final class WriteEntries {
     if (document != null) {
       document.all("Error").forEach(one -> errors.merge(one.textOf("Key"), 1, Integer::sum));
     }
+    Volume volume = writes.volume(request.bucket());
     for (String key : keys) {
       // A batch may name a key twice, and one error must not hide the other's success.
-      boolean hasError = errors.merge(prefix + key, -1, Integer::sum) >= 0;
+      boolean hasError =
+          volume != null && errors.merge(volume.inBucket(key), -1, Integer::sum) >= 0;
       AuditEntry.Builder entry =
           AuditEntry.newBuilder()
               .setKey(writer)
@@ -53,7 +52,7 @@ final class WriteEntries {
               .setPath("/" + request.bucket() + "/" + key)
               .setOutcome(hasError ? "refused" : outcome)
               .setDetail("S3 " + status);
-      audit.accept(size < 0 ? entry : entry.setSize(size));
+      writes.record(size < 0 ? entry : entry.setSize(size));
     }
   }
 

@@ -66,6 +66,22 @@ final class WriteHandler {
 
   private WriteResult write(S3Request request, ApiKey asker, S3Reply reply)
       throws S3Exception, IOException, InterruptedException {
+    WriteEntries entries = new WriteEntries(request);
+    String address = reply.connection().address();
+    try {
+      return write(request, asker, reply, entries);
+    } catch (S3Exception e) {
+      entries.error = e.code();
+      throw e;
+    } finally {
+      if (writes != null) {
+        entries.record(asker.name(), address, writes);
+      }
+    }
+  }
+
+  private WriteResult write(S3Request request, ApiKey asker, S3Reply reply, WriteEntries entries)
+      throws S3Exception, IOException, InterruptedException {
     if (!asker.maySee(request.bucket())) {
       throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
     }
@@ -90,7 +106,7 @@ final class WriteHandler {
       throw new S3Exception(
           S3Code.ACCESS_DENIED, "Access Denied: web pages cannot write to a node without keys");
     }
-    Write write = new Write(writes, volume, request, asker);
+    Write write = new Write(writes, volume, request, asker, entries);
     CheckedBody body =
         new CheckedBody(
             request,

@@ -3,6 +3,7 @@ package io.blockring.node.serve.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.credentials.PeerCredentials;
@@ -32,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
@@ -201,6 +203,46 @@ class S3WritesTest {
     assertRefused("NoSuchKey", () -> get(two, "data", "copy"));
     assertThat(delete(one, key)).containsExactly(key);
     assertRefused("NoSuchKey", () -> get(two, "data", key));
+  }
+
+  @Test
+  void one_node_finds_who_has_changed_each_key_through_any_node() throws Exception {
+    put(one, "data", "audited/a", content(5));
+    copy(two, "data", "audited/a", "audited/b");
+    assertRefused(
+        "AccessDenied", () -> delete(client(first.address.s3Port(), "TEAM"), "audited/a"));
+    delete(two, "audited/a", "audited/b");
+
+    List<String> lines = new ArrayList<>();
+    awaitTrue(
+        () -> {
+          var connection =
+              URI.create(
+                      "http://127.0.0.1:"
+                          + first.address.adminPort()
+                          + "/api/v1/audit?path=/data/audited")
+                  .toURL()
+                  .openConnection(Proxy.NO_PROXY);
+          connection.setRequestProperty("Authorization", "Bearer " + SECRET);
+          lines.clear();
+          for (var entry :
+              new ObjectMapper().readTree(connection.getInputStream()).path("entries")) {
+            lines.add(
+                String.join(
+                    " ",
+                    Stream.of("node", "key", "action", "path", "size", "outcome")
+                        .map(field -> entry.path(field).asText())
+                        .toList()));
+          }
+          return lines.size() >= 5;
+        });
+    assertThat(lines)
+        .containsExactlyInAnyOrder(
+            "one writer write /data/audited/a 5 done",
+            "two writer write /data/audited/b 5 done",
+            "one team delete /data/audited/a null refused",
+            "two writer delete /data/audited/a null done",
+            "two writer delete /data/audited/b null done");
   }
 
   @Test
