@@ -8,6 +8,7 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.ReadAhead;
+import io.blockring.node.admin.audit.AuditLog;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.OriginMeters;
 import io.blockring.node.admin.metrics.ReadMeters;
@@ -92,6 +93,7 @@ final class NodeParts {
   final MemoryPlan memoryPlan;
   final StateDirectory state;
   final String nodeId;
+  final AuditLog audit;
   final NodeSecurity security;
   final ClusterState clusterState;
   final DeclaredVolumes declaredVolumes;
@@ -144,6 +146,7 @@ final class NodeParts {
     memoryPlan = MemoryPlan.of(settings).requireFit();
     state = closing(StateDirectory.open(settings.node().stateDir(), settings.node().id()));
     nodeId = state.nodeId();
+    audit = closing(new AuditLog(state.path().resolve("audit"), nodeId, AuditLog.FILE_BYTES));
     security = NodeSecurity.open(settings.security(), settings.advertisedHost());
     clusterState = ClusterState.open(state.path().resolve("cluster-state"), nodeId);
     declaredVolumes = new DeclaredVolumes(clusterState, settings);
@@ -335,6 +338,6 @@ final class NodeParts {
         uploads,
         closing(new CacheOnWrite(namespace, uploads, pendingBlocks, cluster::view, control)),
         namespace,
-        () -> cluster.view().selfId());
+        audit::add);
   }
 }

@@ -150,8 +150,8 @@ final class RequestReader {
       case GETLK, SETLK, SETLKW ->
           new FuseRequest.Locking(
               header, lock(body), header.opcode() == GETLK, header.opcode() == SETLKW);
-      case FSYNC -> new FuseRequest.Sync(header);
       case MKDIR -> new FuseRequest.MakeDirectory(header, name(from(body, 8)), body.getInt(0));
+      case FSYNC -> new FuseRequest.Sync(header, body.getLong(0));
       case SYMLINK -> {
         ByteBuffer rest = from(body, length(body) + 1);
         byte[] target = new byte[length(rest)];

@@ -166,7 +166,7 @@ final class NameChanges {
     keepFolder(user, volume, parent.prefix(), key, scope.get());
     if (staged != null) {
       commits.delete(user, staged);
-    } else if (object != null && !bucket.delete(user, volume, key, object.etag())) {
+    } else if (object != null && !bucket.delete(user, volume, key, object)) {
       // The kernel tries once more, and then this mount knows the new object.
       throw new ErrnoException(Errno.ESTALE, key + " was replaced");
     }
@@ -185,7 +185,7 @@ final class NameChanges {
       return;
     }
     keepFolder(user, volume, parent.prefix(), prefix, scope);
-    bucket.delete(user, volume, prefix, entries.getFirst().etag());
+    bucket.delete(user, volume, prefix, entries.getFirst());
     inodes.retireDirectory(volume.name(), prefix);
   }
 
@@ -246,8 +246,9 @@ final class NameChanges {
       throw new ErrnoException(Errno.EXDEV, "a rename stays within its volume");
     }
     VolumeInfo volume = lookups.volume(parent.volume());
-    bucket.check(user, volume, to);
-    bucket.check(user, volume, from);
+    bucket.check(user, volume, to, from, to);
+    bucket.check(user, volume, from, from, to);
+    files.requireShare(user.getUid());
     boolean isReplacing =
         files.named(volume.name(), to) != null || files.current(volume, to) != null;
     commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
@@ -347,7 +348,7 @@ final class NameChanges {
     }
     commits.move(user, moves, null);
     if (marker != null) {
-      bucket.delete(user, volume, from, marker.etag());
+      bucket.deleteMarker(user, volume, from, marker.etag(), to);
     }
   }
 
@@ -375,7 +376,8 @@ final class NameChanges {
     OpenObject replaced = files.current(volume, to);
     String etag = replaced == null ? "" : replaced.etag();
     if (replaced != null && (owner == null || Permissions.ownerIn(replaced) == null)) {
-      bucket.delete(user, volume, to, etag); // No user may add or remove the owner of a marker.
+      // No user may add or remove the owner of a marker.
+      bucket.deleteMarker(user, volume, to, etag, to);
       etag = "";
     }
     if (!bucket.putMarker(user, volume, to, owner, etag, hasMarker ? from : "")) {

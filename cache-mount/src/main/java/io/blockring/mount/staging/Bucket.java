@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.FolderOwner;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.WriteClient;
 import io.blockring.client.peer.WriteClient.Nodes;
@@ -11,6 +12,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.Rename;
 import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
@@ -60,9 +62,15 @@ public final class Bucket {
    * @throws ErrnoException EROFS, EACCES, or EIO when nobody can say
    */
   public void check(User user, VolumeInfo volume, String key) throws ErrnoException {
+    check(user, volume, key, key, key);
+  }
+
+  /** Like the other check, for one of the two names of a rename. */
+  public void check(User user, VolumeInfo volume, String key, String from, String to)
+      throws ErrnoException {
     String folder = user.getUid() + StagedFile.folder(volume.name(), key);
     if (allowed.getIfPresent(folder) == null) {
-      send(change(user, Change.Kind.CHECK, volume.id().toString(), key));
+      send(asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), from, to));
       allowed.put(folder, true);
     }
   }
@@ -86,7 +94,7 @@ public final class Bucket {
   /**
    * Writes the marker of a top-level folder. Returns false when the key has not the expected ETag.
    *
-   * @param propertiesOf the marker whose time of making it keeps; empty for none
+   * @param renamed the old marker in a rename, whose time of making it keeps; empty for none
    */
   public boolean putMarker(
       User user,
@@ -94,10 +102,11 @@ public final class Bucket {
       String prefix,
       @Nullable FolderOwner owner,
       String etag,
-      String propertiesOf)
+      String renamed)
       throws ErrnoException {
     Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), prefix);
-    put.setFolderOwner(Objects.toString(owner, "")).setPropertiesOf(propertiesOf);
+    put.setFolderOwner(Objects.toString(owner, "")).setPropertiesOf(renamed);
+    asRename(put, renamed.isEmpty() ? prefix : renamed, prefix);
     return isDone(send(put.setExpectedEtag(etag).setWriteId(ReadScope.newTraceId())));
   }
 
@@ -111,10 +120,18 @@ public final class Bucket {
   }
 
   /** Deletes an object. Returns false when the key has another object by now. */
-  public boolean delete(User user, VolumeInfo volume, String key, String etag)
+  public boolean delete(User user, VolumeInfo volume, String key, ListPage.Entry object)
       throws ErrnoException {
-    return isDone(
-        send(change(user, Change.Kind.DELETE, volume.id().toString(), key).setExpectedEtag(etag)));
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), key);
+    return isDone(send(delete.setExpectedEtag(object.etag()).setDeletedBytes(object.size())));
+  }
+
+  /** Deletes a marker in a rename. The new prefix is the same for one that is replaced. */
+  public void deleteMarker(
+      User user, VolumeInfo volume, String prefix, String etag, String newPrefix)
+      throws ErrnoException {
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), prefix);
+    send(asRename(delete.setExpectedEtag(etag), prefix, newPrefix));
   }
 
   /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */
@@ -130,6 +147,11 @@ public final class Bucket {
         .setVolumeId(volumeId)
         .setKey(key)
         .setMadeEpochMillis(made);
+  }
+
+  /** Tells the record of changes that this is a step of a rename, if the keys differ. */
+  static Change.Builder asRename(Change.Builder change, String from, String to) {
+    return from.equals(to) ? change : change.setRename(Rename.newBuilder().setFrom(from).setTo(to));
   }
 
   static boolean isDone(WriteReply reply) {
