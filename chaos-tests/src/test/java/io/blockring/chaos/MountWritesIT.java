@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockring.cachectl.admin.Address;
+import io.blockring.cachectl.admin.AdminClient;
+import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Request;
 import io.blockring.chaos.MountedDirectory.Ended;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.demo.Await;
@@ -170,14 +174,19 @@ class MountWritesIT {
     Files.move(Files.writeString(folder.resolve("a"), "12345"), folder.resolve("b"));
     Files.delete(there.path("audited/b"));
 
+    Address node = new Address(stage.node(2).host().bound(), stage.node(2).ports().admin());
+    Request request = Request.get("audit").with("path", "/models/team/audited");
     List<String> lines = new ArrayList<>();
-    for (var entry : AUDIT.path("entries")) {
+    for (Json one : new AdminClient(List.of(node), WITHIN).ask(request).objects("entries")) {
       lines.add(
-          String.join(
-              " ",
-              Stream.of("user", "action", "path", "to", "size")
-                  .map(field -> entry.path(field).asText().replace("/models/team/audited", ""))
-                  .toList()));
+          "%s %s %s %s %s"
+              .formatted(
+                  one.number("user"),
+                  one.text("action"),
+                  one.text("path"),
+                  one.text("to"),
+                  one.number("size"))
+              .replace("/models/team/audited", ""));
     }
     assertThat(lines)
         .containsExactly("0 mkdir /  0", "0 write /a  5", "0 rename /a /b 5", "0 delete /b  5");

@@ -173,13 +173,13 @@ class CommitsTest {
 
   @Test
   void a_user_whose_share_is_used_up_leaves_room_for_others() throws Exception {
-    for (int i = 0; i < 45_000; i++) {
-      here.files.requireShare(1);
+    for (int i = 0; i < 44_999; i++) {
       here.directory.shares.count(1, 1, 0);
     }
+    here.files.requireShare(1);
     here.directory.shares.count(1, 1, 1L << 60);
 
-    assertThatThrownBy(() -> here.files.requireShare(1)).hasMessageContaining("45001 open");
+    assertThatThrownBy(() -> here.files.requireShare(1)).hasMessageContaining("45000 open");
     assertThatThrownBy(() -> save(here, Mode.TRUNCATE, "x")).hasMessageContaining("User 1 holds");
     here.files.requireShare(2);
     assertThat(here.open(2, "other/file", Mode.TRUNCATE).write("y").close()).isZero();

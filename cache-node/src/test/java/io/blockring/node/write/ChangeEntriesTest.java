@@ -2,7 +2,7 @@ package io.blockring.node.write;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.node.config.KeysFileSettings.RoleName;
+import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.wire.v1.Change;
