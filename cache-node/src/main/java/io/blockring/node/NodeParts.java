@@ -8,6 +8,7 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.ReadAhead;
+import io.blockring.node.admin.audit.AuditLog;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.OriginMeters;
 import io.blockring.node.admin.metrics.ReadMeters;
@@ -60,6 +61,7 @@ import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.WarmSetFreshness;
 import io.blockring.node.warm.Warmups;
 import io.blockring.node.write.CacheOnWrite;
+import io.blockring.node.write.FolderRights;
 import io.blockring.node.write.PendingBlocks;
 import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
@@ -91,6 +93,7 @@ final class NodeParts {
   final MemoryPlan memoryPlan;
   final StateDirectory state;
   final String nodeId;
+  final AuditLog audit;
   final NodeSecurity security;
   final ClusterState clusterState;
   final DeclaredVolumes declaredVolumes;
@@ -143,6 +146,7 @@ final class NodeParts {
     memoryPlan = MemoryPlan.of(settings).requireFit();
     state = closing(StateDirectory.open(settings.node().stateDir(), settings.node().id()));
     nodeId = state.nodeId();
+    audit = closing(new AuditLog(state.path().resolve("audit"), nodeId, AuditLog.FILE_BYTES));
     security = NodeSecurity.open(settings.security(), settings.advertisedHost());
     clusterState = ClusterState.open(state.path().resolve("cluster-state"), nodeId);
     declaredVolumes = new DeclaredVolumes(clusterState, settings);
@@ -329,10 +333,11 @@ final class NodeParts {
     Uploads uploads = new Uploads(buffers, routes, peers, pendingBlocks);
     return new Writes(
         volumes,
+        new FolderRights(volumes, metadata.client, metadata.markers),
         new WriteMarks(cluster::view, metadata, WriteMarks.TIMEOUT),
         uploads,
         closing(new CacheOnWrite(namespace, uploads, pendingBlocks, cluster::view, control)),
         namespace,
-        () -> cluster.view().selfId());
+        audit::add);
   }
 }

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockring.cachectl.admin.Address;
+import io.blockring.cachectl.admin.AdminClient;
+import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Request;
 import io.blockring.chaos.MountedDirectory.Ended;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.demo.Await;
@@ -96,8 +100,13 @@ class MountWritesIT {
   }
 
   private static MountedDirectory mount(String name, String... more) throws Exception {
+    return mountAt("/models/team", name, more);
+  }
+
+  private static MountedDirectory mountAt(String path, String name, String... more)
+      throws Exception {
     Path directory = Files.createDirectories(home.resolve(name));
-    return MountedDirectory.mount("/models/team", directory, stage.node(1), writable(name, more));
+    return MountedDirectory.mount(path, directory, stage.node(1), writable(name, more));
   }
 
   private static String[] writable(String name, String... more) {
@@ -148,6 +157,58 @@ class MountWritesIT {
     check(rule, rule);
   }
 
+  @Test
+  void three_users_share_two_mounts() throws Exception {
+    try (MountedDirectory one = mountAt("/models", "one");
+        MountedDirectory other = mountAt("/", "other")) {
+      for (String rule :
+          List.of("a_top_level_folder_belongs_to_its_maker", "owners_survive_copies_and_renames")) {
+        check(rule, home, one.path(""), other.path("models"));
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_private_folder_is_private_in_every_mount_but_that_of_pods() throws Exception {
+    Path readOnly = Files.createDirectory(home.resolve("read-only"));
+    try (MountedDirectory anns = mountAt("/models", "anns", "--uid=1001")) {
+      Path folder = Files.createDirectory(anns.path("private"));
+      assertThat(as(1001, "echo a > $0/file && chmod 700 $0", folder)).isEmpty();
+      try (MountedDirectory below = mountAt("/models/private", "below");
+          MountedDirectory pods = mountAt("/", "pods", "--confined");
+          var _ = MountedDirectory.mount("/models", readOnly, stage.node(1), "--allow-other")) {
+        for (Path shown : List.of(folder, below.path(""), readOnly.resolve("private"))) {
+          assertThat(as(1001, "stat -c %u $0; cat $0/file", shown)).isEqualTo("1001\na");
+          assertThat(as(1002, "cat $0/file", shown)).endsWith("Permission denied");
+          assertThat(as(1002, "ls $0", shown)).endsWith("Permission denied");
+        }
+        assertThat(
+                as(
+                    1002,
+                    "cd $0 && echo b >> file && mv file new && cat new",
+                    pods.path("models/private")))
+            .isEqualTo("a\nb");
+      }
+    }
+  }
+
+  /** Returns what a user's script prints. */
+  private static String as(int uid, String script, Path folder) throws Exception {
+    return MountedDirectory.run(
+            WITHIN,
+            "setpriv",
+            "--reuid=" + uid,
+            "--regid=" + uid,
+            "--clear-groups",
+            "sh",
+            "-c",
+            script,
+            "" + folder)
+        .output()
+        .strip();
+  }
+
   private static void check(String rule, String folder) throws Exception {
     check(rule, home, here.path(folder), there.path(folder));
   }
@@ -162,6 +223,30 @@ class MountWritesIT {
     Ended ended =
         MountedDirectory.run(WITHIN, "python3", "" + script, rule, "" + inOne, "" + inOther);
     assertThat(ended.status()).as(ended.output()).isZero();
+  }
+
+  @Test
+  void the_record_has_one_line_for_each_change_of_a_mount() throws Exception {
+    Path folder = Files.createDirectory(here.path("audited"));
+    Files.move(Files.writeString(folder.resolve("a"), "12345"), folder.resolve("b"));
+    Files.delete(there.path("audited/b"));
+
+    Address node = new Address(stage.node(2).host().bound(), stage.node(2).ports().admin());
+    Request request = Request.get("audit").with("path", "/models/team/audited");
+    List<String> lines = new ArrayList<>();
+    for (Json one : new AdminClient(List.of(node), WITHIN).ask(request).objects("entries")) {
+      lines.add(
+          "%s %s %s %s %s"
+              .formatted(
+                  one.number("user"),
+                  one.text("action"),
+                  one.text("path"),
+                  one.text("to"),
+                  one.number("size"))
+              .replace("/models/team/audited", ""));
+    }
+    assertThat(lines)
+        .containsExactly("0 mkdir /  0", "0 write /a  5", "0 rename /a /b 5", "0 delete /b  5");
   }
 
   private static double sum(String metric) throws IOException, InterruptedException {
@@ -455,6 +540,9 @@ class MountWritesIT {
           MountedDirectory.mount(
               "/", directory, node, writable("all", "--write-token-file=" + token))) {
         Files.writeString(Files.createDirectory(all.path("models/team")).resolve("allowed"), "yes");
+        // A writer's key cannot state a user, so its folders get no owner.
+        assertThat(as(0, "chown 1001 $0", all.path("models/team"))).isEmpty();
+        assertThat(as(1002, "echo b > $0/open", all.path("models/team"))).isEmpty();
         assertThatThrownBy(() -> Files.writeString(all.path("models/other"), ""))
             .isInstanceOf(AccessDeniedException.class);
         assertThatThrownBy(

@@ -93,7 +93,7 @@ final class FileWrites {
   private ByteBuffer entry(StagedFile file, PendingRequest pending) {
     shared.inodes().addLookup(file.inode());
     return replies
-        .to(pending.request())
+        .to(pending.request(), pending.folder)
         .entry(new Attributes.Entry(file.inode(), file.attributes(), Duration.ZERO, Duration.ZERO));
   }
 
@@ -104,8 +104,9 @@ final class FileWrites {
       throw new ErrnoException(Errno.EEXIST, file + " exists");
     }
     if (file == null) {
-      writing.bucket().check(volume, key);
+      writing.bucket().check(pending.user(), volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
+      files.requireShare(asked.header().userId());
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
     try {
@@ -124,7 +125,8 @@ final class FileWrites {
     if (!isAppend(asked)) {
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
     }
-    writing.bucket().check(volume, key);
+    writing.bucket().check(pending.user(), volume, key);
+    files.requireShare(asked.header().userId());
     OpenObject current = files.current(volume, key);
 
     if (asked instanceof FuseRequest.Open open
@@ -167,7 +169,7 @@ final class FileWrites {
   private void open(StagedFile file, boolean mayWrite, PendingRequest pending, ByteBuffer... reply)
       throws ErrnoException, IOException {
     FuseRequest.Header header = pending.request().header();
-    files.open(file, header.id(), mayWrite, header.userId());
+    files.open(file, header.id(), mayWrite, pending.user());
     if (mayWrite) {
       noteWriter(file, header.id(), header.processId());
     }
@@ -249,11 +251,7 @@ final class FileWrites {
       case FuseRequest.Open asked -> open(file, asked, pending);
       case FuseRequest.SetAttributes asked -> {
         if (asked.size() >= 0) {
-          files.resize(file, asked.size(), true);
-          // No close follows a truncation by name.
-          if (!file.hasWriters()) {
-            commits.commit(file);
-          }
+          commits.truncate(pending.user(), file, asked.size());
         }
         answerAttributes(file, pending);
       }
@@ -267,7 +265,12 @@ final class FileWrites {
           commits.close(file);
         }
       }
-      case FuseRequest.Sync _ -> commits.commit(file);
+      case FuseRequest.Sync asked -> {
+        // A reader must not publish another user's unfinished file, or retry a failed one.
+        if (file.isWritableBy(asked.handle()) || file.obeys(asked.header().userId())) {
+          commits.commit(file);
+        }
+      }
       case FuseRequest.Release asked -> release(file, asked.handle());
       default -> throw new ErrnoException(Errno.EOPNOTSUPP, "a staged file has no such request");
     }
@@ -290,30 +293,37 @@ final class FileWrites {
 
   /** Returns a number from a thread's file in {@code /proc}; 0 when it cannot be read. */
   private static long field(int thread, String file, String name) {
+    String number = text(thread, file, name);
+    return number.isEmpty() ? 0 : Long.parseUnsignedLong(number);
+  }
+
+  /** Like {@link #field}, for any text; empty when it cannot be read. */
+  static String text(int thread, String file, String name) {
     try {
       byte[] text = Files.readAllBytes(Path.of("/proc", "" + thread, file));
       return new String(text, StandardCharsets.ISO_8859_1)
           .lines()
           .filter(line -> line.startsWith(name))
-          .mapToLong(line -> Long.parseUnsignedLong(line.substring(name.length()).strip()))
+          .map(line -> line.substring(name.length()).strip())
           .findFirst()
-          .orElse(0);
-    } catch (IOException | NumberFormatException e) {
-      return 0;
+          .orElse("");
+    } catch (IOException e) {
+      return "";
     }
   }
 
   private void answerAttributes(StagedFile file, PendingRequest pending) throws IOException {
-    pending.answer(replies.to(pending.request()).attributes(file.attributes(), Duration.ZERO));
+    pending.answer(
+        replies.to(pending.request(), pending.folder).attributes(file.attributes(), Duration.ZERO));
   }
 
   /** Returns the journal's entries below a directory, one in a line, as many as fit. */
-  ByteBuffer journal(Inode.Directory directory, boolean isWithOpenFiles) {
+  ByteBuffer journal(int user, Inode.Directory directory, boolean isWithOpenFiles) {
     ByteBuffer lines = ByteBuffer.allocate(MAX_ATTRIBUTE_BYTES);
     for (Journal.Entry entry :
         isWithOpenFiles
             ? writing.journal().unsaved(path(directory))
-            : writing.journal().entries(path(directory))) {
+            : writing.journal().entries(user, path(directory))) {
       byte[] line = (entry.line() + "\n").getBytes(StandardCharsets.US_ASCII);
       if (line.length > lines.remaining()) {
         break;
@@ -324,11 +334,11 @@ final class FileWrites {
   }
 
   /** Carries out {@code retry} or {@code discard}, which the id of one entry may follow. */
-  void command(Inode.Directory directory, String command) throws ErrnoException {
+  void command(int user, Inode.Directory directory, String command) throws ErrnoException {
     String[] words = (command.strip() + " ").split(" ", 2);
     switch (words[0]) {
-      case "retry" -> writing.journal().retry(path(directory), words[1].strip());
-      case "discard" -> writing.journal().discard(path(directory), words[1].strip());
+      case "retry" -> writing.journal().retry(user, path(directory), words[1].strip());
+      case "discard" -> writing.journal().discard(user, path(directory), words[1].strip());
 
       default -> throw new ErrnoException(Errno.EINVAL, "a command is retry or discard");
     }

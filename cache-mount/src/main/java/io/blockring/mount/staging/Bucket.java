@@ -3,6 +3,8 @@ package io.blockring.mount.staging;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.names.FolderOwner;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.WriteClient;
 import io.blockring.client.peer.WriteClient.Nodes;
@@ -10,11 +12,14 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.Rename;
+import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -29,10 +34,11 @@ public final class Bucket {
   private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
   private final Nodes nodes;
+  private final User everyUser;
   private final Duration timeout;
   private final Patience patience;
 
-  /** The folders that have just passed a check. The nodes check each write again anyway. */
+  /** The users and folders that have just passed a check. The nodes check each write again. */
   private final Cache<String, Boolean> allowed =
       Caffeine.newBuilder()
           .maximumSize(1_000)
@@ -40,63 +46,112 @@ public final class Bucket {
           .executor(Runnable::run)
           .build();
 
-  public Bucket(Nodes nodes, Duration timeout) {
+  /**
+   * @param everyUser what all users of this mount have in common, such as their host
+   */
+  public Bucket(Nodes nodes, User everyUser, Duration timeout) {
+    this.everyUser = everyUser;
     this.nodes = nodes;
     this.timeout = timeout;
     this.patience = new Patience(timeout, System::nanoTime);
   }
 
   /**
-   * Asks whether this mount may write a key.
+   * Asks whether a user of this mount may write a key.
    *
    * @throws ErrnoException EROFS, EACCES, or EIO when nobody can say
    */
-  public void check(VolumeInfo volume, String key) throws ErrnoException {
-    String folder = StagedFile.folder(volume.name(), key);
+  public void check(User user, VolumeInfo volume, String key) throws ErrnoException {
+    check(user, volume, key, key, key);
+  }
+
+  /** Like the other check, for one of the two names of a rename. */
+  public void check(User user, VolumeInfo volume, String key, String from, String to)
+      throws ErrnoException {
+    String folder = user.getUid() + StagedFile.folder(volume.name(), key);
     if (allowed.getIfPresent(folder) == null) {
-      send(change(Change.Kind.CHECK, volume.id().toString(), key));
+      send(asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), from, to));
       allowed.put(folder, true);
     }
   }
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
-    new Bucket(nodes, timeout.plus(PROBE_TIME))
-        .send(change(Change.Kind.CHECK_STORE, volume.id().toString(), prefix));
+    new Bucket(nodes, everyUser, timeout.plus(PROBE_TIME))
+        .send(
+            change(
+                User.getDefaultInstance(),
+                Change.Kind.CHECK_STORE,
+                volume.id().toString(),
+                prefix));
   }
 
   /** Writes the marker of a folder. Returns false when it was there already. */
-  public boolean putMarker(VolumeInfo volume, String prefix) throws ErrnoException {
-    Change.Builder put = change(Change.Kind.PUT, volume.id().toString(), prefix);
-    return isDone(send(put.setWriteId(ReadScope.newTraceId())));
+  public boolean putMarker(User user, VolumeInfo volume, String prefix) throws ErrnoException {
+    return putMarker(user, volume, prefix, null, "", "");
+  }
+
+  /**
+   * Writes the marker of a top-level folder. Returns false when the key has not the expected ETag.
+   *
+   * @param renamed the old marker in a rename, whose time of making it keeps; empty for none
+   */
+  public boolean putMarker(
+      User user,
+      VolumeInfo volume,
+      String prefix,
+      @Nullable FolderOwner owner,
+      String etag,
+      String renamed)
+      throws ErrnoException {
+    Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), prefix);
+    put.setFolderOwner(Objects.toString(owner, "")).setPropertiesOf(renamed);
+    asRename(put, renamed.isEmpty() ? prefix : renamed, prefix);
+    return isDone(send(put.setExpectedEtag(etag).setWriteId(ReadScope.newTraceId())));
   }
 
   /** Writes the object of a symbolic link. Returns false when the key has an object already. */
-  public boolean putLink(VolumeInfo volume, String key, ByteBuffer target) throws ErrnoException {
-    Change.Builder put = change(Change.Kind.PUT, volume.id().toString(), key);
+  public boolean putLink(User user, VolumeInfo volume, String key, ByteBuffer target)
+      throws ErrnoException {
+    Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), key);
     put.setWriteId(ReadScope.newTraceId()).setLength(target.remaining());
     Source bytes = (offset, room) -> room.put(target.slice((int) offset, room.remaining()));
     return isDone(send(put, bytes, 0, () -> true));
   }
 
   /** Deletes an object. Returns false when the key has another object by now. */
-  public boolean delete(VolumeInfo volume, String key, String etag) throws ErrnoException {
-    return isDone(
-        send(change(Change.Kind.DELETE, volume.id().toString(), key).setExpectedEtag(etag)));
+  public boolean delete(User user, VolumeInfo volume, String key, ListPage.Entry object)
+      throws ErrnoException {
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), key);
+    return isDone(send(delete.setExpectedEtag(object.etag()).setDeletedBytes(object.size())));
+  }
+
+  /** Deletes a marker in a rename. The new prefix is the same for one that is replaced. */
+  public void deleteMarker(
+      User user, VolumeInfo volume, String prefix, String etag, String newPrefix)
+      throws ErrnoException {
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), prefix);
+    send(asRename(delete.setExpectedEtag(etag), prefix, newPrefix));
   }
 
   /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */
-  WriteReply lookUp(String volumeId, String key) throws ErrnoException {
-    return send(change(Change.Kind.DELETE, volumeId, key));
+  WriteReply lookUp(User user, String volumeId, String key) throws ErrnoException {
+    return send(change(user, Change.Kind.DELETE, volumeId, key));
   }
 
-  static Change.Builder change(Change.Kind kind, String volumeId, String key) {
+  static Change.Builder change(User user, Change.Kind kind, String volumeId, String key) {
     long made = kind == Change.Kind.PUT && key.endsWith("/") ? System.currentTimeMillis() : 0;
     return Change.newBuilder()
+        .setUser(user)
         .setKind(kind)
         .setVolumeId(volumeId)
         .setKey(key)
         .setMadeEpochMillis(made);
+  }
+
+  /** Tells the record of changes that this is a step of a rename, if the keys differ. */
+  static Change.Builder asRename(Change.Builder change, String from, String to) {
+    return from.equals(to) ? change : change.setRename(Rename.newBuilder().setFrom(from).setTo(to));
   }
 
   static boolean isDone(WriteReply reply) {
@@ -119,7 +174,7 @@ public final class Bucket {
       throws ErrnoException {
     Source source = bytes != null ? bytes : (_, _) -> {};
     long length = WriteClient.bodyLength(change.build());
-    change.setCrc(source.crc(offset, length));
+    change.mergeUser(everyUser).setCrc(source.crc(offset, length));
 
     WriteReply reply = repeat(change.build(), source, offset, mayRepeat);
     return reply.getStatus() == WriteReply.Status.NEEDS_MD5
@@ -172,7 +227,7 @@ public final class Bucket {
     }
     wait.repeat();
     Change lookUp =
-        change(Change.Kind.DELETE, change.getVolumeId(), change.getKey())
+        change(change.getUser(), Change.Kind.DELETE, change.getVolumeId(), change.getKey())
             .setWriteId(change.getWriteId())
             .build();
     WriteReply found = attempt(lookUp, (_, _) -> {}, wait);

@@ -6,11 +6,13 @@ import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.User;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -19,6 +21,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +45,7 @@ public final class StagedFile {
   /** This handle stands for all that had opened the inode before this file took it over. */
   private static final long EARLIER_READERS = -1;
 
+  private static final User NOBODY = User.newBuilder().setUid(65_534).build();
   private static final SecureRandom RANDOM = new SecureRandom();
   private static final AtomicLong LAST_FAILED_AT = new AtomicLong();
 
@@ -122,6 +127,9 @@ public final class StagedFile {
   /** The uid that has opened this file for writing last. */
   volatile int user;
 
+  /** In whose name the requests for this file go: its last writer, or who is renaming it. */
+  volatile User actor = NOBODY;
+
   /** Whether this is a failed save that protects its neighbours: see {@link FailedSaves}. */
   volatile boolean holdsBack;
 
@@ -151,6 +159,11 @@ public final class StagedFile {
 
   /** The bytes before this offset have no gap. */
   long writtenEnd;
+
+  /**
+   * What the user's share counts of the bytes; -1 while it lacks this file. The shares guard it.
+   */
+  private volatile long countedBytes = -1;
 
   /** Whether an earlier daemon has staged this file. */
   final boolean isInherited;
@@ -191,11 +204,15 @@ public final class StagedFile {
     this.writeErrno = Integer.parseInt(saved.getProperty("writeErrno"));
     this.failedAt = Long.parseLong(saved.getProperty("failedAt"));
     this.failure = saved.getProperty("failure");
-    // Version 0.3 has not saved the next four.
+    // Version 0.3 has not saved the next five.
     this.changes = new Changes(saved.getProperty("changes", size + " " + size));
     this.user = Integer.parseInt(saved.getProperty("user", "0"));
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
+    List<Integer> ids =
+        Stream.of(saved.getProperty("actor", "" + user).split(" ")).map(Integer::valueOf).toList();
+    this.actor =
+        User.newBuilder().setUid(ids.getFirst()).addAllGroups(ids.subList(1, ids.size())).build();
     this.isInherited = true;
 
     this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
@@ -214,6 +231,7 @@ public final class StagedFile {
       hasBytes = false;
       writeErrno = Errno.EIO;
     }
+    count(user, _ -> hasBytes ? size : 0);
     for (String field : saved.stringPropertyNames()) {
       String[] words = field.split(" ", 3);
       if (words[0].equals("handle")) {
@@ -247,6 +265,8 @@ public final class StagedFile {
       return;
     }
     Properties saved = new Properties();
+    StringBuilder ids = new StringBuilder().append(actor.getUid());
+    actor.getGroupsList().forEach(group -> ids.append(' ').append(group));
     Map.<String, Object>ofEntries(
             Map.entry("boot", directory.boot),
             Map.entry("volume", volume),
@@ -266,6 +286,7 @@ public final class StagedFile {
             Map.entry("failure", failure),
             Map.entry("changes", changes),
             Map.entry("user", user),
+            Map.entry("actor", ids),
             Map.entry("holdsBack", holdsBack),
             Map.entry("etagAtFailure", etagAtFailure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
@@ -364,6 +385,7 @@ public final class StagedFile {
   /** Deletes all that the disk has of this file. */
   synchronized void drop() {
     isDropped = true;
+    count(user, _ -> 0);
     closeData();
     directory.deleteAll(name);
   }
@@ -403,6 +425,14 @@ public final class StagedFile {
     return handles.containsKey(handle);
   }
 
+  public String volume() {
+    return volume;
+  }
+
+  public String key() {
+    return key;
+  }
+
   public boolean isNamed() {
     return isNamed;
   }
@@ -423,9 +453,54 @@ public final class StagedFile {
 
   /** Describes a new write of this file under a key. The first digits of its id name this file. */
   Change.Builder newWrite(String target) {
-    return Bucket.change(Change.Kind.PUT, volumeId, target)
+    return Bucket.asRename(Bucket.change(actor, Change.Kind.PUT, volumeId, target), key, target)
         .setWriteId(name + HexFormat.of().toHexDigits((short) RANDOM.nextInt()))
         .setPropertiesOf(!baseEtag.isEmpty() && changes.continuesBase() ? key : "");
+  }
+
+  /** Notes who changes the bytes. A failed save stays with the user whose changes it holds back. */
+  void changeAs(User writer) {
+    actor = writer;
+    if (!holdsBack) {
+      count(writer.getUid(), bytes -> bytes);
+    }
+  }
+
+  /** Lets a file that nobody has written count for the user who renames it. */
+  void countFor(int renamer) {
+    if (countedBytes < 0) {
+      count(renamer, _ -> 0);
+    }
+  }
+
+  /** Gives this file to a user, and changes what it takes of that user's share. */
+  private void count(int newUser, LongUnaryOperator bytes) {
+    synchronized (directory.shares) {
+      long old = countedBytes;
+      if (old >= 0) {
+        directory.shares.count(user, -1, old);
+      }
+      user = newUser;
+      countedBytes = isDropped ? -1 : bytes.applyAsLong(Math.max(0, old));
+      if (countedBytes >= 0) {
+        directory.shares.count(user, 1, countedBytes);
+      }
+    }
+  }
+
+  /** Whether a user may decide what becomes of the unsaved bytes. */
+  public boolean obeys(int uid) {
+    return uid == user || uid == 0;
+  }
+
+  /** Keeps other users from saving, changing or deleting a failed save, which is an only copy. */
+  void requireMayChange(int uid) throws ErrnoException {
+    if (state.isFailed() && !obeys(uid)) {
+      throw new ErrnoException(
+          Errno.EACCES,
+          "%s is an unsaved file of user %s, so only that user and root may retry, change or discard it"
+              .formatted(this, Integer.toUnsignedString(user)));
+    }
   }
 
   boolean hasWritten(String writeId) {
@@ -474,11 +549,17 @@ public final class StagedFile {
   }
 
   void write(long offset, ByteBuffer bytes) throws ErrnoException {
+    int length = bytes.remaining();
+    directory.requireRoom(user, length);
     data.write(offset, bytes);
+    // Holes take no room, but a write into one takes whole blocks for its ends and its sums.
+    count(
+        user, old -> Math.min(Math.max(size, offset + length), old + length + Shares.SLACK_BYTES));
   }
 
   void setLength(long length) throws ErrnoException {
     data.setLength(length);
+    count(user, old -> Math.min(old, length));
   }
 
   void sync() throws ErrnoException {
@@ -498,6 +579,7 @@ public final class StagedFile {
     // disk.
     if (saveIfPossible() || state == State.LOST) {
       directory.deleteData(name);
+      count(user, _ -> 0);
     }
   }
 

@@ -99,7 +99,7 @@ class MountWaitsTest {
 
   @Test
   void a_failed_save_is_no_failed_read_and_a_refused_one_is_no_problem() {
-    FuseRequest sync = new FuseRequest.Sync(HEADER);
+    FuseRequest sync = new FuseRequest.Sync(HEADER, 0);
     waitFor(sync, 1_000, 2_000);
     waits.failed(sync, new ErrnoException(Errno.EACCES, "refused"));
     waits.failed(sync, new ErrnoException(Errno.ESTALE, "outdone"));

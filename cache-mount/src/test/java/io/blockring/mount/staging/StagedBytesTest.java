@@ -86,7 +86,7 @@ class StagedBytesTest {
     flip(1);
     restartWith("boot=earlier");
 
-    assertThatThrownBy(() -> host.journal.retry("/", "")).hasMessageContaining("staging disk");
+    assertThatThrownBy(() -> host.journal.retry(0, "/", "")).hasMessageContaining("staging disk");
     assertThat(bucket.objects).isEmpty();
   }
 
@@ -96,7 +96,7 @@ class StagedBytesTest {
     Files.delete(file(".sums"));
     restartWith("");
 
-    host.journal.retry("/", "");
+    host.journal.retry(0, "/", "");
     assertThat(bucket.text("file")).isEqualTo("one\n");
   }
 
@@ -106,7 +106,7 @@ class StagedBytesTest {
     Files.writeString(file(".data"), "one\ntwo\n");
     restartWith("boot=earlier");
 
-    host.journal.retry("/", "");
+    host.journal.retry(0, "/", "");
     assertThat(bucket.text("file")).isEqualTo("one\ntwo\n");
   }
 
@@ -143,6 +143,28 @@ class StagedBytesTest {
   private Path file(String suffix) throws IOException {
     try (Stream<Path> all = Files.list(folder)) {
       return all.filter(one -> one.toString().endsWith(suffix)).findFirst().orElseThrow();
+    }
+  }
+
+  @Test
+  void a_directory_keeps_its_id_and_shows_work_that_has_not_ended(@TempDir Path other)
+      throws Exception {
+    String id;
+    try (StagingDirectory directory = new StagingDirectory(other)) {
+      id = directory.id;
+      assertThat(directory.takeWorkedMicros()).isZero();
+      long micros =
+          directory.onDisk(
+              () -> {
+                StagingDirectory.force(other);
+                return directory.takeWorkedMicros();
+              });
+      assertThat(micros).isPositive();
+      directory.takeWorkedMicros();
+      assertThat(directory.takeWorkedMicros()).isZero();
+    }
+    try (StagingDirectory directory = new StagingDirectory(other)) {
+      assertThat(directory.id).isEqualTo(id);
     }
   }
 }

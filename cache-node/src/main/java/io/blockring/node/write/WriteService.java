@@ -2,6 +2,7 @@ package io.blockring.node.write;
 
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.WireText;
 import io.blockring.client.peer.WriteClient;
@@ -10,6 +11,7 @@ import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
 import io.blockring.wire.v1.WriteRequest;
@@ -67,6 +69,32 @@ public final class WriteService {
 
   /** Carries out a mount's change, or takes a member's block. Every failure is a reply. */
   public WriteReply write(Caller caller, WriteBytes bytes, WriteProgress progress) {
+    Asked asked = new Asked();
+    WriteReply reply = write(caller, bytes, progress, asked);
+    Change change = asked.change;
+    if (asked.writer != null && asked.volume != null) {
+      ChangeEntries.of(change, asked.volume.name(), asked.writer, caller.address, reply.getStatus())
+          .ifPresent(writes::record);
+    }
+    return reply;
+  }
+
+  /** What a call has shown of itself before it ended. */
+  private final class Asked {
+    @Nullable ApiKey writer;
+    @Nullable Volume volume;
+    Change change = Change.getDefaultInstance();
+
+    void learn(ApiKey key, @Nullable WriteRequest request) {
+      if (request != null) {
+        writer = key;
+        change = request.getChange();
+        volume = volumes.byId(VolumeId.parse(change.getVolumeId()));
+      }
+    }
+  }
+
+  private WriteReply write(Caller caller, WriteBytes bytes, WriteProgress progress, Asked asked) {
     try {
       // A block must not wait behind changes, and a long request takes memory only with a permit.
       WriteRequest request =
@@ -83,20 +111,35 @@ public final class WriteService {
         return refusal(
             Status.DENIED, "the nodes have keys, and none of them has the mount's write token");
       } else if (!writer.mayWrite()) {
-        return refusal(Status.DENIED, "key " + writer.name() + " needs the role writer");
+        asked.learn(writer, request);
+        return refusal(Status.DENIED, "key " + writer.name() + " needs the role mount or writer");
       }
-      var holder = new Permits.Holder(writer.name(), caller.address);
+      // The users of one mount each get a share.
+      int uid =
+          request != null && writer.mayStateUser() ? request.getChange().getUser().getUid() : 0;
+      var holder =
+          new Permits.Holder(
+              writer.name(),
+              uid == 0
+                  ? caller.address
+                  : caller.address + " for uid " + Integer.toUnsignedString(uid));
       try (Permits.Permit _ = writes.permits().acquire(holder, 1, TIMEOUT)) {
-        Change change = (request != null ? request : receive(caller, bytes)).getChange();
-        Volume volume = volumes.byId(VolumeId.parse(change.getVolumeId()));
+        asked.learn(writer, request != null ? request : receive(caller, bytes));
+        Change change = asked.change;
+        Volume volume = asked.volume;
         if (volume == null) {
           return refusal(Status.TRY_AGAIN, "this node does not have the volume");
         }
+        progress.awaits(ReadCause.SAVE_NODES); // They know the folder's owner.
         WriteReply refusal = refusal(change, volume, writer);
         return refusal != null
             ? refusal
-            : new ConditionalWrite(writes, volume, change, holder, progress).run(bytes);
+            : new ConditionalWrite(
+                    writes, volume, writes.rights().admit(writer, volume, change), holder, progress)
+                .run(bytes);
       }
+    } catch (FolderRights.DeniedException e) {
+      return refusal(Status.DENIED, String.valueOf(e.getMessage()));
     } catch (IOException | TimeoutException | InterruptedException e) {
       return refusal(Status.TRY_AGAIN, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
@@ -158,8 +201,17 @@ public final class WriteService {
                 change.getReceipt())
             .allMatch(text -> HEADER.matcher(text).matches())
         && Math.max(change.getPartEtagsCount(), change.getPartMembersCount()) <= MAX_PARTS
+        && (change.getFolderOwner().isEmpty() || isOwnerOfMarker(change))
         && change.getLength() >= 0
         && WriteClient.bodyLength(change) <= MAX_BODY_BYTES;
+  }
+
+  private static boolean isOwnerOfMarker(Change change) {
+    FolderOwner owner = FolderOwner.parse(change.getFolderOwner());
+    return owner != null
+        && owner.toString().equals(change.getFolderOwner())
+        && change.getKind() == Change.Kind.PUT
+        && FolderRights.isTopMarker(change.getKey());
   }
 
   private static WriteReply refusal(Status status, String message) {

@@ -1,7 +1,6 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.node.write.Uploads;
-import io.blockring.node.write.WriteMarks;
 import io.blockring.node.write.WriteProgress;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
@@ -18,8 +17,13 @@ import org.jspecify.annotations.Nullable;
  * checksum gets new, unsigned chunks, so that the bucket compares and keeps the checksum too.
  */
 final class RelayedBody extends InputStream {
+  /** Runs before the last piece leaves, and may still refuse the write. */
+  interface LastCheck {
+    void run() throws S3Exception;
+  }
+
   private final CheckedBody body;
-  private final WriteMarks.Mark mark;
+  private final LastCheck lastCheck;
   private final Uploads.@Nullable Body blocks;
   private final WriteProgress progress;
   private final boolean isFramed;
@@ -32,12 +36,13 @@ final class RelayedBody extends InputStream {
    */
   RelayedBody(
       CheckedBody body,
-      WriteMarks.Mark mark,
+      LastCheck lastCheck,
       Uploads.@Nullable Body blocks,
       WriteProgress progress) {
     this.progress = progress;
+
     this.body = body;
-    this.mark = mark;
+    this.lastCheck = lastCheck;
     this.blocks = blocks;
     this.isFramed = !body.trailer().isEmpty() && body.length() > 0;
   }
@@ -127,11 +132,7 @@ final class RelayedBody extends InputStream {
       blocks.append(piece);
     }
     if (body.isAtEnd()) {
-      try {
-        mark.renew();
-      } catch (IOException e) {
-        throw Write.notDone(e);
-      }
+      lastCheck.run();
       isReleased = true;
     }
     ready.add(ByteBuffer.wrap(piece));

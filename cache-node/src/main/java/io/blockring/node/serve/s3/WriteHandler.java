@@ -53,23 +53,28 @@ final class WriteHandler {
 
   void answer(S3Request request, ApiKey asker, S3Reply reply)
       throws S3Exception, IOException, InterruptedException {
+    WriteEntries entries = new WriteEntries(request);
+    String address = reply.connection().address();
     WriteProgress progress = new WriteProgress();
-    progress.begin(
-        all,
-        new WriteProgress.Target(reply.connection().address(), request.bucket(), request.key()));
+    progress.begin(all, new WriteProgress.Target(address, request.bucket(), request.key()));
     Outcome outcome = Outcome.FAILED;
     try {
-      WriteResult result = write(request, asker, reply, progress);
+      WriteResult result = write(request, asker, reply, entries, progress);
       outcome = result.isSuccess() ? Outcome.OK : Outcome.ofError(result.status());
     } catch (S3Exception e) {
+      entries.error = e.code();
       outcome = Outcome.ofError(e.code().status());
       throw e;
     } finally {
       progress.end(all.ofS3, outcome);
+      if (writes != null) {
+        entries.record(asker.name(), address, writes);
+      }
     }
   }
 
-  private WriteResult write(S3Request request, ApiKey asker, S3Reply reply, WriteProgress progress)
+  private WriteResult write(
+      S3Request request, ApiKey asker, S3Reply reply, WriteEntries entries, WriteProgress progress)
       throws S3Exception, IOException, InterruptedException {
     if (!asker.maySee(request.bucket())) {
       throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
@@ -95,7 +100,7 @@ final class WriteHandler {
       throw new S3Exception(
           S3Code.ACCESS_DENIED, "Access Denied: web pages cannot write to a node without keys");
     }
-    Write write = new Write(writes, volume, request, asker);
+    Write write = new Write(writes, volume, request, asker, entries);
     CheckedBody body =
         new CheckedBody(
             request,

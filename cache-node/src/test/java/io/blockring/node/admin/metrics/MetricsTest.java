@@ -266,7 +266,9 @@ class MetricsTest {
                         + " "
                         + meter.type().name().toLowerCase(java.util.Locale.ROOT))
             .collect(Collectors.toCollection(TreeSet::new));
-    listed.add(NodeMeter.READ_SECONDS.exposedName() + "_max gauge");
+    Stream.of(NodeMeter.values())
+        .filter(meter -> meter.type() == NodeMeter.Type.HISTOGRAM)
+        .forEach(meter -> listed.add(meter.exposedName() + "_max gauge"));
     return listed;
   }
 
