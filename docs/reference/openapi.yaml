@@ -2504,7 +2504,7 @@ components:
           type: string
           enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount,
                  save_bucket, save_nodes, save_disk, save_permit, save_sender]
-          description: The cause of the first of `readers`, or of `writers` if no reader is held up. docs/operate/diagnose.md explains the values.
+          description: The cause of the first of `readers`, or of `writers` if that has waited longer. docs/operate/diagnose.md explains the values.
         verdict: {type: string, description: This field and the next two are sentences for people. They may change between releases.}
         evidence: {type: array, items: {type: string}}
         nextStep: {type: string}

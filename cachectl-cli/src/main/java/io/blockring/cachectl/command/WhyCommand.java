@@ -62,7 +62,8 @@ final class WhyCommand implements Callable<Integer> {
     PrintStream out = invocation.out();
     List<Json> readers = report.objects("readers");
     out.println(report.text("verdict"));
-    if (!readers.isEmpty()) {
+    boolean isOfSave = report.text("cause").startsWith("save_");
+    if (!readers.isEmpty() && !isOfSave) {
       Json reader = readers.getFirst();
       long age = report.number("ageMillis");
       out.printf(
@@ -82,14 +83,14 @@ final class WhyCommand implements Callable<Integer> {
       out.println("Next: " + report.text("nextStep"));
     }
     List<Json> writers = writers(report);
-    List<Json> judged = report.text("cause").startsWith("save_") ? writers : readers;
+    List<Json> judged = isOfSave ? writers : readers;
     if (!judged.isEmpty() && !report.text("cause").equals("not_slow")) {
       new Columns()
           .add(">TIME", share -> "%.0f %%".formatted(share.decimal("percent")))
           .add("WENT TO", WhyCommand::place)
           .printSection(out, judged.getFirst().objects("shares"), MAX_ROWS);
     }
-    if (readers.size() > 1) {
+    if (readers.size() > (isOfSave ? 0 : 1)) {
       readerColumns().printSection(out, readers, MAX_ROWS);
     }
     writerColumns().printSection(out, writers, MAX_ROWS);

@@ -57,12 +57,18 @@ final class Reports {
     ReaderVerdict slowest =
         readers.isEmpty() ? ReaderVerdict.getDefaultInstance() : readers.getFirst();
     if (report.getWritersCount() > 0
-        && (readers.isEmpty()
-            || (!Verdicts.isHeldUp(slowest) && Verdicts.isHeldUp(report.getWriters(0))))) {
+        && (readers.isEmpty() || heldUpMillis(report.getWriters(0)) > heldUpMillis(slowest))) {
       slowest = report.getWriters(0);
     }
     explain(path.isEmpty() ? slowest.getPath() : path, slowest, gathered.byNode(), report);
     return report.build();
+  }
+
+  /** A writer looks names up, so it is a reader too. The longer wait gets the verdict. */
+  private static double heldUpMillis(ReaderVerdict one) {
+    return Verdicts.isHeldUp(one)
+        ? one.getMillis() * Verdicts.percentOf(one.getCause(), one.getSharesList()) / 100
+        : 0;
   }
 
   private static void addTraffic(Map<String, Stats> byNode, ReadReport.Builder report) {
