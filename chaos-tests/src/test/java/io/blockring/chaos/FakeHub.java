@@ -18,10 +18,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -98,7 +100,6 @@ final class FakeHub implements AutoCloseable {
   private record Repository(Visibility visibility, String main) {}
 
   final AtomicLong sentBytes = new AtomicLong();
-  final AtomicInteger apiRequests = new AtomicInteger();
   final AtomicInteger tokensAtCdn = new AtomicInteger();
 
   /** This many of the next resolves get 429. */
@@ -115,6 +116,12 @@ final class FakeHub implements AutoCloseable {
 
   /** The files with these hashes are sent with one wrong byte. */
   final Set<String> damaged = ConcurrentHashMap.newKeySet();
+
+  /** The new names of renamed repositories, by their old ones. */
+  final Map<String, String> renamed = new ConcurrentHashMap<>();
+
+  /** The paths of all requests to the API. */
+  final Queue<String> asked = new ConcurrentLinkedQueue<>();
 
   volatile Weather weather = Weather.FINE;
 
@@ -183,14 +190,27 @@ final class FakeHub implements AutoCloseable {
   private void answer(HttpExchange exchange) throws IOException {
     String path =
         URLDecoder.decode(exchange.getRequestURI().getRawPath().replace("+", "%2B"), UTF_8);
+    for (Map.Entry<String, String> name : renamed.entrySet()) {
+      if (path.contains(name.getKey())) {
+        exchange
+            .getResponseHeaders()
+            .set(
+                "Location",
+                exchange.getRequestURI().toString().replace(name.getKey(), name.getValue()));
+        exchange.sendResponseHeaders(307, -1);
+        return;
+      }
+    }
     Matcher file = RESOLVE.matcher(path);
     Matcher api = API.matcher(path);
     if (file.matches()) {
       resolve(exchange, file);
       return;
     }
-    apiRequests.incrementAndGet();
-    if (api.matches()) {
+    asked.add(path);
+    if (path.equals("/api/whoami-v2")) {
+      json(exchange, hasToken(exchange) ? 200 : 401, Map.of("name", "ann"));
+    } else if (api.matches()) {
       api(exchange, (api.group(1).equals("datasets") ? "datasets/" : "") + api.group(2), api);
     } else {
       json(exchange, 200, List.of());
@@ -208,6 +228,23 @@ final class FakeHub implements AutoCloseable {
     Map<String, File> files = commits.get(name + "@" + commit);
     if (files == null) {
       refuse(exchange, 404, "RevisionNotFound");
+    } else if (verb.equals("refs")) {
+      json(exchange, 200, Map.of("tags", List.of(Map.of("name", "v1", "targetCommit", commit))));
+    } else if (verb.equals("commits")) {
+      json(exchange, 200, List.of(Map.of("id", commit)));
+    } else if (verb.equals("paths-info")) {
+      String form =
+          URLDecoder.decode(new String(exchange.getRequestBody().readAllBytes(), UTF_8), UTF_8);
+      List<String> named = List.of(form.split("&paths="));
+      json(
+          exchange,
+          200,
+          files.keySet().stream()
+              .filter(named::contains)
+              .map(path -> entry(path, files.get(path), true, form))
+              .toList());
+    } else if ("expand=likes".equals(exchange.getRequestURI().getQuery())) {
+      json(exchange, 200, Map.of("id", name, "likes", 7));
     } else if (verb.equals("tree")) {
       tree(exchange, files, repository.visibility() == Visibility.PUBLIC || hasToken(exchange));
     } else {
@@ -216,7 +253,17 @@ final class FakeHub implements AutoCloseable {
       json(
           exchange,
           200,
-          Map.of("id", api.group(2), "sha", commit, "gated", gated, "private", isPrivate));
+          Map.of(
+              "id",
+              api.group(2),
+              "sha",
+              commit,
+              "gated",
+              gated,
+              "private",
+              isPrivate,
+              "pipeline_tag",
+              "fill-mask"));
     }
   }
 
@@ -255,33 +302,42 @@ final class FakeHub implements AutoCloseable {
       String next =
           endpoint()
               + exchange.getRequestURI().getPath()
-              + "?recursive=true&cursor="
+              + "?"
+              + query.replaceFirst("&cursor=.*", "")
+              + "&cursor="
               + (from + PAGE);
       exchange.getResponseHeaders().set("Link", "<" + next + ">; rel=\"next\"");
     }
     List<Object> page =
         new ArrayList<>(List.of(Map.of("type", "directory", "path", "folder", "size", 0)));
     for (Map.Entry<String, File> one : files.entrySet().stream().skip(from).limit(PAGE).toList()) {
-      File file = one.getValue();
-      Map<String, Object> entry =
-          new HashMap<>(
-              Map.of(
-                  "type",
-                  "file",
-                  "path",
-                  one.getKey(),
-                  "size",
-                  file.size(),
-                  "oid",
-                  file.hash().substring(0, 40)));
-      if (file.isLarge()) {
-        entry.put(
-            "lfs", Map.of("oid", showsHashes ? file.hash() : "*".repeat(64), "size", file.size()));
-        entry.put("xetHash", "f".repeat(64));
-      }
-      page.add(entry);
+      page.add(entry(one.getKey(), one.getValue(), showsHashes, query));
     }
     json(exchange, 200, page);
+  }
+
+  private static Object entry(String path, File file, boolean showsHashes, String query) {
+    Map<String, Object> entry =
+        new HashMap<>(
+            Map.of(
+                "type",
+                "file",
+                "path",
+                path,
+                "size",
+                file.size(),
+                "oid",
+                file.hash().substring(0, 40)));
+    if (file.isLarge()) {
+      entry.put(
+          "lfs", Map.of("oid", showsHashes ? file.hash() : "*".repeat(64), "size", file.size()));
+      entry.put("xetHash", "f".repeat(64));
+    }
+    if (query.contains("expand")) {
+      entry.put(
+          "lastCommit", Map.of("id", "1", "title", "first", "date", "2025-01-01T00:00:00.000Z"));
+    }
+    return entry;
   }
 
   private void resolve(HttpExchange exchange, Matcher asked) throws IOException {

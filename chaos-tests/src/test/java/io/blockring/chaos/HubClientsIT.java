@@ -157,7 +157,7 @@ class HubClientsIT {
                   .endsWith(WEIGHTS.hash()));
       show(
           "%d loaders: %s bytes, %s API requests, resolves %s"
-              .formatted(LOADERS, hub.sentBytes, hub.apiRequests, hub.resolves("acme/bert")));
+              .formatted(LOADERS, hub.sentBytes, hub.asked.size(), hub.resolves("acme/bert")));
       assertThat(hub.sentBytes).hasValue(files.values().stream().mapToLong(File::size).sum());
       assertThat(hub.resolves("acme/bert").values()).allMatch(count -> count <= 2);
     }
@@ -208,6 +208,7 @@ class HubClientsIT {
       VolumePlan mirror =
           VolumePlan.bucket("s3://" + bucket.name(), bucket.endpoint())
               .with("source.url", "hf://")
+              .with("source.redirectHosts", "127.0.0.1")
               .with("source.endpoint", hub.endpoint().toString())
               .with("source.credentials.tokenFile", token.toString())
               .with("mirror.interval", "1s")

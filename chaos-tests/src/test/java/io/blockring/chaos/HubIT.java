@@ -12,6 +12,7 @@ import io.blockring.client.CacheClientSettings;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
@@ -119,6 +120,8 @@ class HubIT {
     assertThat(hub.sentBytes).hasValue(MODEL.values().stream().mapToLong(File::size).sum());
     assertThat(hub.resolves("acme/model")).hasSize(MODEL.size() - 1);
     assertThat(hub.resolves("acme/model").values()).containsOnly(1);
+    assertThat(hub.asked).filteredOn(path -> path.contains("/tree/")).as("two pages").hasSize(2);
+    assertThat(hub.asked).noneMatch(path -> path.matches(".*/(commits/.*|revision/\\w{40})"));
   }
 
   @Test
@@ -162,7 +165,7 @@ class HubIT {
       load(node, "acme/gated", Map.of("secret", SECRET, "shared", WEIGHTS), WITH_TOKEN);
       load(node, "acme/private", Map.of("config.json", CONFIG), WITH_TOKEN);
     }
-    assertThat(hub.sentBytes).hasValue(before + SECRET.size());
+    assertThat(hub.sentBytes).hasValue(before + SECRET.size() + WEIGHTS.size() + CONFIG.size());
     assertThat(hub.tokensAtCdn).hasValue(0);
     assertGatesHold("401 GatedRepo", "403 GatedRepo");
     assertThat(outcome("/acme/private/resolve/main/config.json")).isEqualTo("401 RepoNotFound");
@@ -188,6 +191,93 @@ class HubIT {
     hub.commit("acme/xet", Visibility.PUBLIC, Map.of("config.json", CONFIG, "Icon\r", CONFIG));
 
     load(1, "acme/xet", Map.of("config.json", CONFIG));
+  }
+
+  @Test
+  @Order(4)
+  void a_false_hash_neither_spoils_nor_opens_the_file_of_another_repository() throws Exception {
+    File good = File.random(5 << 20, 7);
+    File evil = new File(new byte[5 << 20], good.size(), good.hash());
+    hub.commit("acme/evil", Visibility.PUBLIC, Map.of("file", evil));
+    load(0, "acme/evil", Map.of("file", evil));
+    hub.commit("acme/good", Visibility.GATED, Map.of("file", good));
+    load(0, "acme/good", Map.of("file", good), WITH_TOKEN);
+    load(1, "acme/evil", Map.of("file", evil));
+  }
+
+  @Test
+  @Order(4)
+  void the_hubs_own_documents_are_passed_on() throws Exception {
+    String api = "/api/models/acme/model";
+    assertThat(text(api)).contains("fill-mask", "config.json");
+    await("the Hub has expanded", () -> text(api + "?expand=likes").contains("likes"));
+    assertThat(text(api + "?expand=likes")).doesNotContain("siblings");
+    assertThat(text(api + "/refs")).contains("v1");
+    assertThat(text(api + "/commits/main")).contains(commitOf(1, "acme/model"));
+    assertThat(text("/api/models/acme/private/refs", WITH_TOKEN)).contains("v1");
+    assertThat(outcome("/api/models/acme/private/refs")).isEqualTo("401 RepoNotFound");
+    assertThat(outcome("/api/models/other/model/refs")).isEqualTo("404 RepoNotFound");
+    assertThat(text("/api/whoami-v2", WITH_TOKEN)).contains("ann");
+    assertThat(outcome("/api/whoami-v2", "Authorization", "Bearer hf_other")).isEqualTo("401 ");
+  }
+
+  @Test
+  @Order(4)
+  void expanded_entries_lead_no_client_past_the_endpoint() throws Exception {
+    String api = stage.endpoint(1) + "/api/models/acme/model";
+    URI tree = URI.create(api + "/tree/main?expand=True");
+    // On a busy machine the first answers may come without the details.
+    await(
+        "the tree has pages",
+        () -> stage.send("GET", tree).headers().firstValue("link").isPresent());
+    String next =
+        stage.send("GET", tree).headers().firstValue("link").orElseThrow().split("[<>]")[1];
+    assertThat(next).startsWith(api);
+    assertThat(text(next)).contains("lastCommit", WEIGHTS.hash()).doesNotContain("xetHash");
+    await(
+        "a path has its last commit",
+        () -> {
+          var post = URI.create(api + "/paths-info/main").toURL().openConnection();
+          post.setDoOutput(true);
+          post.getOutputStream().write("paths=config.json&expand=True".getBytes(UTF_8));
+          return new String(post.getInputStream().readAllBytes(), UTF_8).contains("lastCommit");
+        });
+  }
+
+  @Test
+  @Order(4)
+  void an_old_name_opens_no_more_than_the_new_one() throws Exception {
+    hub.commit("other/private", Visibility.PRIVATE, MODEL);
+    hub.renamed.putAll(
+        Map.of(
+            "acme/was",
+            "acme/model",
+            "acme/shut",
+            "acme/gated",
+            "acme/sold",
+            "other/model",
+            "acme/hidden",
+            "other/private"));
+    load(1, "acme/was", Map.of("config.json", CONFIG));
+    assertThat(text("/api/models/acme/was")).contains("acme/model");
+    assertThat(outcome("/acme/shut/resolve/main/secret")).isEqualTo("401 GatedRepo");
+    for (String name : List.of("sold", "hidden")) {
+      assertThat(text("/acme/" + name + "/resolve/main/config.json", WITH_TOKEN))
+          .contains("was renamed");
+    }
+  }
+
+  @Test
+  @Order(4)
+  @Tag("long")
+  void a_tree_of_many_pages_is_fetched_once() throws Exception {
+    Map<String, File> files = new HashMap<>();
+    IntStream.range(0, 1_050).forEach(i -> files.put(i % 3 + "/in/" + i, CONFIG));
+    hub.commit("acme/many", Visibility.PUBLIC, files);
+    awaitStatus(1, "/acme/many/resolve/main/2/in/998", 200);
+    assertThat(outcome("/acme/many/resolve/main/2/no/such/file")).isEqualTo("404 EntryNotFound");
+    assertThat(text("/api/models/acme/many").split("rfilename")).hasSize(files.size() + 1);
+    assertThat(hub.asked).filteredOn(path -> path.contains("many/tree/")).hasSize(files.size() / 3);
   }
 
   @Test
@@ -278,7 +368,7 @@ class HubIT {
   @Order(8)
   @Tag("long")
   void a_file_that_does_not_match_is_named_and_not_served_until_it_is_purged() throws Exception {
-    File file = File.random(2 << 20, 4);
+    File file = File.random(5 << 20, 4);
     hub.commit("acme/damaged", Visibility.PUBLIC, Map.of("file", file, "config.json", CONFIG));
     hub.damaged.add(file.hash());
 
@@ -303,8 +393,9 @@ class HubIT {
   @Tag("long")
   void two_commits_share_their_pins_until_both_are_removed() throws Exception {
     for (String name : List.of("old", "new")) {
-      hub.commit("acme/" + name, Visibility.PUBLIC, Map.of("weights", WEIGHTS));
-      assertThat(cachectl("warmup", "hf://acme/" + name, "--name", name, "--pin", "--wait").code())
+      awaitCommit(
+          1, "acme/pins", hub.commit("acme/pins", Visibility.PUBLIC, Map.of("weights", WEIGHTS)));
+      assertThat(cachectl("warmup", "hf://acme/pins", "--name", name, "--pin", "--wait").code())
           .isZero();
     }
     double pinned = pinnedBytes();
@@ -341,6 +432,10 @@ class HubIT {
     assertThat(outcome("/acme/model/resolve/main/never-asked")).isEqualTo("404 EntryNotFound");
     assertThat(outcome("/acme/model/resolve/never-asked/config.json")).isEqualTo("503 ");
     assertThat(outcome("/api/models/acme/never-asked")).isEqualTo("503 ");
+    assertThat(text("/api/models/acme/model")).contains("fill-mask");
+    assertThat(text("/api/models/acme/model?expand=sha")).contains("sha");
+    assertThat(text("/api/models/acme/model/refs")).contains("v1");
+    assertThat(text("/api/models/acme/model/tree/main?expand=True")).contains(WEIGHTS.hash());
     assertGatesHold("503 ", "503 ");
     assertThat(cachectl("gate", "hf://acme/model", "--verified").code()).isZero();
   }
@@ -381,6 +476,9 @@ class HubIT {
 
     hub.commit("acme/closing", Visibility.GATED, Map.of("file", CONFIG));
     stage.restart(); // The Hub's yes would count for five more minutes.
+    hub.asked.clear();
+    load(0, "acme/model", Map.of("model.safetensors", WEIGHTS));
+    assertThat(hub.asked).as("trees outlast a restart").noneMatch(one -> one.contains("/tree/"));
     awaitStatus(0, "/acme/closing/resolve/main/file", 401);
     URI names = stage.cluster.node(1).s3Endpoint().resolve("/hub?list-type=2");
     await(
@@ -398,6 +496,8 @@ class HubIT {
         List.of(
             "/acme/gated/resolve/main/secret",
             "/api/models/acme/gated/tree/main",
+            "/api/models/acme/gated/refs",
+            "/api/models/acme/gated/commits/main",
             "/api/models/acme/gated/xorb/" + commit + "/secret?index=0&ticket=" + "0".repeat(32))) {
       assertThat(outcome(path)).as(path).isEqualTo(withoutToken);
     }
@@ -461,6 +561,10 @@ class HubIT {
         });
   }
 
+  private static String text(String path, String... headers) throws Exception {
+    return new String(stage.send("GET", stage.endpoint(1).resolve(path), headers).body(), UTF_8);
+  }
+
   /** Returns the status and the error code of a GET. */
   private static String outcome(String path, String... headers) throws Exception {
     HttpResponse<byte[]> response =
@@ -470,7 +574,12 @@ class HubIT {
 
   private static byte[] read(CacheClient client, VolumeInfo volume, ObjectName name, File file)
       throws ReadException {
-    Identity hash = new Identity(Identity.Kind.CONTENT, file.hash());
+    Identity hash =
+        new Identity(
+            Identity.Kind.CONTENT,
+            file.hash()
+                + "@"
+                + Digest.of(file.equals(SECRET) ? "models--acme--gated/" : "models--acme--model/"));
     OpenObject object =
         OpenObject.of(volume, name, new ObjectMetadata(hash, file.size(), 0, "", ""));
     ByteBuffer bytes = ByteBuffer.allocate(file.bytes().length);

@@ -70,6 +70,7 @@ final class HubStage implements AutoCloseable {
   /** Returns a volume of a fake Hub. No request is hedged, so that the counts are exact. */
   static VolumePlan volumeOf(FakeHub hub) {
     return new VolumePlan("hf://", Map.of("origin.endpoint", hub.endpoint().toString()))
+        .with("origin.redirectHosts", "127.0.0.1")
         .with("origin.hedgeAfter", "10m");
   }
 

@@ -89,7 +89,7 @@ final class CopyJob {
       throw new IOException(key + ": " + e.getMessage());
     }
     ObjectMetadata stored = own.head(key, deadline());
-    if (stored == null || !version.identity().equals(stored.identity())) {
+    if (stored == null || !version.identity().matchesCopy(stored.identity())) {
       throw new IOException(key + ": the mirror's bucket does not show the copy it has just taken");
     }
     return version.size();

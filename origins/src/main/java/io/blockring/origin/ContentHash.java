@@ -19,7 +19,8 @@ public final class ContentHash {
   private final String expected;
   private final MessageDigest digest;
 
-  private ContentHash(String expected, long size) {
+  /** Begins to hash this many bytes. */
+  public ContentHash(String expected, long size) {
     boolean isBlob = expected.length() == SHA_1_DIGITS;
     this.expected = expected;
     this.digest = Digest.algorithm(isBlob ? "SHA-1" : "SHA-256");
@@ -31,7 +32,7 @@ public final class ContentHash {
   /** Begins to hash a version's bytes. Returns null unless a hash names that version. */
   public static @Nullable ContentHash begin(Version version) {
     Identity identity = version.identity();
-    return identity.isContent() ? new ContentHash(identity.value(), version.size()) : null;
+    return identity.isContent() ? new ContentHash(identity.hash(), version.size()) : null;
   }
 
   /** Takes the buffer's remaining bytes. */

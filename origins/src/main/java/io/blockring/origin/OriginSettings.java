@@ -34,7 +34,7 @@ public record OriginSettings(
       IdentityMode identityMode,
       OriginLimits limits,
       Supplier<String> clusterMark) {
-    requireEndpoint(endpoint);
+    requireEndpoint(endpoint, location.provider().isRegistry());
     this.location = location;
     this.endpoint = endpoint;
     this.options = options;
@@ -99,7 +99,7 @@ public record OriginSettings(
     }
   }
 
-  private static void requireEndpoint(String endpoint) {
+  private static void requireEndpoint(String endpoint, boolean mayHavePath) {
     if (endpoint.isEmpty()) {
       return;
     }
@@ -117,12 +117,15 @@ public record OriginSettings(
     boolean isHttp = scheme.equals("http") || scheme.equals("https");
     boolean isHostAlone =
         uri.getHost() != null
-            && uri.getPath().matches("/?")
+            && (mayHavePath || uri.getPath().matches("/?"))
             && uri.getQuery() == null
             && uri.getFragment() == null;
     if (!isHttp || !isHostAlone) {
       throw new IllegalArgumentException(
-          "endpoint: '" + endpoint + "' is not http(s)://host[:port]");
+          "endpoint: '"
+              + endpoint
+              + "' is not http(s)://host[:port]"
+              + (mayHavePath ? "[/path]" : ""));
     }
   }
 }

@@ -60,8 +60,12 @@ public record OriginSource(Origin origin, TierName tier) implements BlockSource 
       throws IOException {
     try {
       // A body with a weak identity comes in one piece, after the bucket has confirmed it.
+      // So does a whole file that is compared with its hash.
       Identity identity = body.metadata().identity();
-      boolean isOnePiece = identity != null && identity.kind() == Identity.Kind.WEAK;
+      boolean isOnePiece =
+          identity != null
+              && (identity.kind() == Identity.Kind.WEAK
+                  || (identity.isContent() && length == body.metadata().size()));
       int left = length;
       while (left > 0) {
         int done = length - left;

@@ -55,6 +55,19 @@ public abstract class OriginContract {
     return true;
   }
 
+  protected boolean allowsLineBreaks() {
+    return true;
+  }
+
+  /** Returns the key under which the origin shows what was {@linkplain #put put}. */
+  protected String key(String name) {
+    return name;
+  }
+
+  protected int requestsForHeadAndFirst() {
+    return 2;
+  }
+
   @BeforeEach
   protected void open() throws Exception {
     put("model.safetensors", CONTENT);
@@ -69,17 +82,17 @@ public abstract class OriginContract {
 
   @Test
   void an_object_is_read_by_its_first_bytes_and_ranges_of_that_version() throws Exception {
-    ObjectMetadata head = origin.head("model.safetensors", in(60_000));
+    ObjectMetadata head = origin.head(key("model.safetensors"), in(60_000));
     assertThat(head.size()).isEqualTo(SIZE);
 
-    try (Origin.Body first = origin.getFirst("model.safetensors", 4 << 20, in(60_000))) {
+    try (Origin.Body first = origin.getFirst(key("model.safetensors"), 4 << 20, in(60_000))) {
       assertThat(first.metadata()).isEqualTo(head);
       assertThat(readAll(first)).isEqualTo(Arrays.copyOf(CONTENT, 4 << 20));
     }
     for (int[] range : new int[][] {{4 << 20, SIZE}, {12_345, 912_345}}) {
       try (Origin.Body body =
           origin.getRange(
-              "model.safetensors",
+              key("model.safetensors"),
               identity(head),
               SIZE,
               range[0],
@@ -93,12 +106,12 @@ public abstract class OriginContract {
 
   @Test
   void requests_and_bytes_are_counted() throws Exception {
-    origin.head("model.safetensors", in(60_000));
-    try (Origin.Body body = origin.getFirst("model.safetensors", 4096, in(60_000))) {
+    origin.head(key("model.safetensors"), in(60_000));
+    try (Origin.Body body = origin.getFirst(key("model.safetensors"), 4096, in(60_000))) {
       readAll(body);
     }
 
-    assertThat(counters.succeeded.sum()).isEqualTo(2);
+    assertThat(counters.succeeded.sum()).isEqualTo(requestsForHeadAndFirst());
     assertThat(counters.bytes.sum()).isEqualTo(4096);
     assertThat(counters.inFlight.sum()).isZero();
   }
@@ -110,7 +123,7 @@ public abstract class OriginContract {
                 settings().withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(4)),
                 counters);
         var readers = Executors.newVirtualThreadPerTaskExecutor()) {
-      Identity identity = identity(bounded.head("model.safetensors", in(60_000)));
+      Identity identity = identity(bounded.head(key("model.safetensors"), in(60_000)));
       List<Future<byte[]>> parts = new ArrayList<>();
       for (int i = 0; i < 64; i++) {
         int offset = i * 100_000;
@@ -119,7 +132,7 @@ public abstract class OriginContract {
                 () -> {
                   try (Origin.Body body =
                       bounded.getRange(
-                          "model.safetensors", identity, SIZE, offset, 100_000, in(60_000))) {
+                          key("model.safetensors"), identity, SIZE, offset, 100_000, in(60_000))) {
                     return readAll(body);
                   }
                 }));
@@ -135,24 +148,24 @@ public abstract class OriginContract {
   @Test
   void an_overwritten_or_deleted_object_is_changed() throws Exception {
     put("changing", new byte[] {1, 2, 3});
-    Identity before = identity(origin.head("changing", in(60_000)));
+    Identity before = identity(origin.head(key("changing"), in(60_000)));
 
     put("changing", new byte[] {4, 5, 6});
-    assertFails(Kind.CHANGED, () -> origin.getRange("changing", before, 3, 0, 3, in(60_000)));
+    assertFails(Kind.CHANGED, () -> origin.getRange(key("changing"), before, 3, 0, 3, in(60_000)));
 
     delete("changing");
-    assertFails(Kind.CHANGED, () -> origin.getRange("changing", before, 3, 0, 3, in(60_000)));
-    assertFails(Kind.NOT_FOUND, () -> origin.getFirst("changing", 3, in(60_000)), "changing");
-    assertFails(Kind.NOT_FOUND, () -> origin.head("changing", in(60_000)), "changing");
+    assertFails(Kind.CHANGED, () -> origin.getRange(key("changing"), before, 3, 0, 3, in(60_000)));
+    assertFails(Kind.NOT_FOUND, () -> origin.getFirst(key("changing"), 3, in(60_000)), "changing");
+    assertFails(Kind.NOT_FOUND, () -> origin.head(key("changing"), in(60_000)), "changing");
   }
 
   @Test
   void an_overwrite_in_the_middle_of_a_read_never_mixes_versions() throws Exception {
-    Identity before = identity(origin.head("model.safetensors", in(60_000)));
+    Identity before = identity(origin.head(key("model.safetensors"), in(60_000)));
     ByteBuffer read = ByteBuffer.allocate(SIZE);
 
     try (Origin.Body body =
-        origin.getRange("model.safetensors", before, SIZE, 0, SIZE, in(60_000))) {
+        origin.getRange(key("model.safetensors"), before, SIZE, 0, SIZE, in(60_000))) {
       body.read(read.limit(1000));
       put("model.safetensors", new byte[SIZE]);
       read.limit(SIZE).put(readAll(body));
@@ -163,14 +176,14 @@ public abstract class OriginContract {
     assertThat(read.flip().mismatch(ByteBuffer.wrap(CONTENT, 0, read.limit()))).isEqualTo(-1);
     assertFails(
         Kind.CHANGED,
-        () -> origin.getRange("model.safetensors", before, SIZE, 1000, 1000, in(60_000)));
+        () -> origin.getRange(key("model.safetensors"), before, SIZE, 1000, 1000, in(60_000)));
   }
 
   @Test
   void an_empty_object_has_no_bytes_and_an_identity() throws Exception {
     put("empty", new byte[0]);
 
-    try (Origin.Body body = origin.getFirst("empty", 4 << 20, in(60_000))) {
+    try (Origin.Body body = origin.getFirst(key("empty"), 4 << 20, in(60_000))) {
       assertThat(body.length()).isZero();
       assertThat(body.read(ByteBuffer.allocate(1))).isEqualTo(-1);
       assertThat(body.metadata().size()).isZero();
@@ -179,14 +192,14 @@ public abstract class OriginContract {
   }
 
   @Test
-  void identity_mode_none_gives_no_identity() throws Exception {
+  protected void identity_mode_none_gives_no_identity() throws Exception {
     try (Origin plain = Origins.open(settings().withIdentityMode(IdentityMode.NONE))) {
       assertThat(plain.head("model.safetensors", in(60_000)).identity()).isNull();
     }
   }
 
   @Test
-  void a_missing_bucket_is_not_a_missing_key() {
+  protected void a_missing_bucket_is_not_a_missing_key() {
     try (Origin nowhere = Origins.open(missingSettings())) {
       assertFails(Kind.NO_BUCKET, () -> nowhere.head("key", in(60_000)), "nowhere");
       assertFails(Kind.NO_BUCKET, () -> nowhere.getFirst("key", 1, in(60_000)), "nowhere");
@@ -204,12 +217,12 @@ public abstract class OriginContract {
             "é/😀",
             "(x)*!'~",
             allowsColons() ? "x=1,2;3:4@5$6" : "x=1,2;34@5$6",
-            "line\nbreak",
+            allowsLineBreaks() ? "line\nbreak" : "line break",
             "-r",
             "~")) {
       byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
       put(key, bytes);
-      try (Origin.Body body = origin.getFirst(key, 1000, in(60_000))) {
+      try (Origin.Body body = origin.getFirst(key(key), 1000, in(60_000))) {
         assertThat(readAll(body)).as(key).isEqualTo(bytes);
       }
     }
@@ -243,11 +256,12 @@ public abstract class OriginContract {
         }
       }
     }
-    ListPage.Entry entry = origin.list("list/c", "", null, 1, in(60_000)).entries().getFirst();
-    ObjectMetadata head = origin.head("list/c", in(60_000));
+    ListPage.Entry entry = origin.list(key("list/c"), "", null, 1, in(60_000)).entries().getFirst();
+    ObjectMetadata head = origin.head(key("list/c"), in(60_000));
     assertThat(entry.size()).isEqualTo(3);
     if (entry.identity() != null) {
-      try (Origin.Body body = origin.getRange("list/c", entry.identity(), 3, 0, 3, in(60_000))) {
+      try (Origin.Body body =
+          origin.getRange(key("list/c"), entry.identity(), 3, 0, 3, in(60_000))) {
         assertThat(readAll(body)).hasSize(3);
       }
     }
@@ -261,8 +275,8 @@ public abstract class OriginContract {
     String after = "";
     ListPage page;
     do {
-      page = origin.list(prefix, delimiter, after, maxKeys, in(60_000));
-      page.entries().forEach(e -> names.add(e.name()));
+      page = origin.list(key(prefix), delimiter, after, maxKeys, in(60_000));
+      page.entries().forEach(e -> names.add(e.name().substring(key("").length())));
       after = page.nextStartAfter();
     } while (!page.isLast());
     return names;

@@ -30,7 +30,10 @@ public record Identity(Kind kind, String value) {
     WEAK('w'),
     FILE('f'),
 
-    /** A hash of the bytes, in hex. All keys of a volume that have it share their blocks. */
+    /**
+     * The hash that the origin states, in hex, then {@code @} and a scope. Keys share their blocks
+     * only if both are equal, so a false hash harms nothing outside its scope.
+     */
     CONTENT('c');
 
     private final char letter;
@@ -52,6 +55,19 @@ public record Identity(Kind kind, String value) {
   /** Whether this is a hash of the bytes. */
   public boolean isContent() {
     return kind == Kind.CONTENT;
+  }
+
+  /** Returns the hash of a {@link Kind#CONTENT} identity, without its scope. */
+  public String hash() {
+    return value.split("@", 2)[0];
+  }
+
+  /**
+   * Whether a mirror's copy has these bytes. Its hash was verified, so its scope does not count.
+   */
+  public boolean matchesCopy(@Nullable Identity copy) {
+    return equals(copy)
+        || (copy != null && isContent() && copy.isContent() && hash().equals(copy.hash()));
   }
 
   /** Returns the identity that a strong ETag is; null for a weak or an empty one. */

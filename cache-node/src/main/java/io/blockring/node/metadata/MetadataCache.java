@@ -4,18 +4,14 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Fact;
-import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.OwnerCalls;
-import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
-import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
@@ -32,7 +28,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Function;
 
@@ -69,6 +64,7 @@ public final class MetadataCache implements AutoCloseable {
   private final PeriodicTask expiry =
       PeriodicTask.onVirtualThread("lease-expiry", Validity.REVOCABLE_LEASE, this::expire);
   private final MemberClient control;
+  private final VolumeTable volumes;
   public final OwnerCalls calls;
   public final EvidenceClock clock;
 
@@ -87,6 +83,7 @@ public final class MetadataCache implements AutoCloseable {
       EvidenceClock clock,
       MetadataCounters counters) {
     this.control = members.control();
+    this.volumes = volumes;
     this.firstBlocks = firstBlocks;
     this.calls = members.calls();
     this.clock = clock;
@@ -133,26 +130,9 @@ public final class MetadataCache implements AutoCloseable {
     return owner.isSelf() ? leases.await(request) : control.awaitRevocations(owner, request);
   }
 
-  /** Returns the way from a volume's origin to that of the first owner of a folder. */
+  /** Returns the cluster as a volume's origin uses it. */
   public OriginContext.Members originsOf(VolumeId volume) {
-    return (folder, question, deadlineNanos) -> {
-      ReadScope scope = new ReadScope(ReadScope.newTraceId(), TrafficClass.READ, deadlineNanos);
-      Shard shard = new Shard(new Folder(volume, folder), "", Folder.END);
-      try {
-        return calls
-            .first(
-                shard,
-                scope,
-                member ->
-                    member.isSelf()
-                        ? Optional.<byte[]>empty()
-                        : Optional.of(
-                            control.askOrigin(ControlAddress.of(member), volume, question, scope)))
-            .orElse(null);
-      } catch (ReadException e) {
-        return null; // A fault of the cluster only costs this node a request of its own.
-      }
-    };
+    return new RegistryMembers(this, control, volumes, volume);
   }
 
   /** Gives the mark of a write to an owner, which may be this node. */

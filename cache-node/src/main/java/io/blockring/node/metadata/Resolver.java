@@ -366,7 +366,9 @@ public final class Resolver {
 
     private void noteUse(Known known) {
       // While nothing that is known counts, a check ahead would spare no reader its wait.
-      boolean isInVain = known.validity().terms().getNotBefore() == Long.MAX_VALUE;
+      boolean isInVain =
+          known.validity().terms().getNotBefore() == Long.MAX_VALUE
+              || RegistryMembers.isShelf(volume, folder);
       if (!scope.trafficClass().isForReader() || request.getAnew() || isInVain) {
         return;
       }

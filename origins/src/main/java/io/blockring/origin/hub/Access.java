@@ -8,6 +8,8 @@ public enum Access {
   GRANTED,
   /** The repository is gated, and the reader has no token that may read it. */
   GATED,
+  /** The repository has a new name, which the volume does not allow. */
+  RENAMED,
   /** There is no such repository, or it is private. The Hub does not tell the two apart. */
   NOT_FOUND;
 

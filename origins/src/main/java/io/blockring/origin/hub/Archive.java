@@ -1,8 +1,10 @@
 package io.blockring.origin.hub;
 
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Copies;
@@ -34,10 +36,9 @@ record Archive(@Nullable Copies copies) implements AutoCloseable {
     return Repository.isCommit(commit) ? commit : null;
   }
 
-  /** Returns null when no file of the commit was copied. */
-  @Nullable Tree tree(String snapshot, long deadlineNanos)
-      throws OriginException, InterruptedException {
-    Queue<HubFile> files = new ConcurrentLinkedQueue<>();
+  /** Returns the files of a commit that were copied. */
+  Tree tree(String snapshot, long deadlineNanos) throws OriginException, InterruptedException {
+    Queue<Entry> files = new ConcurrentLinkedQueue<>();
     BoundedThreads.<String, OriginException>forEach(
         MAX_CONCURRENT,
         keys(snapshot, Tree.MAX_FILES, deadlineNanos),
@@ -45,10 +46,14 @@ record Archive(@Nullable Copies copies) implements AutoCloseable {
           ObjectMetadata copy = Objects.requireNonNull(copies).head(key, deadlineNanos);
           Identity identity = copy == null ? null : copy.identity();
           if (copy != null && identity != null && identity.isContent()) {
-            files.add(new HubFile(key, copy.size(), identity.value(), false));
+            // The copies of version 0.3 have no scope.
+            String value =
+                identity.value()
+                    + (identity.value().contains("@") ? "" : "@" + Digest.of(snapshot));
+            files.add(Tree.file(key, copy.size(), new Identity(identity.kind(), value)));
           }
         });
-    return files.isEmpty() ? null : new Tree(files);
+    return new Tree(List.copyOf(files));
   }
 
   private List<String> keys(String folder, int max, long deadlineNanos) throws OriginException {

@@ -1,7 +1,11 @@
 package io.blockring.origin.hub;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.hub.HubClient.Address;
@@ -10,20 +14,30 @@ import io.blockring.origin.remote.Http;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The calls of the Hub's API that we use. Each is sent anew. An empty token means none. */
-record HubApi(HubClient client) {
+record HubApi(HubClient client, AllowList allowed) {
   private static final Pattern HASH = Pattern.compile("[0-9a-f]{40}|[0-9a-f]{64}");
+  private static final Pattern NAME =
+      Pattern.compile(".*/api/(?:models|datasets)/(.+?)(?:/auth-check)?");
+
+  /** A document must fit into one message between members. */
+  private static final int MAX_DOCUMENT_CHARACTERS = 1 << 20;
 
   /**
    * @param gated false, or the kind of gate
    */
   private record Description(
+      @Nullable String id,
       @Nullable String sha,
       @JsonProperty("private") @Nullable Boolean isPrivate,
       @Nullable Object gated) {}
@@ -41,10 +55,11 @@ record HubApi(HubClient client) {
    * Returns what a reader without a token may do.
    *
    * @param token only raises the rate limit
-   * @param latest hears the commit of the default branch, if the answer names it
+   * @param latest hears the commit of the default branch with its description, if the answer names
+   *     it
    */
   Access visibility(
-      Repository repository, String token, Consumer<String> latest, long deadlineNanos)
+      Repository repository, String token, BiConsumer<String, Document> latest, long deadlineNanos)
       throws OriginException {
     Reply reply = client.get(client.uri(repository.api()), token, deadlineNanos);
     if (reply.head().status() != 200) {
@@ -58,9 +73,12 @@ record HubApi(HubClient client) {
     if (Boolean.TRUE.equals(info.isPrivate())) {
       return Access.NOT_FOUND;
     }
+    if (isRenamedAway(repository, reply, info.id())) {
+      return Access.RENAMED;
+    }
     client.witness(repository);
     if (info.sha() != null && Repository.isCommit(info.sha())) {
-      latest.accept(info.sha());
+      latest.accept(info.sha(), document(reply));
     }
     return info.gated() == null || info.gated().equals(false) ? Access.PUBLIC : Access.GATED;
   }
@@ -68,7 +86,16 @@ record HubApi(HubClient client) {
   /** Returns whether a token may read the files of a gated or private repository. */
   Access check(Repository repository, String token, long deadlineNanos) throws OriginException {
     Reply reply = client.get(client.uri(repository.api() + "/auth-check"), token, deadlineNanos);
-    return reply.head().status() == 200 ? Access.GRANTED : refusal(reply);
+    Access yes = isRenamedAway(repository, reply, null) ? Access.RENAMED : Access.GRANTED;
+    return reply.head().status() == 200 ? yes : refusal(reply);
+  }
+
+  /** The Hub redirects to the new name. Behind a proxy, only the description may show it. */
+  private boolean isRenamedAway(Repository repository, Reply reply, @Nullable String described) {
+    Matcher name = NAME.matcher(reply.head().uri().getPath());
+    String id = described != null ? described : name.matches() ? name.group(1) : repository.id();
+    return !id.equalsIgnoreCase(repository.id())
+        && !allowed.allows(new Repository(repository.isDataSet(), id));
   }
 
   private static Access refusal(Reply reply) {
@@ -78,37 +105,98 @@ record HubApi(HubClient client) {
   }
 
   /** Returns the commit of a ref; null when there is no such ref. */
-  @Nullable String commit(Repository repository, String ref, String token, long deadlineNanos)
+  @Nullable String commit(
+      Repository repository,
+      String ref,
+      String token,
+      BiConsumer<String, Document> described,
+      long deadlineNanos)
       throws OriginException {
     URI uri = client.uri(repository.api() + "/revision/" + Http.encode(ref));
     Reply reply = found(client.get(uri, token, deadlineNanos));
-    String commit = reply == null ? null : reply.as(Description.class).sha();
-    if (reply != null && (commit == null || !Repository.isCommit(commit))) {
+    if (reply == null) {
+      return null;
+    }
+    String commit = reply.as(Description.class).sha();
+    if (commit == null || !Repository.isCommit(commit)) {
       throw new OriginException(Kind.BROKEN, reply.what() + ": the answer names no commit");
     }
+    described.accept(commit, document(reply));
     return commit;
   }
 
-  /** Returns the files of a commit; null when there is no such commit. */
-  @Nullable Tree tree(Repository repository, String commit, String token, long deadlineNanos)
+  /** Whether a commit is among the latest of {@code main}. Not every proxy tells that. */
+  boolean isOnMain(Repository repository, String commit, String token, long deadlineNanos) {
+    try {
+      URI uri = client.uri(repository.api() + "/commits/main");
+      return Stream.of(
+              client.document("GET", uri, token, "", deadlineNanos).as(Description[].class))
+          .anyMatch(one -> commit.equals(one.id()));
+    } catch (OriginException e) {
+      return false;
+    }
+  }
+
+  /** Returns a document or the Hub's refusal. A form that is not empty is sent with POST. */
+  Document relay(String target, String form, String token, long deadlineNanos)
       throws OriginException {
-    List<HubFile> files = new ArrayList<>();
-    URI page = client.uri(repository.api() + "/tree/" + commit + "?recursive=true");
-    while (page != null) {
+    Reply reply =
+        client.document(
+            form.isEmpty() ? "GET" : "POST", client.uri(target), token, form, deadlineNanos);
+    Document document = document(reply);
+    if (document.json().length() > MAX_DOCUMENT_CHARACTERS) {
+      throw new OriginException(
+          Kind.BROKEN,
+          "%s has more than %d characters".formatted(reply.what(), MAX_DOCUMENT_CHARACTERS));
+    }
+    return document;
+  }
+
+  private static Document document(Reply reply) throws OriginException {
+    JsonNode json =
+        reply.head().status() == 200
+            ? reply.as(JsonNode.class)
+            : HubClient.JSON
+                .createObjectNode()
+                .put(
+                    "error",
+                    "the Hub refuses this request. " + reply.head().header("x-error-message"));
+    if (json instanceof ObjectNode description && json.has("siblings")) {
+      description.putArray("siblings"); // The tree has the files.
+    }
+    return new Document(
+        reply.head().status(), json.toString(), reply.nextQuery(), System.currentTimeMillis());
+  }
+
+  /**
+   * Returns the files of a commit; null when there is no such commit.
+   *
+   * @param scope follows the hash in each identity
+   */
+  @Nullable Tree tree(
+      Repository repository, String commit, String scope, String token, long deadlineNanos)
+      throws OriginException {
+    List<ListPage.Entry> files = new ArrayList<>();
+    Set<String> asked = new HashSet<>();
+    for (String query = "recursive=true"; !query.isEmpty(); ) {
+      URI page = client.uri(repository.api() + "/tree/" + commit + "?" + query);
+      if (!asked.add(query)) {
+        throw new OriginException(Kind.BROKEN, "the pages of " + page + " form a circle");
+      }
       Reply reply = found(client.get(page, token, deadlineNanos));
       if (reply == null) {
         return null;
       }
       for (Entry entry : reply.as(Entry[].class)) {
         if ("file".equals(entry.type()) && hasUsableName(entry)) {
-          files.add(file(repository.snapshot(commit), entry, reply));
+          files.add(file(repository.snapshot(commit), scope, entry, reply));
         }
       }
       if (files.size() > Tree.MAX_FILES) {
         throw new OriginException(
             Kind.BROKEN, "%s has more than %d files".formatted(repository, Tree.MAX_FILES));
       }
-      page = reply.next();
+      query = reply.nextQuery();
     }
     return new Tree(files);
   }
@@ -121,7 +209,8 @@ record HubApi(HubClient client) {
   }
 
   /** The Hub shows stars in place of the hashes to a token that may not read the files. */
-  private static HubFile file(String snapshot, Entry entry, Reply reply) throws OriginException {
+  private static ListPage.Entry file(String snapshot, String scope, Entry entry, Reply reply)
+      throws OriginException {
     String hash = Objects.toString(entry.lfs() == null ? entry.oid() : entry.lfs().oid());
     String path = Objects.requireNonNullElse(entry.path(), "");
     if (!HASH.matcher(hash).matches() || entry.size() < 0) {
@@ -130,7 +219,8 @@ record HubApi(HubClient client) {
           "%s: '%s' has the hash '%s' and %d bytes"
               .formatted(reply.what(), path, hash, entry.size()));
     }
-    return new HubFile(snapshot + path, entry.size(), hash, false);
+    return Tree.file(
+        snapshot + path, entry.size(), new Identity(Identity.Kind.CONTENT, hash + scope));
   }
 
   private static @Nullable Reply found(Reply reply) throws OriginException {
@@ -152,14 +242,14 @@ record HubApi(HubClient client) {
    * Returns where a file's bytes are. A small file is one request anyway, so it costs none here.
    */
   Address address(
-      Repository repository, String commit, HubFile file, String token, long deadlineNanos)
+      Repository repository, String commit, ListPage.Entry file, String token, long deadlineNanos)
       throws OriginException {
-    String path = file.key().substring(repository.snapshot(commit).length());
+    String path = file.name().substring(repository.snapshot(commit).length());
     URI uri =
         client.uri(
             "/%s/resolve/%s/%s"
                 .formatted(repository, commit, Http.encode(path).replace("%2F", "/")));
-    return file.isLarge() || file.size() > Blocks.DEFAULT_BLOCK_BYTES
+    return file.size() > Blocks.DEFAULT_BLOCK_BYTES
         ? client.resolve(uri, token, deadlineNanos)
         : new Address(uri, token);
   }

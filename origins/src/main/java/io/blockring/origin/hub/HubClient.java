@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.OncePerMinute;
+import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
@@ -13,6 +14,7 @@ import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.Fence;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.OriginCalls;
@@ -21,6 +23,7 @@ import io.blockring.origin.remote.RangeCheck;
 import io.blockring.origin.remote.ResponseHead;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -89,10 +92,13 @@ final class HubClient implements AutoCloseable {
 
   /** An answer with its body. One of the API has the status 200, 401, 403 or 404. */
   record Reply(String what, Head head, byte[] body) {
-    /** Returns the address of the next page; null after the last. */
-    @Nullable URI next() {
+    /**
+     * Returns the query of the next page; empty after the last. The rest of the link does not
+     * count, so it leads to no other host, and not past a proxy that has left it unchanged.
+     */
+    String nextQuery() {
       Matcher next = NEXT_PAGE.matcher(head.header("link"));
-      return next.find() ? head.uri().resolve(next.group(1)) : null;
+      return next.find() ? next.group(1).substring(next.group(1).indexOf('?') + 1) : "";
     }
 
     <T> T as(Class<T> type) throws OriginException {
@@ -120,6 +126,7 @@ final class HubClient implements AutoCloseable {
   private record Quota(boolean isApi, String token) {}
 
   private final URI hub;
+  private final Fence fence;
   private final Supplier<String> serviceToken;
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
   private final Http http;
@@ -137,8 +144,9 @@ final class HubClient implements AutoCloseable {
   HubClient(OriginSettings settings, OriginCounters counters, Supplier<String> serviceToken) {
     this.serviceToken = serviceToken;
     OriginLimits limits = settings.limits();
-    this.hub =
-        URI.create(settings.endpoint().isEmpty() ? "https://huggingface.co" : settings.endpoint());
+    String endpoint = settings.endpoint().replaceAll("/+$", "");
+    this.hub = URI.create(endpoint.isEmpty() ? "https://huggingface.co" : endpoint);
+    this.fence = new Fence(hub, settings.options().text("redirectHosts"));
     HostNetwork network = HostNetwork.of(settings, "");
     String tokenFile = settings.credentials().text("tokenFile");
     Errors errors =
@@ -149,12 +157,12 @@ final class HubClient implements AutoCloseable {
     OriginLimits unhedged = limits.withMaxConcurrentRequests(MAX_API_REQUESTS).unhedged();
     this.api = new OriginCalls(settings.withLimits(unhedged), counters, errors);
     this.files = new OriginCalls(settings, counters, errors);
-    this.http = new Http(network, limits);
+    this.http = new Http(network, limits, fence);
   }
 
   /** Returns the Hub's address for a path whose parts are encoded. */
   URI uri(String path) {
-    return hub.resolve(path);
+    return URI.create(hub + path);
   }
 
   /** Notes a repository that the Hub has described. */
@@ -167,7 +175,7 @@ final class HubClient implements AutoCloseable {
    * another repository: a proxy's 404 for everything is an outage, not a deletion.
    */
   Reply get(URI uri, String token, long deadlineNanos) throws OriginException {
-    Reply answer = document("GET", uri, token, deadlineNanos);
+    Reply answer = document("GET", uri, token, "", deadlineNanos);
     Head head = answer.head();
     if (!head.isHubsOwn() && !isWitnessed(token, deadlineNanos)) {
       throw notTheHub(head);
@@ -178,7 +186,7 @@ final class HubClient implements AutoCloseable {
   private boolean isWitnessed(String token, long deadlineNanos) throws OriginException {
     Repository known = witness;
     return known != null
-        && document("GET", uri(known.api()), token, deadlineNanos).head().isHubsOwn();
+        && document("GET", uri(known.api()), token, "", deadlineNanos).head().isHubsOwn();
   }
 
   /** Notes the rate limit that another member has met, so that this node's probe reports it too. */
@@ -191,7 +199,7 @@ final class HubClient implements AutoCloseable {
     String token = serviceToken.get();
     Repository known = witness;
     URI uri = uri(known == null ? "/api/models?limit=1" : known.api());
-    Head head = document("GET", uri, token, deadlineNanos).head();
+    Head head = document("GET", uri, token, "", deadlineNanos).head();
     if (known != null && !head.isHubsOwn()) {
       throw notTheHub(head);
     }
@@ -206,21 +214,22 @@ final class HubClient implements AutoCloseable {
 
   /** Asks where the bytes of a file are, with one request unless its repository was renamed. */
   Address resolve(URI uri, String token, long deadlineNanos) throws OriginException {
-    Head head = document("HEAD", uri, token, deadlineNanos).head();
+    Head head = document("HEAD", uri, token, "", deadlineNanos).head();
     if (!head.isRedirect() && head.status() != 200) {
       throw new OriginException(Kind.DENIED, refusal("HEAD", head));
     }
     URI place = head.isRedirect() ? head.location() : head.uri();
-    return new Address(place, isHub(place) ? token : "");
+    return new Address(place, fence.isUpstream(place) ? token : "");
   }
 
-  private Reply document(String method, URI uri, String token, long deadlineNanos)
+  /** Returns the answer, whoever has given it. Only a POST has a form. */
+  Reply document(String method, URI uri, String token, String form, long deadlineNanos)
       throws OriginException {
     return api.ask(
         new OriginCalls.Question(what(method, uri), false),
         deadlineNanos,
         () -> {
-          Download<Head> answer = send(method, uri, token, "", deadlineNanos);
+          Download<Head> answer = send(method, uri, token, "", form, deadlineNanos);
           return new Reply(what(method, uri), answer.head(), answer.readAll(MAX_DOCUMENT_BYTES));
         });
   }
@@ -230,7 +239,7 @@ final class HubClient implements AutoCloseable {
    *
    * @throws OriginException of kind DENIED when the address has expired
    */
-  Origin.Body read(Address address, HubFile file, long offset, int length, long deadlineNanos)
+  Origin.Body read(Address address, Entry file, long offset, int length, long deadlineNanos)
       throws OriginException {
     return files.getRange(
         new Range(what("GET", address.uri()), offset, length),
@@ -239,12 +248,12 @@ final class HubClient implements AutoCloseable {
         range -> {
           // Some servers answer a range of a small file with all of it.
           String header = range.length() == file.size() ? "" : range.header();
-          return send("GET", address.uri(), address.token(), header, deadlineNanos)
+          return send("GET", address.uri(), address.token(), header, "", deadlineNanos)
               .checked(head -> check(head, range, file, range.offset() > offset));
         });
   }
 
-  private static RangeCheck.Expected check(Head head, Range range, HubFile file, boolean isResumed)
+  private static RangeCheck.Expected check(Head head, Range range, Entry file, boolean isResumed)
       throws OriginException {
     if (head.status() / 100 == 4) {
       // Only a new read gets a new address, and its reader is not forbidden anything.
@@ -253,29 +262,30 @@ final class HubClient implements AutoCloseable {
     RangeCheck check = new ResponseHead(head.status(), head.headers()).rangeCheck(range);
     long bytes = Objects.requireNonNullElse(check.contentLength(), file.size());
     return head.status() == 200 && range.length() == file.size() && bytes == file.size()
-        ? new RangeCheck.Expected(file.metadata(), range.length())
-        : check.range(file.metadata());
+        ? new RangeCheck.Expected(Tree.metadata(file), range.length())
+        : check.range(Tree.metadata(file));
   }
 
   /** Follows redirects. HEAD stops at the first that leads to the bytes of a file. */
   private Download<Head> send(
-      String method, URI first, String token, String range, long deadlineNanos)
+      String method, URI first, String token, String range, String form, long deadlineNanos)
       throws IOException, OriginException, InterruptedException {
     URI uri = first;
     for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
-      Download<Head> answer = exchange(method, uri, token, range, deadlineNanos);
+      Download<Head> answer = exchange(method, uri, token, range, form, deadlineNanos);
       if (answer.head().status() == 401 && !token.isEmpty() && token.equals(serviceToken.get())) {
         answer.close();
         if (warnings.isDue("token")) {
           log.warn("{} refuses the token of credentials.tokenFile; this node asks without it", hub);
         }
-        return send(method, first, "", range, deadlineNanos);
+        return send(method, first, "", range, form, deadlineNanos);
       }
       if (!answer.head().isRedirect()) {
         return answer;
       }
       uri = answer.head().location();
-      if (method.equals("HEAD") && !(isHub(uri) && uri.getPath().contains("/resolve/"))) {
+      if (method.equals("HEAD")
+          && !(fence.isUpstream(uri) && uri.getPath().contains("/resolve/"))) {
         return answer;
       }
       answer.close();
@@ -286,13 +296,14 @@ final class HubClient implements AutoCloseable {
 
   /** Sends one request. A status that says nothing about its subject becomes an exception. */
   private Download<Head> exchange(
-      String method, URI uri, String token, String range, long deadlineNanos)
+      String method, URI uri, String token, String range, String form, long deadlineNanos)
       throws IOException, OriginException, InterruptedException {
     Map<String, String> request = new HashMap<>();
     Quota quota = null;
-    if (isHub(uri)) {
+    if (fence.isUpstream(uri)) {
       String path = uri.getPath();
-      quota = new Quota(path.startsWith("/api/") && !path.startsWith("/api/resolve"), token);
+      String api = hub.getPath() + "/api/";
+      quota = new Quota(path.startsWith(api) && !path.startsWith(api + "resolve"), token);
       awaitTurn(quota, what(method, uri), deadlineNanos);
       if (!token.isEmpty()) {
         request.put("Authorization", "Bearer " + token);
@@ -302,7 +313,12 @@ final class HubClient implements AutoCloseable {
     if (!range.isEmpty()) {
       request.put("Range", range);
     }
-    Download<ResponseHead> answer = http.send(method, uri, request, null);
+    Http.Content content = null;
+    if (!form.isEmpty()) {
+      request.put("Content-Type", "application/x-www-form-urlencoded");
+      content = Http.Content.of(form.getBytes(StandardCharsets.UTF_8));
+    }
+    Download<ResponseHead> answer = http.send(method, uri, request, content);
     Head head = new Head(uri, token.isEmpty(), answer.head().status(), answer.head().headers());
     Duration pause = pause(head);
     if (quota != null && pause.isPositive()) {
@@ -341,12 +357,6 @@ final class HubClient implements AutoCloseable {
     Thread.sleep(left);
   }
 
-  private boolean isHub(URI uri) {
-    return hub.getScheme().equalsIgnoreCase(uri.getScheme())
-        && hub.getHost().equalsIgnoreCase(uri.getHost())
-        && hub.getPort() == uri.getPort();
-  }
-
   private record Errors(String route) implements OriginCalls.Errors {
     @Override
     public boolean isWorthWaiting(OriginException refusal) {
@@ -355,7 +365,9 @@ final class HubClient implements AutoCloseable {
 
     @Override
     public OriginException translate(OriginCalls.Question question, Throwable thrown) {
-      Kind kind = thrown instanceof Download.TooLong ? Kind.BROKEN : Kind.UNAVAILABLE;
+      boolean isFinal =
+          thrown instanceof Download.TooLong || thrown.getCause() instanceof Fence.Closed;
+      Kind kind = isFinal ? Kind.BROKEN : Kind.UNAVAILABLE;
       return new OriginException(
           kind, question.what() + ": " + HostNetwork.whyNoAnswer(thrown), thrown);
     }

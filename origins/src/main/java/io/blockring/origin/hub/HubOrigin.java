@@ -6,8 +6,10 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
+import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -47,7 +49,7 @@ public final class HubOrigin implements Origin, Registry {
   /** Counts the questions that are open, and those that failed since the last good probe. */
   private final Doubts doubts;
 
-  private final Cache<HubFile, Address> addresses =
+  private final Cache<Entry, Address> addresses =
       Caffeine.newBuilder()
           .maximumSize(Keeper.MAX_ENTRIES)
           .expireAfterWrite(Keeper.ADDRESS_FOR)
@@ -66,7 +68,8 @@ public final class HubOrigin implements Origin, Registry {
         serviceToken(settings.credentials().text("tokenFile"), sharesGated);
     this.archive = new Archive(context.copies().get());
     this.client = new HubClient(settings, counters, serviceToken);
-    this.keeper = new Keeper(new HubApi(client), archive, serviceToken, sharesGated);
+    this.keeper =
+        new Keeper(new HubApi(client, allowed), members, archive, serviceToken, sharesGated);
     this.doubts = new Doubts(new AtomicInteger(), new AtomicBoolean());
     this.isRestricted = false;
     this.mayBeOwnCluster = !settings.endpoint().isEmpty();
@@ -122,17 +125,51 @@ public final class HubOrigin implements Origin, Registry {
     return access == null ? Access.NOT_FOUND : access;
   }
 
+  /**
+   * Returns a document of the API to a reader that has {@linkplain #access access}: the Hub's, or
+   * else the last known one. Returns null when there is neither.
+   *
+   * @param target the path and the query that follow the repository's name
+   * @param form the body of a POST; empty for a GET
+   * @param token empty for a public repository
+   * @param mayAsk false in an outage
+   */
+  public @Nullable Document document(
+      Repository repository,
+      String target,
+      String form,
+      String token,
+      boolean mayAsk,
+      long deadlineNanos) {
+    Question.Relay asked = new Question.Relay(repository.folder(), target, form, token);
+    Document known = Document.known(members, asked, deadlineNanos);
+    if (!mayAsk || (known != null && known.isFresh(asked))) {
+      return known;
+    }
+    try {
+      Document now = ask(asked, deadlineNanos).document();
+      return known == null || (now != null && now.status() == 200) ? now : known;
+    } catch (OriginException e) {
+      return known;
+    }
+  }
+
+  /** Asks the Hub whose token this is. The answer is not kept. */
+  public Document whoami(String token, long deadlineNanos) throws OriginException {
+    return new HubApi(client, allowed).relay("/api/whoami-v2", "", token, deadlineNanos);
+  }
+
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
     probeIfInDoubt(key, deadlineNanos);
-    List<HubFile> found =
+    List<Entry> found =
         mayExist(key)
-            ? ask(new Question.Find(isRestricted, key), deadlineNanos).files()
+            ? ask(new Question.Listing(isRestricted, key, "/", "", 1), deadlineNanos).files()
             : List.of();
-    if (found.isEmpty()) {
+    if (found.isEmpty() || !found.getFirst().name().equals(key)) {
       throw new OriginException(Kind.NOT_FOUND, "the Hub has no " + key);
     }
-    return found.getFirst().metadata();
+    return Tree.metadata(found.getFirst());
   }
 
   @Override
@@ -152,14 +189,21 @@ public final class HubOrigin implements Origin, Registry {
       throws OriginException {
     Origin.requireRange(key, size, offset, length);
     if (!identity.isContent()) {
-      HubFile ref = HubFile.ref(key, identity.value().replace("\"", ""));
-      if (!Repository.isCommit(ref.hash()) || size != ref.size()) {
+      String commit = identity.value().replace("\"", "");
+      if (!Repository.isCommit(commit) || size != commit.length()) {
         throw new OriginException(Kind.CHANGED, key + " has no version " + identity);
       }
-      ByteBuffer commit = ByteBuffer.wrap(ref.hash().getBytes(UTF_8), (int) offset, length);
-      return new MemoryBody(ref.metadata(), length, commit);
+      ByteBuffer bytes = ByteBuffer.wrap(commit.getBytes(UTF_8), (int) offset, length);
+      return new MemoryBody(Tree.metadata(Tree.ref(key, commit)), length, bytes);
     }
-    HubFile file = new HubFile(key, size, identity.value(), false);
+    Entry file = Tree.file(key, size, identity);
+    return length == size || size <= Blocks.DEFAULT_BLOCK_BYTES
+        ? new VerifiedBody(key, read(file, 0, (int) size, deadlineNanos), (int) offset, length)
+        : read(file, offset, length, deadlineNanos);
+  }
+
+  private Body read(Entry file, long offset, int length, long deadlineNanos)
+      throws OriginException {
     Address known = addresses.getIfPresent(file);
     Address address = known != null ? known : locate(file, null, deadlineNanos);
     try {
@@ -173,12 +217,12 @@ public final class HubOrigin implements Origin, Registry {
     }
   }
 
-  private Address locate(HubFile file, @Nullable Address refused, long deadlineNanos)
+  private Address locate(Entry file, @Nullable Address refused, long deadlineNanos)
       throws OriginException {
-    Question question = new Question.Locate(isRestricted, file.key(), file, refused);
+    Question question = new Question.Where(isRestricted, file.name(), file, refused);
     Address address = ask(question, deadlineNanos).address();
     if (address == null) {
-      throw new OriginException(Kind.CHANGED, "the Hub has no " + file.key());
+      throw new OriginException(Kind.CHANGED, "the Hub has no " + file.name());
     }
     addresses.put(file, address);
     return address;
@@ -203,10 +247,12 @@ public final class HubOrigin implements Origin, Registry {
       return new ListPage(List.of(), "");
     }
     String after = Objects.requireNonNullElse(startAfter, "");
-    List<HubFile> names =
-        ask(new Question.Names(isRestricted, prefix, delimiter, after, maxKeys + 1), deadlineNanos)
+    List<Entry> names =
+        ask(
+                new Question.Listing(isRestricted, prefix, delimiter, after, maxKeys + 1),
+                deadlineNanos)
             .files();
-    List<ListPage.Entry> page = names.stream().limit(maxKeys).map(HubFile::entry).toList();
+    List<Entry> page = names.stream().limit(maxKeys).toList();
     return new ListPage(page, names.size() > maxKeys ? page.getLast().name() : "");
   }
 
@@ -275,8 +321,9 @@ public final class HubOrigin implements Origin, Registry {
   private boolean usesVolumesQuota(Question question) {
     return switch (question) {
       case Question.MayRead asked -> asked.token().isEmpty();
-      case Question.Find _, Question.Names _ -> !isRestricted;
-      case Question.Locate _ -> false;
+      case Question.Relay asked -> asked.token().isEmpty();
+      case Question.Listing _ -> !isRestricted;
+      case Question.Where _ -> false;
     };
   }
 

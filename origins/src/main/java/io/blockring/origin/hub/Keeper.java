@@ -5,15 +5,18 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.metadata.Folder;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.OriginContext;
 import io.blockring.origin.hub.HubClient.Address;
 import io.blockring.origin.hub.Question.Answer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -22,6 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +34,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks the Hub on behalf of the whole cluster, for the repositories that the ring gives to this
- * node. It keeps verdicts, trees and addresses in memory, and concurrent equal questions share one
- * request. A ref is always asked anew, because the metadata cache decides how long it counts. Safe
- * for many threads.
+ * node. Concurrent equal questions share one request. Trees and documents go to the metadata cache.
+ * Tokens, verdicts and signed addresses stay in memory. A ref is always asked anew, because the
+ * metadata cache decides how long it counts. Safe for many threads.
  */
 final class Keeper {
   /** The Hub's signed addresses last for an hour. */
@@ -45,6 +49,9 @@ final class Keeper {
   private static final Duration YES_FOR = Duration.ofMinutes(5);
   private static final Duration NO_FOR = Duration.ofMinutes(1);
 
+  /** A commit never changes, but a proxy may have listed it wrongly. */
+  private static final Duration TREE_FOR = Duration.ofDays(1);
+
   /** A large tree takes longer than its first reader waits. The next reader gets it. */
   private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(5);
 
@@ -55,9 +62,6 @@ final class Keeper {
   /** An empty token stands for everybody. */
   private record Reader(Repository repository, String token) {}
 
-  /** The copies of a repository that has become private must not show its later commits. */
-  private record Snapshot(String folder, boolean isOfCopies) {}
-
   private interface Load<V> {
     @Nullable V until(long deadlineNanos) throws OriginException, InterruptedException;
   }
@@ -67,6 +71,7 @@ final class Keeper {
   }
 
   private final HubApi hub;
+  private final OriginContext.Members members;
   private final Archive archive;
   private final Supplier<String> serviceToken;
   private final boolean sharesGated;
@@ -78,23 +83,14 @@ final class Keeper {
           .expireAfter(
               Expiry.writing((Reader _, Access access) -> access.isYes() ? YES_FOR : NO_FOR))
           .build();
-  private final Cache<Snapshot, Tree> trees =
-      Caffeine.newBuilder()
-          .maximumWeight(Tree.MAX_FILES + MAX_ENTRIES)
-          .weigher((Snapshot _, Tree tree) -> 1 + tree.size())
-          .expireAfterAccess(Duration.ofDays(1))
-          .build();
   private final Cache<Repository, Boolean> archived =
       Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(NO_FOR).build();
-  private final Cache<HubFile, Address> addresses =
+  private final Cache<Entry, Address> addresses =
       Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(ADDRESS_FOR).build();
 
-  /** The commit that came with a verdict just now. It is a guess, and never an answer. */
+  /** The last seen commit of {@code main}. It never answers for that ref. */
   private final Cache<Repository, String> latest =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_ENTRIES)
-          .expireAfterWrite(Duration.ofSeconds(2))
-          .build();
+      Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(YES_FOR).build();
 
   /** The restricted view fetches with the tokens of the last readers that the Hub let in. */
   private final Cache<Repository, List<String>> readerTokens =
@@ -103,8 +99,14 @@ final class Keeper {
   /**
    * @param serviceToken supplies an empty text for a volume without a token
    */
-  Keeper(HubApi hub, Archive archive, Supplier<String> serviceToken, boolean sharesGated) {
+  Keeper(
+      HubApi hub,
+      OriginContext.Members members,
+      Archive archive,
+      Supplier<String> serviceToken,
+      boolean sharesGated) {
     this.hub = hub;
+    this.members = members;
     this.archive = archive;
     this.serviceToken = serviceToken;
     this.sharesGated = sharesGated;
@@ -114,25 +116,25 @@ final class Keeper {
     try {
       return switch (question) {
         case Question.MayRead asked ->
-            new Answer(mayRead(repository, asked.token(), deadlineNanos), List.of(), null, null);
-        case Question.Find asked ->
-            visit(
-                repository,
-                asked.isRestricted(),
-                deadlineNanos,
-                visit -> Answer.of(visit.find(asked.key()).stream().toList()));
-        case Question.Names asked ->
+            new Answer(
+                mayRead(repository, asked.token(), deadlineNanos), List.of(), null, null, null);
+        case Question.Relay asked -> {
+          Visit visit =
+              new Visit(repository, asked.token().isEmpty() ? null : asked.token(), deadlineNanos);
+          yield new Answer(null, List.of(), null, visit.relay(asked), null);
+        }
+        case Question.Listing asked ->
             visit(
                 repository,
                 asked.isRestricted(),
                 deadlineNanos,
                 visit -> Answer.of(visit.list(asked)));
-        case Question.Locate asked ->
+        case Question.Where asked ->
             visit(
                 repository,
                 asked.isRestricted(),
                 deadlineNanos,
-                visit -> new Answer(null, List.of(), visit.locate(asked), null));
+                visit -> new Answer(null, List.of(), visit.locate(asked), null, null));
       };
     } catch (OriginException e) {
       return Answer.of(e);
@@ -168,7 +170,9 @@ final class Keeper {
       throws OriginException {
     Access anybody = verdict(repository, "", deadlineNanos);
     Access own =
-        anybody.isYes() || token.isEmpty() ? anybody : verdict(repository, token, deadlineNanos);
+        anybody.isYes() || anybody == Access.RENAMED || token.isEmpty()
+            ? anybody
+            : verdict(repository, token, deadlineNanos);
     if (own == Access.GRANTED) {
       readerTokens
           .asMap()
@@ -194,24 +198,35 @@ final class Keeper {
         until ->
             token.isEmpty()
                 ? hub.visibility(
-                    repository, serviceToken.get(), commit -> latest.put(repository, commit), until)
+                    repository, serviceToken.get(), described(repository, "main", ""), until)
                 : hub.check(repository, token, until);
-    return Objects.requireNonNull(
-        cached(verdicts, new Reader(repository, token), check, deadlineNanos));
+    return cached(verdicts, new Reader(repository, token), check, deadlineNanos);
+  }
+
+  /** Keeps the description that came with a commit, so that its reader needs no request for it. */
+  private BiConsumer<String, Document> described(
+      Repository repository, String ref, String readerToken) {
+    return (commit, description) -> {
+      if (ref.equals("main")) {
+        latest.put(repository, commit);
+      }
+      description.keep(
+          members, new Question.Relay(repository.folder(), "/revision/" + commit, "", readerToken));
+    };
   }
 
   /** Whether the repository is gone or private at the Hub, and a mirror's bucket has copies. */
   private boolean isArchived(Repository repository, Access anybody, long deadlineNanos)
       throws OriginException {
     return anybody == Access.NOT_FOUND
-        && Boolean.TRUE.equals(
-            cached(archived, repository, until -> archive.has(repository, until), deadlineNanos));
+        && cached(archived, repository, until -> archive.has(repository, until), deadlineNanos);
   }
 
   /** One question about a repository, with the token that its view may use. */
   private final class Visit {
     private final Repository repository;
     private final long deadlineNanos;
+    private final String readerToken;
 
     /** Null when this view must not ask the Hub about the repository. */
     private final @Nullable String token;
@@ -226,6 +241,7 @@ final class Keeper {
         throws OriginException {
       this.repository = repository;
       this.deadlineNanos = deadlineNanos;
+      this.readerToken = Objects.requireNonNullElse(readerToken, "");
       this.token = readerToken != null ? readerToken : isOpen() ? serviceToken.get() : null;
       this.exists =
           token != null
@@ -239,6 +255,7 @@ final class Keeper {
       boolean isOpen =
           anybody.isYes()
               || (sharesGated
+                  && anybody != Access.RENAMED
                   && !service.isEmpty()
                   && verdict(repository, service, deadlineNanos).isYes());
       if (!isOpen && anybody == Access.GATED && hints.isDue(repository.toString())) {
@@ -250,95 +267,169 @@ final class Keeper {
       return isOpen;
     }
 
-    Optional<HubFile> find(String key) throws OriginException {
-      if (!exists || !key.startsWith(repository.refs())) {
-        return Optional.ofNullable(tree(key)).map(tree -> tree.file(key));
+    @Nullable Document relay(Question.Relay asked) throws OriginException {
+      if (token == null) {
+        return null;
       }
+      Load<Document> load =
+          until -> {
+            Document document = Document.known(members, asked, until);
+            if (document == null || !document.isFresh(asked)) {
+              document = hub.relay(repository.api() + asked.target(), asked.form(), token, until);
+              document.keep(members, asked);
+            }
+            return document;
+          };
+      return once(asked, load, deadlineNanos);
+    }
+
+    private List<Entry> ref(String key) throws OriginException {
       String ref = key.substring(repository.refs().length());
       if (!Repository.isPath(ref)
           || Repository.isCommit(ref)
           || FOLDERS_OF_REFS.contains(ref + "/")) {
-        return Optional.empty();
+        return List.of();
       }
-      String guess = ref.equals("main") ? latest.asMap().remove(repository) : null;
+      String guess = ref.equals("main") ? latest.getIfPresent(repository) : null;
       if (guess != null) {
         // The reader asks for the tree next, and meets any failure then.
         Thread.ofVirtual()
             .name("hub-load")
-            .start(new FutureTask<>(() -> tree(repository.snapshot(guess)) != null));
+            .start(new FutureTask<>(() -> first(repository.snapshot(guess))));
       }
-      String commit = token == null ? null : hub.commit(repository, ref, token, deadlineNanos);
-      return Optional.ofNullable(commit != null ? commit : archive.commit(key, deadlineNanos))
-          .map(found -> HubFile.ref(key, found));
+      var described = described(repository, ref, readerToken);
+      String commit =
+          token == null ? null : hub.commit(repository, ref, token, described, deadlineNanos);
+      commit = commit != null ? commit : archive.commit(key, deadlineNanos);
+      return commit == null ? List.of() : List.of(Tree.ref(key, commit));
+    }
+
+    private List<Entry> first(String prefix) throws OriginException {
+      return list(new Question.Listing(false, prefix, "/", "", 1));
     }
 
     /** Above the commits, it names only the two folders that every repository has. */
-    List<HubFile> list(Question.Names asked) throws OriginException {
+    List<Entry> list(Question.Listing asked) throws OriginException {
       String prefix = asked.key();
-      Tree tree = tree(prefix);
-      if (tree != null) {
-        return tree.list(prefix, asked.delimiter(), asked.startAfter(), asked.maxNames());
-      }
+      String commit = repository.commitOf(prefix);
       if (!exists) {
         return List.of();
+      }
+      if (commit != null) {
+        return files(commit, asked);
       }
       if (asked.delimiter().equals(ListPage.ANY_NAME)) {
         boolean isFolder =
             List.of(repository.folder(), repository.snapshots()).contains(prefix)
                 || FOLDERS_OF_REFS.stream().anyMatch(one -> prefix.equals(repository.refs() + one));
-        return isFolder ? List.of(HubFile.folder(prefix)) : List.of();
+        return isFolder ? List.of(Tree.folder(prefix)) : List.of();
+      }
+      if (prefix.startsWith(repository.refs())) {
+        return ref(prefix);
       }
       return Stream.of(repository.refs(), repository.snapshots())
           .filter(name -> name.startsWith(prefix) && !name.equals(prefix))
           .filter(
               name -> asked.delimiter().equals("/") && Folder.isBefore(asked.startAfter(), name))
-          .map(HubFile::folder)
+          .map(Tree::folder)
           .toList();
     }
 
     /** A key and a hash that do not belong together would store wrong bytes under that hash. */
-    Address locate(Question.Locate asked) throws OriginException {
-      HubFile file = asked.file();
-      String commit = repository.commitOf(file.key());
-      Tree tree = tree(file.key());
-      if (commit == null || tree == null || !file.equals(tree.file(file.key()))) {
+    Address locate(Question.Where asked) throws OriginException {
+      Entry file = asked.file();
+      String commit = repository.commitOf(file.name());
+      if (commit == null || !first(file.name()).contains(file)) {
         throw new OriginException(
-            Kind.CHANGED, "the Hub has no " + file.key() + " with the hash " + file.hash());
+            Kind.CHANGED, "the Hub has no " + file.name() + " with the hash " + file.etag());
       }
       if (token == null) {
-        throw new OriginException(Kind.DENIED, "only the mirror's bucket has " + file.key());
+        throw new OriginException(Kind.DENIED, "only the mirror's bucket has " + file.name());
       }
       if (asked.refused() != null) {
         addresses.asMap().remove(file, asked.refused());
       }
       Load<Address> resolve = until -> hub.address(repository, commit, file, token, until);
-      return Objects.requireNonNull(cached(addresses, file, resolve, deadlineNanos));
+      return cached(addresses, file, resolve, deadlineNanos);
     }
 
-    /** Returns the tree of the commit in which a key lies; null when there is none. */
-    private @Nullable Tree tree(String key) throws OriginException {
-      String commit = repository.commitOf(key);
-      if (!exists || commit == null) {
-        return null;
-      }
-      String folder = repository.snapshot(commit);
+    /** Lists a commit from the metadata cache. A miss loads the whole tree into it. */
+    private List<Entry> files(String commit, Question.Listing asked) throws OriginException {
+      // The copies of a repository that has become private must not show its later commits.
+      Digest shelf = Digest.of(token == null ? "copies" : "tree", repository.snapshot(commit));
       Load<Tree> load =
-          until -> {
-            Tree tree = token == null ? null : hub.tree(repository, commit, token, until);
-            return tree != null ? tree : archive.tree(folder, until);
-          };
-      return cached(trees, new Snapshot(folder, token == null), load, deadlineNanos);
+          until -> known(shelf, asked, until) == null ? load(commit, shelf, until) : null;
+      while (true) {
+        List<Entry> known = known(shelf, asked, deadlineNanos);
+        if (known != null) {
+          return known;
+        }
+        Tree tree = once(shelf, load, deadlineNanos);
+        if (tree != null) {
+          return tree.list(asked.key(), asked.delimiter(), asked.startAfter(), asked.maxNames());
+        }
+      }
+    }
+
+    private Tree load(String commit, Digest shelf, long until)
+        throws OriginException, InterruptedException {
+      Tree tree =
+          token == null
+              ? null
+              : hub.tree(repository, commit, scope(commit, shelf, token, until), token, until);
+      tree = tree != null ? tree : archive.tree(repository.snapshot(commit), until);
+      members.keep(shelf, tree.files());
+      return tree;
+    }
+
+    /**
+     * Only the commits of {@code main} share their files. Any other may be a stranger's pull
+     * request that states a false hash. A commit keeps its first scope, and so its blocks.
+     */
+    private String scope(String commit, Digest shelf, String token, long until) {
+      ListPage before = members.known(shelf, "", "", "", 1, until);
+      if (before != null && !before.entries().isEmpty()) {
+        Identity identity = Objects.requireNonNull(before.entries().getFirst().identity());
+        return identity.value().substring(identity.hash().length());
+      }
+      boolean isOnMain =
+          commit.equals(latest.getIfPresent(repository))
+              || hub.isOnMain(repository, commit, token, until);
+      return "@" + Digest.of(isOnMain ? repository.folder() : repository.snapshot(commit));
     }
   }
 
-  /** The load has its own thread, so that a reader that leaves does not break it. */
-  @SuppressWarnings("unchecked") // Each cache has its own type of keys.
-  private <K, V> @Nullable V cached(Cache<K, V> cache, K key, Load<V> load, long deadlineNanos)
+  private @Nullable List<Entry> known(Digest shelf, Question.Listing asked, long deadlineNanos) {
+    ListPage page =
+        members.known(
+            shelf,
+            asked.key(),
+            asked.delimiter(),
+            asked.startAfter(),
+            asked.maxNames(),
+            deadlineNanos);
+    long asOf = page == null ? 0 : page.asOfEpochMillis();
+    boolean isOld = asOf != 0 && System.currentTimeMillis() - asOf > TREE_FOR.toMillis();
+    return page == null || isOld ? null : page.entries();
+  }
+
+  private <K, V> V cached(Cache<K, V> cache, K key, Load<V> load, long deadlineNanos)
       throws OriginException {
+    Load<V> keep =
+        until -> {
+          V value = cache.getIfPresent(key);
+          value = value != null ? value : Objects.requireNonNull(load.until(until));
+          cache.put(key, value);
+          return value;
+        };
     V known = cache.getIfPresent(key);
-    if (known != null) {
-      return known;
-    }
+    return known != null ? known : Objects.requireNonNull(once(key, keep, deadlineNanos));
+  }
+
+  /** The load has its own thread, so that a reader that leaves does not break it. */
+  @SuppressWarnings("unchecked") // Each kind of load has its own type of keys.
+  private <V> @Nullable V once(Object key, Load<V> load, long deadlineNanos)
+      throws OriginException {
     if (Thread.currentThread().isInterrupted() || deadlineNanos - System.nanoTime() <= 0) {
       throw OriginException.ofCaller(Kind.UNAVAILABLE, "the reader has left", Duration.ZERO, null);
     }
@@ -346,13 +437,7 @@ final class Keeper {
         new FutureTask<>(
             () -> {
               try {
-                V value = cache.getIfPresent(key);
-                value =
-                    value != null ? value : load.until(System.nanoTime() + LOAD_TIMEOUT.toNanos());
-                if (value != null) {
-                  cache.put(key, value);
-                }
-                return value;
+                return load.until(System.nanoTime() + LOAD_TIMEOUT.toNanos());
               } finally {
                 loading.remove(key);
               }

@@ -2,6 +2,7 @@ package io.blockring.origin.hub;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.hub.HubClient.Address;
@@ -16,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(Question.MayRead.class),
-  @JsonSubTypes.Type(Question.Find.class),
-  @JsonSubTypes.Type(Question.Names.class),
-  @JsonSubTypes.Type(Question.Locate.class)
+  @JsonSubTypes.Type(Question.Relay.class),
+  @JsonSubTypes.Type(Question.Listing.class),
+  @JsonSubTypes.Type(Question.Where.class)
 })
 sealed interface Question {
   /** Returns a key or a prefix in the folder of the repository. */
@@ -32,11 +33,23 @@ sealed interface Question {
     }
   }
 
-  /** Asks for a file or a ref. */
-  record Find(boolean isRestricted, String key) implements Question {}
+  /**
+   * Asks for a document of the API.
+   *
+   * @param target the path and the query that follow the repository's name
+   * @param form the body of a POST; empty for a GET
+   * @param token empty for a public repository
+   */
+  record Relay(String key, String target, String form, String token) implements Question {
+    @Override
+    public String toString() {
+      return key + target;
+    }
+  }
 
-  /** Asks for the names with a prefix. */
-  record Names(boolean isRestricted, String key, String delimiter, String startAfter, int maxNames)
+  /** Asks for the names with a prefix. A file or a ref is the first name with its own key. */
+  record Listing(
+      boolean isRestricted, String key, String delimiter, String startAfter, int maxNames)
       implements Question {}
 
   /**
@@ -44,23 +57,24 @@ sealed interface Question {
    *
    * @param refused an address that no longer works
    */
-  record Locate(boolean isRestricted, String key, HubFile file, @Nullable Address refused)
+  record Where(boolean isRestricted, String key, Entry file, @Nullable Address refused)
       implements Question {}
 
   /** The answer to any question. It has only the part that was asked for, or a failure. */
   record Answer(
       @Nullable Access access,
-      List<HubFile> files,
+      List<Entry> files,
       @Nullable Address address,
+      @Nullable Document document,
       @Nullable Failure failure) {
-    static Answer of(List<HubFile> files) {
-      return new Answer(null, files, null, null);
+    static Answer of(List<Entry> files) {
+      return new Answer(null, files, null, null, null);
     }
 
     static Answer of(OriginException e) {
       Failure failure =
           new Failure(e.kind(), String.valueOf(e.getMessage()), e.retryAfter().toMillis());
-      return new Answer(null, List.of(), null, failure);
+      return new Answer(null, List.of(), null, null, failure);
     }
   }
 

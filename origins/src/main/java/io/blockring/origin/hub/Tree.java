@@ -1,49 +1,50 @@
 package io.blockring.origin.hub;
 
 import io.blockring.client.metadata.Folder;
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
-import java.util.ArrayList;
-import java.util.Collection;
+import io.blockring.client.names.ListPage.Entry;
+import io.blockring.client.names.ObjectMetadata;
+import java.util.Comparator;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
-/** The files of one commit, by their keys. It is immutable. */
-final class Tree {
-  /** The Hub advises fewer than 100,000 files. A file takes about 350 bytes of heap. */
+/** The files of one commit in key order, on their way to the metadata cache. They have no times. */
+record Tree(List<Entry> files) {
+  /** The Hub advises fewer than 100,000 files. A file takes about 500 bytes of heap. */
   static final int MAX_FILES = 200_000;
 
-  private final NavigableMap<String, HubFile> files = new TreeMap<>(KeyOrder.UTF_8);
-
-  Tree(Collection<HubFile> all) {
-    all.forEach(file -> files.put(file.key(), file));
+  Tree {
+    files = files.stream().sorted(Comparator.comparing(Entry::name, KeyOrder.UTF_8)).toList();
   }
 
-  int size() {
-    return files.size();
+  static Entry file(String key, long size, Identity identity) {
+    return new Entry(key, false, size, '"' + identity.hash() + '"', 0, "", identity);
   }
 
-  @Nullable HubFile file(String key) {
-    return files.get(key);
+  static Entry ref(String key, String commit) {
+    return new Entry(key, false, commit.length(), '"' + commit + '"', 0);
+  }
+
+  static Entry folder(String prefix) {
+    return new Entry(prefix, true, 0, "", 0);
+  }
+
+  static ObjectMetadata metadata(Entry file) {
+    return new ObjectMetadata(file.identity(), file.size(), 0, file.etag(), "");
   }
 
   /** Returns the first names of a listing: see {@link io.blockring.origin.Origin#list}. */
-  List<HubFile> list(String prefix, String delimiter, String startAfter, int maxNames) {
-    List<HubFile> names = new ArrayList<>();
-    String key =
-        Folder.isBefore(startAfter, prefix)
-            ? files.ceilingKey(prefix)
-            : files.higherKey(startAfter);
-    while (key != null && key.startsWith(prefix) && names.size() < maxNames) {
-      int at = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
-      String name = at < 0 ? key : key.substring(0, at + delimiter.length());
-      if (Folder.isBefore(startAfter, name)) {
-        names.add(at < 0 ? Objects.requireNonNull(files.get(key)) : HubFile.folder(name));
-      }
-      key = files.higherKey(at < 0 ? key : Folder.lastWith(name));
-    }
-    return names;
+  List<Entry> list(String prefix, String delimiter, String startAfter, int maxNames) {
+    return files.stream()
+        .filter(file -> file.name().startsWith(prefix))
+        .map(
+            file -> {
+              int at = delimiter.isEmpty() ? -1 : file.name().indexOf(delimiter, prefix.length());
+              return at < 0 ? file : folder(file.name().substring(0, at + delimiter.length()));
+            })
+        .filter(entry -> Folder.isBefore(startAfter, entry.name()))
+        .distinct()
+        .limit(maxNames)
+        .toList();
   }
 }

@@ -45,7 +45,7 @@ public abstract class BucketCopies<B extends BucketOrigin> implements Copies {
       ResponseHead head, RangeCheck check, ObjectMetadata wanted) throws OriginException {
     ObjectMetadata copied = copied(bucket.metadata(head, check.objectSize()));
     Identity identity = copied == null || copied.size() != wanted.size() ? null : copied.identity();
-    if (identity == null || !identity.equals(wanted.identity())) {
+    if (wanted.identity() == null || !wanted.identity().matchesCopy(identity)) {
       String is = copied == null ? "is no copy" : "is a copy of " + copied.identity();
       String why = "%s: %s, %s was asked for".formatted(check.asked(), is, wanted.identity());
       throw new OriginException(OriginException.Kind.CHANGED, why);

@@ -100,6 +100,7 @@ public final class Http implements AutoCloseable {
   }
 
   private final HostNetwork network;
+  private final @Nullable Fence fence;
   private final Duration timeout;
   private final Bootstrap sockets;
   private final ChannelGroup open = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE, true);
@@ -107,6 +108,12 @@ public final class Http implements AutoCloseable {
   private final AtomicInteger turn = new AtomicInteger();
 
   public Http(HostNetwork network, OriginLimits limits) {
+    this(network, limits, null);
+  }
+
+  /** Makes a client for a caller that follows redirects, and so needs a fence. */
+  public Http(HostNetwork network, OriginLimits limits, @Nullable Fence fence) {
+    this.fence = fence;
     this.network = network;
     this.timeout = Collections.max(List.of(limits.firstByteTimeout(), limits.stallTimeout()));
     this.sockets =
@@ -205,7 +212,14 @@ public final class Http implements AutoCloseable {
     try {
       URI uri = URI.create(server);
       URI proxy = network.proxy(uri);
-      channel = connect(proxy == null ? uri : proxy);
+      URI first = proxy == null ? uri : proxy;
+      List<InetAddress> addresses = network.addresses(first.getHost());
+      if (fence != null && proxy == null) {
+        fence.check(uri, addresses);
+      } else if (fence != null) {
+        fence.checkBehindProxy(uri, network);
+      }
+      channel = connect(first, addresses);
       Connection connection = new Connection(server, channel, idle);
       channel.pipeline().addLast(CODEC, codec()).addLast(ANSWERS, connection);
       if (proxy != null) {
@@ -235,8 +249,7 @@ public final class Http implements AutoCloseable {
   }
 
   /** Spreads connections over the addresses of the preferred family, and tries all if need be. */
-  private Channel connect(URI uri) throws IOException {
-    List<InetAddress> all = network.addresses(uri.getHost());
+  private Channel connect(URI uri, List<InetAddress> all) throws IOException {
     long preferred = all.stream().takeWhile(all.getFirst().getClass()::isInstance).count();
     Collections.rotate(all.subList(0, (int) preferred), turn.getAndIncrement());
     for (int next = 0; ; next++) {

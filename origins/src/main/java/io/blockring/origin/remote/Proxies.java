@@ -35,7 +35,8 @@ record Proxies(Map<String, String> environment) {
    * @throws IllegalArgumentException when the variable is not the address of an HTTP proxy
    */
   @Nullable URI of(URI target) {
-    if (isExcepted(target, NEVER + "," + variable("no_proxy"))) {
+    if (isAmong(
+        String.valueOf(target.getHost()), port(target), NEVER + "," + variable("no_proxy"))) {
       return null;
     }
     for (String name :
@@ -76,10 +77,9 @@ record Proxies(Map<String, String> environment) {
     }
   }
 
-  private static boolean isExcepted(URI target, String exceptions) {
-    String host =
-        String.valueOf(target.getHost()).toLowerCase(Locale.ROOT).replaceAll("^\\[|[].]$", "");
-    int port = port(target);
+  /** Whether a list in the form of {@code no_proxy} has a name or an address. */
+  static boolean isAmong(String target, int port, String exceptions) {
+    String host = target.toLowerCase(Locale.ROOT).replaceAll("^\\[|[].]$", "");
     InetAddress address = literal(host);
     for (String entry : exceptions.toLowerCase(Locale.ROOT).split("[,\\s]+")) {
       Matcher parts = EXCEPTION.matcher(entry);

@@ -3,6 +3,7 @@ package io.blockring.origin.hub;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.ListPage;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -53,7 +54,7 @@ class HubNamesTest {
     Tree tree =
         new Tree(
             Stream.of("a", "d/1", "d/2", "d/e/3", "d.txt", "z")
-                .map(key -> new HubFile(key, 1, COMMIT, false))
+                .map(key -> Tree.ref(key, COMMIT))
                 .toList());
     assertThat(names(tree, "", "/", "", 9)).containsExactly("a", "d.txt", "d/", "z");
     assertThat(names(tree, "", "/", "d/", 9)).containsExactly("z");
@@ -65,6 +66,6 @@ class HubNamesTest {
 
   private static List<String> names(
       Tree tree, String prefix, String delimiter, String after, int max) {
-    return tree.list(prefix, delimiter, after, max).stream().map(HubFile::key).toList();
+    return tree.list(prefix, delimiter, after, max).stream().map(ListPage.Entry::name).toList();
   }
 }

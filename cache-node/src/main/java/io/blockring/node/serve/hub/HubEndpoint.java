@@ -173,7 +173,7 @@ public final class HubEndpoint implements AutoCloseable {
             }
             begun.continueWithoutPermit(
                 () -> {
-                  service.answer(HubRequest.parse(line, head), begun);
+                  service.answer(line, head, begun);
                   answered.increment();
                 });
           });

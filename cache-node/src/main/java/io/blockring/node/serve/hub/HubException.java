@@ -38,6 +38,9 @@ final class HubException extends Exception {
 
   /** Without a token the Hub answers 401, because the repository may be private. */
   static HubException refused(Repository repository, Access access, boolean hasToken) {
+    if (access == Access.RENAMED) {
+      return notAllowed(repository + " was renamed, and its new name");
+    }
     if (access == Access.GATED) {
       String why =
           hasToken

@@ -24,11 +24,11 @@ final class HubReply extends HttpReply {
   private final Consumer<HubEndpoint.Outcome> errors;
 
   /** A JSON document of any length, which leaves in chunks while it grows. */
-  final class Document {
+  final class Chunks {
     private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
     final JsonGenerator json;
 
-    Document() throws IOException {
+    Chunks() throws IOException {
       begin(200);
       json = JSON.createGenerator(buffer);
     }

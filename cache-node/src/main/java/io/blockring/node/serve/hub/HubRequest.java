@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.origin.hub.Repository;
 import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,7 +40,7 @@ record HubRequest(
       Stream.of(
               "/api/(?:(?<data>datasets)|models)/"
                   + ID
-                  + "(?:/(?<bare>refs|auth-check)|/(?<verb>revision|tree|paths-info|xet-read-token|xet|xorb)"
+                  + "(?:/(?<bare>refs|auth-check)|/(?<verb>revision|commits|tree|paths-info|xet-read-token|xet|xorb)"
                   + REST
                   + ")?",
               "/(?!api/)(?<data>datasets/)?" + ID + "(?<bare>){0}/(?<verb>resolve)" + REST)
@@ -119,12 +121,31 @@ record HubRequest(
     return values(query, name).stream().findFirst().orElse("");
   }
 
+  /** Returns these parameters as a query for the Hub, with its question mark unless it is empty. */
+  String only(String... names) throws HubException {
+    StringJoiner kept = new StringJoiner("&", "?", "").setEmptyValue("");
+    for (String name : names) {
+      for (String value : values(query.replace("%5B%5D=", "[]="), name)) {
+        kept.add(encode(name) + "=" + encode(value));
+      }
+    }
+    return kept.toString();
+  }
+
+  static String encode(String part) {
+    return URLEncoder.encode(part, UTF_8).replace("+", "%20");
+  }
+
   boolean flag(String name) throws HubException {
     return Set.of("true", "1").contains(parameter(name).toLowerCase(Locale.ROOT));
   }
 
   /** Returns the reader's token of the Hub; empty when it sent none. */
   String token() {
+    return token(headers);
+  }
+
+  static String token(HttpHead headers) {
     Matcher bearer =
         BEARER.matcher(Objects.requireNonNullElse(headers.joined("authorization"), ""));
     return bearer.matches() && !bearer.group(1).equals(Xet.NO_TOKEN) ? bearer.group(1) : "";

@@ -2,16 +2,21 @@ package io.blockring.node.serve.hub;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ObjectResponse;
+import io.blockring.origin.hub.Document;
 import io.blockring.origin.hub.Repository;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -20,7 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
-import org.w3c.dom.Document;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Answers the requests of the Hub endpoint, each on a thread of its own. */
 final class HubService {
@@ -28,10 +34,14 @@ final class HubService {
   private static final int MAX_PATHS = 1_000;
   private static final int SHA_256_DIGITS = 64;
 
+  /** A client gives up after 10 s, and a loader can do without what only the Hub knows. */
+  private static final Duration DETAILS_WITHIN = Duration.ofSeconds(3);
+
   private final Repositories repositories;
   private final ServedObjects objects;
   private final Permits reads;
   private final Xet xet;
+  private final boolean isEncrypted;
 
   /**
    * @param reads only responses with the bytes of a file take a permit, so HEAD waits for none
@@ -40,13 +50,22 @@ final class HubService {
     this.repositories = repositories;
     this.objects = objects;
     this.reads = reads;
+    this.isEncrypted = isEncrypted;
     this.xet = new Xet(objects, isEncrypted);
   }
 
-  void answer(HubRequest request, HubReply reply)
+  void answer(HttpHead.RequestLine line, HttpHead head, HubReply reply)
       throws HubException, ReadException, IOException, InterruptedException, TimeoutException {
-    Repository repository = request.repository();
     ReadScope scope = reply.newScope();
+    if (line.method().equals("GET") && line.target().equals("/api/whoami-v2")) {
+      Document user = repositories.whoami(HubRequest.token(head), scope);
+      JsonNode json = json(user);
+      reply.begin(200);
+      reply.endWithJson(json);
+      return;
+    }
+    HubRequest request = HubRequest.parse(line, head);
+    Repository repository = request.repository();
     View view =
         request.verb().equals("xorb")
             ? repositories.openWithTicket(repository, request.parameter("ticket"), scope)
@@ -55,14 +74,31 @@ final class HubService {
       reply.begin(200).end();
       return;
     }
+    if (request.verb().equals("refs")) {
+      String target = "/refs" + request.only("include_prs");
+      pass(
+          view.document(target, "", request.token(), scope.deadlineNanos()),
+          "/refs",
+          request,
+          reply);
+      return;
+    }
     Snapshot snapshot = view.snapshot(request.revision(), scope);
     repositories.remember(snapshot);
     switch (request.verb()) {
       case "resolve" -> resolve(snapshot, request, reply);
-      case "revision" -> describe(snapshot, request.flag("blobs"), reply);
+      case "revision" -> describe(snapshot, request, reply);
       case "tree" -> tree(snapshot, request, reply);
       case "paths-info" -> pathsInfo(snapshot, request, reply);
-      case "refs" -> refs(snapshot, reply);
+      case "commits" -> {
+        String path = "/commits/" + snapshot.commit();
+        String query = request.only("expand[]", "p", "limit", "cursor");
+        pass(
+            view.document(path + query, "", request.token(), scope.deadlineNanos()),
+            path,
+            request,
+            reply);
+      }
       case "xet-read-token" -> xet.token(snapshot, request, reply);
       case "xet" -> xet.reconstruction(snapshot, request, reply);
       case "xorb" -> {
@@ -103,19 +139,73 @@ final class HubService {
     response.send(objects, reply.header("Content-Type", "application/octet-stream"));
   }
 
-  /** The description has what loaders read. Cards, tags and counts stay with the Hub. */
-  private static void describe(Snapshot snapshot, boolean withSizes, HubReply reply)
-      throws ReadException, IOException {
-    HubReply.Document document = reply.new Document();
+  /** Passes a document of the Hub on. Its next page and its Xet hashes must lead here. */
+  private void pass(@Nullable Document document, String path, HubRequest request, HubReply reply)
+      throws HubException, IOException {
+    if (document == null) {
+      throw new HubException(
+          503,
+          "the Hub cannot be asked, and %s%s is not known here"
+              .formatted(request.repository(), path));
+    }
+    JsonNode json = json(document);
+    for (JsonNode entry : json) {
+      if (entry instanceof ObjectNode file) {
+        file.remove("xetHash");
+        if (Xet.isNeeded(file.path("size").asLong())) {
+          file.put("xetHash", file.at("/lfs/oid").asText());
+        }
+      }
+    }
+    String next =
+        "<%s%s?%s>; rel=\"next\"".formatted(request.api(isEncrypted), path, document.nextQuery());
+    reply.begin(200).header("Link", document.nextQuery().isEmpty() ? "" : next);
+    reply.endWithJson(json);
+  }
+
+  private static JsonNode json(Document document) throws HubException, IOException {
+    JsonNode json = HubReply.JSON.readTree(document.json());
+    if (document.status() != 200) {
+      throw new HubException(document.status(), json.path("error").asText().strip());
+    }
+    return json;
+  }
+
+  /** Returns null when the Hub does not help soon. The names of the commit then have to do. */
+  private static @Nullable Document details(
+      Snapshot snapshot, String target, String form, HubRequest request) {
+    long deadlineNanos = System.nanoTime() + DETAILS_WITHIN.toNanos();
+    Document details = snapshot.view().document(target, form, request.token(), deadlineNanos);
+    return details != null && (details.status() == 200 || details.status() == 400) ? details : null;
+  }
+
+  private static void describe(Snapshot snapshot, HubRequest request, HubReply reply)
+      throws HubException, ReadException, IOException {
+    String target = "/revision/" + snapshot.commit();
+    String query = request.only("expand", "expand[]", "securityStatus");
+    Document details = details(snapshot, target + query, "", request);
+    if (details == null && !query.isEmpty()) {
+      details = details(snapshot, target, "", request);
+    }
+    ObjectNode fields = HubReply.JSON.createObjectNode().put("id", snapshot.repository().id());
+    if (details != null && json(details) instanceof ObjectNode hubs) {
+      fields.setAll(hubs);
+    } else {
+      fields.put("sha", snapshot.commit()).put("private", false).putArray("tags");
+      fields.putPOJO("gated", snapshot.view().isPublic() ? false : "manual").putArray("siblings");
+    }
+    boolean hasFiles = fields.remove("siblings") != null || query.isEmpty();
+    boolean withSizes = request.flag("blobs");
+    HubReply.Chunks document = reply.new Chunks();
     document.json.writeStartObject();
-    document.json.writeStringField("id", snapshot.repository().id());
-    document.json.writeStringField("sha", snapshot.commit());
-    document.json.writeBooleanField("private", false);
-    document.json.writePOJOField("gated", snapshot.view().isPublic() ? false : "manual");
-    document.json.writePOJOField("tags", List.of());
-    document.json.writeArrayFieldStart("siblings");
-    snapshot.list(
-        "", true, reply::newScope, (path, file) -> document.add(sibling(path, file, withSizes)));
+    for (Map.Entry<String, JsonNode> field : fields.properties()) {
+      document.json.writePOJOField(field.getKey(), field.getValue());
+    }
+    if (hasFiles) {
+      document.json.writeArrayFieldStart("siblings");
+      snapshot.list(
+          "", true, reply::newScope, (path, file) -> document.add(sibling(path, file, withSizes)));
+    }
     document.end();
   }
 
@@ -130,14 +220,30 @@ final class HubService {
     return sibling;
   }
 
-  /** The tree has no pages, because some clients read only the first. */
-  private static void tree(Snapshot snapshot, HubRequest request, HubReply reply)
+  /** Without {@code expand} the tree has no pages, because some clients read only the first. */
+  private void tree(Snapshot snapshot, HubRequest request, HubReply reply)
       throws HubException, ReadException, IOException {
     String top = request.path().replaceFirst("/$", "");
     if (!top.isEmpty() && snapshot.folder(top, reply.newScope()) == null) {
       throw HubException.noEntry(snapshot, top);
     }
-    HubReply.Document document = reply.new Document();
+    boolean isLaterPage = !request.parameter("cursor").isEmpty();
+    if (isLaterPage || (request.flag("expand") && !snapshot.view().isOutage())) {
+      String path =
+          "/tree/" + snapshot.commit() + (top.isEmpty() ? "" : "/" + HubRequest.encode(top));
+      String target = path + request.only("expand", "recursive", "limit", "cursor");
+      Document page =
+          isLaterPage
+              ? snapshot
+                  .view()
+                  .document(target, "", request.token(), reply.newScope().deadlineNanos())
+              : details(snapshot, target, "", request);
+      if (page != null || isLaterPage) {
+        pass(page, path, request, reply);
+        return;
+      }
+    }
+    HubReply.Chunks document = reply.new Chunks();
     document.json.writeStartArray();
     AtomicReference<String> last = new AtomicReference<>("");
     snapshot.list(
@@ -157,10 +263,23 @@ final class HubService {
     document.end();
   }
 
-  private static void pathsInfo(Snapshot snapshot, HubRequest request, HubReply reply)
+  private void pathsInfo(Snapshot snapshot, HubRequest request, HubReply reply)
       throws HubException, ReadException, IOException {
     List<Map<String, Object>> found = new ArrayList<>();
-    for (String path : paths(request, reply)) {
+    Paths asked = paths(request, reply);
+    if (asked.isExpanded()) {
+      String target = "/paths-info/" + snapshot.commit();
+      String form =
+          asked.names().stream()
+              .map(path -> "&paths=" + HubRequest.encode(path))
+              .collect(Collectors.joining());
+      Document details = details(snapshot, target, "expand=true" + form, request);
+      if (details != null) {
+        pass(details, target, request, reply);
+        return;
+      }
+    }
+    for (String path : asked.names()) {
       String name = path.replaceFirst("/$", "");
       ListPage.Entry file = snapshot.file(name, reply.newScope());
       if (file != null) {
@@ -173,18 +292,24 @@ final class HubService {
     reply.endWithJson(found);
   }
 
-  private static List<String> paths(HubRequest request, HubReply reply)
-      throws HubException, IOException {
+  private record Paths(List<String> names, boolean isExpanded) {}
+
+  private static Paths paths(HubRequest request, HubReply reply) throws HubException, IOException {
     byte[] body = reply.requestBody().readNBytes(MAX_BODY_BYTES + 1);
     List<String> paths = new ArrayList<>();
+    boolean isExpanded;
     if (String.valueOf(request.headers().joined("content-type")).startsWith("application/json")) {
       try {
-        HubReply.JSON.readTree(body).path("paths").forEach(path -> paths.add(path.asText()));
+        JsonNode json = HubReply.JSON.readTree(body);
+        isExpanded = json.path("expand").asBoolean();
+        json.path("paths").forEach(path -> paths.add(path.asText()));
       } catch (IOException e) {
         throw new HubException(400, "the body is not JSON of at most " + MAX_BODY_BYTES + " bytes");
       }
     } else {
-      paths.addAll(HubRequest.values(new String(body, UTF_8), "paths"));
+      String form = new String(body, UTF_8);
+      isExpanded = HubRequest.values(form, "expand").stream().anyMatch(Boolean::parseBoolean);
+      paths.addAll(HubRequest.values(form, "paths"));
     }
     if (body.length > MAX_BODY_BYTES
         || paths.size() > MAX_PATHS
@@ -194,16 +319,7 @@ final class HubService {
           "a request has at most %d paths of %d bytes each"
               .formatted(MAX_PATHS, HubRequest.MAX_PATH_BYTES));
     }
-    return paths;
-  }
-
-  /** Only the default branch is named. Any other ref works when a client asks for it. */
-  private static void refs(Snapshot main, HubReply reply) throws IOException {
-    Map<String, String> branch =
-        Map.of("name", "main", "ref", "refs/heads/main", "targetCommit", main.commit());
-    reply.begin(200);
-    reply.endWithJson(
-        Map.of("branches", List.of(branch), "tags", List.of(), "converts", List.of()));
+    return new Paths(paths, isExpanded);
   }
 
   /** Clients demand an id of a folder, and do nothing with it. */

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -14,6 +15,7 @@ import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.hub.Access;
+import io.blockring.origin.hub.Document;
 import io.blockring.origin.hub.HubOrigin;
 import io.blockring.origin.hub.Repository;
 import java.io.IOException;
@@ -23,6 +25,7 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -91,6 +94,23 @@ public final class Repositories {
     return verdict.access() == Access.PUBLIC
         ? new View(metadata, hub.volume(), repository, true, verdict.isStale())
         : granted(hub, repository, verdict.isStale(), scope);
+  }
+
+  /** Asks the Hub of the first volume whose token this is. */
+  Document whoami(String token, ReadScope scope) throws HubException {
+    HubOrigin hub =
+        volumes.all().stream()
+            .flatMap(volume -> Stream.ofNullable(volume.origin().unwrap(HubOrigin.class)))
+            .findFirst()
+            .orElseThrow(() -> new HubException(404, "this node has no volume of the Hub"));
+    if (token.isEmpty()) {
+      throw new HubException(401, "the request has no token: set HF_TOKEN");
+    }
+    try {
+      return hub.whoami(token, scope.deadlineNanos());
+    } catch (OriginException e) {
+      throw new HubException(503, String.valueOf(e.getMessage()));
+    }
   }
 
   /** Opens a repository for a request that has a {@linkplain HubAccess#ticket ticket}. */

@@ -8,7 +8,10 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.volumes.Volume;
+import io.blockring.origin.hub.Document;
+import io.blockring.origin.hub.HubOrigin;
 import io.blockring.origin.hub.Repository;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,11 +53,21 @@ record View(
       return new Snapshot(this, commit);
     }
     // Nobody can list all revisions, so only the Hub can deny one.
-    if (isStale || volume.health().outage() != null) {
+    if (isOutage()) {
       throw new HubException(
           503,
           "the Hub cannot be asked, and %s@%s is not known here".formatted(repository, revision));
     }
     throw HubException.noRevision(repository, revision);
+  }
+
+  boolean isOutage() {
+    return isStale || volume.health().outage() != null;
+  }
+
+  /** See {@link HubOrigin#document}. */
+  @Nullable Document document(String target, String form, String token, long deadlineNanos) {
+    return Objects.requireNonNull(volume.origin().unwrap(HubOrigin.class))
+        .document(repository, target, form, isPublic ? "" : token, !isOutage(), deadlineNanos);
   }
 }

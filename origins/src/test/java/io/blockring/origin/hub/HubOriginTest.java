@@ -1,0 +1,215 @@
+package io.blockring.origin.hub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.Identity;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.IdentityMode;
+import io.blockring.origin.Origin;
+import io.blockring.origin.OriginContract;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The contract in one commit of a Hub, behind a proxy with a path that leaves links unchanged. */
+class HubOriginTest extends OriginContract {
+  private static final String BASE = "/repository/hf";
+  private static final String MAIN = "a".repeat(40);
+  private static final String EARLIER = "b".repeat(40);
+  private static final Repository MODEL = new Repository(false, "acme/model");
+
+  private record File(String hash, byte[] bytes) {}
+
+  private final Map<String, File> files = new ConcurrentHashMap<>();
+  private final List<String> requests = new CopyOnWriteArrayList<>();
+  private final HttpServer hub = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 64);
+  private volatile String storeHost = "127.0.0.1";
+
+  HubOriginTest() throws IOException {
+    hub.setExecutor(Thread::startVirtualThread);
+    hub.createContext(BASE, this::answer);
+    hub.start();
+  }
+
+  @AfterEach
+  void stop() {
+    hub.stop(0);
+  }
+
+  @Override
+  protected OriginSettings settings() {
+    return OriginSettings.at("hf://").withEndpoint(address("127.0.0.1") + "/");
+  }
+
+  @Override
+  protected OriginSettings missingSettings() {
+    return settings().withEndpoint(address("127.0.0.1").replace(BASE, "/nowhere"));
+  }
+
+  @Override
+  protected String key(String name) {
+    return MODEL.snapshot(MAIN) + name;
+  }
+
+  @Override
+  protected void put(String name, byte[] bytes) {
+    files.put(
+        name, new File(HexFormat.of().formatHex(Digest.algorithm("SHA-256").digest(bytes)), bytes));
+  }
+
+  @Override
+  protected void delete(String name) {
+    files.remove(name);
+  }
+
+  @Override
+  protected boolean allowsLineBreaks() {
+    return false;
+  }
+
+  @Override
+  protected int requestsForHeadAndFirst() {
+    return requests.size();
+  }
+
+  /** A file of the Hub always has its hash, so the mode is refused. */
+  @Test
+  @Override
+  protected void identity_mode_none_gives_no_identity() {
+    assertThatThrownBy(() -> settings().withIdentityMode(IdentityMode.NONE))
+        .hasMessageContaining("identity");
+  }
+
+  /** A proxy's 404 for everything is an outage, so that cached models still load. */
+  @Test
+  @Override
+  protected void a_missing_bucket_is_not_a_missing_key() {
+    try (Origin nowhere = Origins.open(missingSettings())) {
+      assertFails(Kind.UNAVAILABLE, () -> nowhere.head(key("key"), in(60_000)), "nowhere");
+    }
+  }
+
+  @Test
+  void only_the_commits_of_one_main_branch_share_a_file() throws Exception {
+    assertThat(weights(MODEL, MAIN))
+        .isEqualTo(weights(MODEL, EARLIER))
+        .isNotEqualTo(weights(MODEL, "c".repeat(40)))
+        .isNotEqualTo(weights(new Repository(false, "evil/model"), MAIN));
+  }
+
+  @Test
+  void no_byte_of_a_small_file_is_given_unless_all_match_its_hash() throws Exception {
+    put("right", new byte[] {1, 2, 3});
+    files.put("wrong", new File(files.get("right").hash(), new byte[] {1, 2, 4}));
+    Identity identity = identity(origin.head(key("right"), in(60_000)));
+    try (Origin.Body body = origin.getRange(key("right"), identity, 3, 1, 1, in(60_000))) {
+      assertThat(readAll(body)).containsExactly(2);
+    }
+    for (int length : new int[] {1, 3}) {
+      try (Origin.Body body = origin.getFirst(key("wrong"), length, in(60_000))) {
+        assertFails(Kind.BROKEN, () -> body.read(ByteBuffer.allocate(3)), "have the hash");
+      }
+    }
+  }
+
+  @Test
+  void a_redirect_reaches_an_internal_host_only_if_the_operator_has_named_it() throws Exception {
+    storeHost = "localhost";
+    put("small", new byte[1]);
+    for (String key : List.of(key("small"), key("model.safetensors"))) {
+      assertFails(
+          Kind.BROKEN, () -> origin.getFirst(key, 1, in(60_000)), "localhost", "redirectHosts");
+    }
+    assertThat(requests).noneMatch(path -> path.contains("/blob/"));
+    try (Origin allowed = Origins.open(settings().withOption("redirectHosts", "localhost"));
+        Origin.Body body = allowed.getFirst(key("small"), 1, in(60_000))) {
+      assertThat(readAll(body)).hasSize(1);
+    }
+  }
+
+  private Identity weights(Repository repository, String commit) throws Exception {
+    return identity(origin.head(repository.snapshot(commit) + "model.safetensors", in(60_000)));
+  }
+
+  private String address(String host) {
+    return "http://" + host + ":" + hub.getAddress().getPort() + BASE;
+  }
+
+  private void answer(HttpExchange exchange) throws IOException {
+    String path = exchange.getRequestURI().getPath();
+    requests.add(path);
+    // On a kept connection, each answer of this server would wait for a delayed ACK.
+    exchange.getResponseHeaders().set("Connection", "close");
+    try (exchange) {
+      if (path.contains("/resolve/")) {
+        String hash = files.get(path.split(MAIN + "/", 2)[1]).hash();
+        String name = exchange.getRequestURI().getRawPath().split(MAIN, 2)[1];
+        exchange
+            .getResponseHeaders()
+            .set("Location", address(storeHost) + "/blob" + name + "?" + hash);
+        exchange.sendResponseHeaders(302, -1);
+      } else if (path.contains("/blob/")) {
+        send(exchange, files.get(path.split("/blob/", 2)[1]));
+      } else {
+        byte[] json = HubClient.JSON.writeValueAsBytes(document(exchange, path));
+        exchange.sendResponseHeaders(200, json.length);
+        exchange.getResponseBody().write(json);
+      }
+    }
+  }
+
+  private Object document(HttpExchange exchange, String path) {
+    if (path.endsWith("/commits/main")) {
+      return List.of(Map.of("id", MAIN), Map.of("id", EARLIER));
+    }
+    if (!path.contains("/tree/")) {
+      return Map.of("sha", MAIN, "private", false);
+    }
+    if (!exchange.getRequestURI().getQuery().equals("cursor=2")) {
+      exchange.getResponseHeaders().set("Link", "<http://127.0.0.1:1/x?cursor=2>; rel=\"next\"");
+      return List.of();
+    }
+    return files.entrySet().stream()
+        .map(
+            one ->
+                Map.of(
+                    "type",
+                    "file",
+                    "path",
+                    one.getKey(),
+                    "size",
+                    one.getValue().bytes().length,
+                    "oid",
+                    one.getValue().hash()))
+        .toList();
+  }
+
+  private static void send(HttpExchange exchange, File file) throws IOException {
+    if (!file.hash().equals(exchange.getRequestURI().getQuery())) {
+      exchange.sendResponseHeaders(403, -1);
+      return;
+    }
+    int size = file.bytes().length;
+    String range = exchange.getRequestHeaders().getFirst("Range");
+    int from = range == null ? 0 : Integer.parseInt(range.replaceAll("bytes=|-.*", ""));
+    int last = range == null ? size - 1 : Integer.parseInt(range.replaceFirst(".*-", ""));
+    exchange
+        .getResponseHeaders()
+        .set("Content-Range", "bytes %d-%d/%d".formatted(from, last, size));
+    exchange.sendResponseHeaders(range == null ? 200 : 206, last + 1L - from);
+    exchange.getResponseBody().write(file.bytes(), from, last + 1 - from);
+  }
+}
