@@ -154,7 +154,7 @@ public final class HubEndpoint implements AutoCloseable {
             }
             begun.continueWithoutPermit(
                 () -> {
-                  service.answer(HubRequest.parse(line, head), begun);
+                  service.answer(line, head, begun);
                   begun.count(Outcome.OK);
                 });
           });
