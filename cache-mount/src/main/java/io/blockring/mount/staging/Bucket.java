@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.WriteClient;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -86,8 +88,26 @@ public final class Bucket {
 
   /** Writes the marker of a folder. Returns false when it was there already. */
   public boolean putMarker(User user, VolumeInfo volume, String prefix) throws ErrnoException {
+    return putMarker(user, volume, prefix, null, "", "");
+  }
+
+  /**
+   * Writes the marker of a top-level folder. Returns false when the key has not the expected ETag.
+   *
+   * @param renamed the old marker in a rename, whose time of making it keeps; empty for none
+   */
+  public boolean putMarker(
+      User user,
+      VolumeInfo volume,
+      String prefix,
+      @Nullable FolderOwner owner,
+      String etag,
+      String renamed)
+      throws ErrnoException {
     Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), prefix);
-    return isDone(send(put.setWriteId(ReadScope.newTraceId())));
+    put.setFolderOwner(Objects.toString(owner, "")).setPropertiesOf(renamed);
+    asRename(put, renamed.isEmpty() ? prefix : renamed, prefix);
+    return isDone(send(put.setExpectedEtag(etag).setWriteId(ReadScope.newTraceId())));
   }
 
   /** Writes the object of a symbolic link. Returns false when the key has an object already. */
@@ -104,6 +124,14 @@ public final class Bucket {
       throws ErrnoException {
     Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), key);
     return isDone(send(delete.setExpectedEtag(object.etag()).setDeletedBytes(object.size())));
+  }
+
+  /** Deletes a marker in a rename. The new prefix is the same for one that is replaced. */
+  public void deleteMarker(
+      User user, VolumeInfo volume, String prefix, String etag, String newPrefix)
+      throws ErrnoException {
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), prefix);
+    send(asRename(delete.setExpectedEtag(etag), prefix, newPrefix));
   }
 
   /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */
