@@ -160,8 +160,13 @@ public final class FileSystem {
 
   private boolean admit(PendingRequest pending, boolean mayBlock)
       throws ErrnoException, IOException {
-    return !permissions.concern(pending.request())
-        || permissions.admit(pending, staged(pending.request()), mayBlock ? scope() : null);
+    boolean isAdmitted =
+        !permissions.concern(pending.request())
+            || permissions.admit(pending, staged(pending.request()), mayBlock ? scope() : null);
+    if (!isAdmitted && mayBlock && names != null) {
+      names.reportRefusal(pending);
+    }
+    return isAdmitted;
   }
 
   /** Answers with a name of a directory. A top-level folder brings its own owner. */

@@ -157,6 +157,9 @@ final class FileWrites {
       open(file, false, pending, Replies.opened(handle, 0));
       return;
     }
+    if (!isAppend(asked)) {
+      file.requireMayChange(asked.header().userId());
+    }
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {
       commits.admit(asked.header().userId(), file);
     }

@@ -126,7 +126,13 @@ final class NameChanges {
     }
     VolumeInfo volume = lookups.volume(folder.volume());
     OpenObject marker = files.current(volume, prefix);
-    FolderOwner owner = permissions.changed(pending, asked, folder, Permissions.ownerIn(marker));
+    FolderOwner owner;
+    try {
+      owner = permissions.changed(pending, asked, folder, Permissions.ownerIn(marker));
+    } catch (ErrnoException e) {
+      reportRefusal(pending);
+      throw e;
+    }
     if (owner == null) {
       return false;
     }
@@ -400,5 +406,45 @@ final class NameChanges {
       startAfter = page.nextStartAfter();
     } while (objects.size() <= MAX_MOVED_OBJECTS && !startAfter.isEmpty());
     return objects;
+  }
+
+  /** Tells the record of changes of a request that a folder's owner has kept from the nodes. */
+  void reportRefusal(PendingRequest pending) {
+    switch (pending.request()) {
+      case FuseRequest.Unlink asked -> report(pending, "delete", asked.name());
+      case FuseRequest.RemoveDirectory asked -> report(pending, "delete", asked.name() + "/");
+      case FuseRequest.MakeDirectory asked -> report(pending, "mkdir", asked.name() + "/");
+      case FuseRequest.Rename asked -> report(pending, "rename", asked.name());
+      case FuseRequest.Create asked -> report(pending, "write", asked.name());
+      case FuseRequest.MakeLink asked -> report(pending, "write", asked.name());
+      case FuseRequest.Open asked when asked.isForWriting() -> report(pending, "write", "");
+      case FuseRequest.SetAttributes asked ->
+          report(pending, asked.size() < 0 ? "owner" : "write", "");
+      default -> {} // Reads have no record.
+    }
+  }
+
+  private void report(PendingRequest pending, String action, @Nullable String name) {
+    long id = pending.request().header().inode();
+    StagedFile staged = files.get(id);
+    if (staged != null) {
+      report(pending, action, staged.volume(), staged.key());
+    } else if (inodes.get(id) instanceof Inode.File file) {
+      report(pending, action, file.volume(), file.key());
+    } else if (inodes.get(id) instanceof Inode.Directory parent) {
+      report(pending, action, parent.volume(), parent.prefix() + name);
+    }
+  }
+
+  private void report(PendingRequest pending, String action, String volumeName, String key) {
+    String to =
+        pending.request() instanceof FuseRequest.Rename asked
+                && inodes.get(asked.newDirectory()) instanceof Inode.Directory parent
+            ? parent.prefix() + asked.newName()
+            : key;
+    VolumeInfo volume = cluster.volume(volumeName);
+    if (volume != null) {
+      bucket.reportRefusal(pending.user(), volume, action, key, to);
+    }
   }
 }

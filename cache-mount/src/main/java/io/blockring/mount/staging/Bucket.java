@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
@@ -24,6 +25,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The bucket, as a mount reaches it through the nodes. A call is repeated while the mount has
@@ -37,6 +39,7 @@ public final class Bucket {
   private final User everyUser;
   private final Duration timeout;
   private final Patience patience;
+  private final WorkerPool reports = WorkerPool.onVirtualThreads("refusals", 1, 1_000);
 
   /** The users and folders that have just passed a check. The nodes check each write again. */
   private final Cache<String, Boolean> allowed =
@@ -73,6 +76,20 @@ public final class Bucket {
       send(asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), from, to));
       allowed.put(folder, true);
     }
+  }
+
+  /** Has a node record a change that this mount has refused. It never waits. */
+  public void reportRefusal(User user, VolumeInfo volume, String action, String key, String to) {
+    Change.Builder report =
+        asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), key, to);
+    reports.tryExecute(
+        () -> {
+          try {
+            send(report.setRefusedAction(action), null, 0, () -> false);
+          } catch (ErrnoException e) {
+            LoggerFactory.getLogger(Bucket.class).debug("the node refuses too, or is away", e);
+          }
+        });
   }
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */

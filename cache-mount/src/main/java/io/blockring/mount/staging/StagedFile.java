@@ -458,10 +458,10 @@ public final class StagedFile {
         .setPropertiesOf(!baseEtag.isEmpty() && changes.continuesBase() ? key : "");
   }
 
-  /** Notes who changes the bytes. A failed save stays with the user whose changes it holds back. */
+  /** Notes who changes the bytes. A failed save stays with its writer. */
   void changeAs(User writer) {
     actor = writer;
-    if (!holdsBack) {
+    if (!holdsBack && !state.isFailed()) {
       count(writer.getUid(), bytes -> bytes);
     }
   }
@@ -494,7 +494,7 @@ public final class StagedFile {
   }
 
   /** Keeps other users from saving, changing or deleting a failed save, which is an only copy. */
-  void requireMayChange(int uid) throws ErrnoException {
+  public void requireMayChange(int uid) throws ErrnoException {
     if (state.isFailed() && !obeys(uid)) {
       throw new ErrnoException(
           Errno.EACCES,

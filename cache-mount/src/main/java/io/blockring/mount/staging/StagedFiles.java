@@ -314,7 +314,7 @@ public final class StagedFiles {
       if (file.isDropped || (!file.isNamed && !isReopened && !regainsName(file, mayWrite))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
-      if (mayWrite) {
+      if (mayWrite && !file.changes.isAppend()) { // The appends of all users arrive.
         file.requireMayChange(user.getUid());
       }
       if (mayWrite && file.state == State.SAVED) {

@@ -13,7 +13,12 @@ final class ChangeEntries {
 
   /** Returns nothing for a request that is only a step of a change, unless it ends that change. */
   static Optional<AuditEntry.Builder> of(
-      Change change, String volume, ApiKey writer, String address, Status status) {
+      Change change, String volume, ApiKey writer, String address, Status answer) {
+    boolean isReport =
+        writer.mayStateUser()
+            && !change.getRefusedAction().isEmpty()
+            && change.getKind() == Change.Kind.CHECK;
+    Status status = isReport ? Status.DENIED : answer;
     // Any other key could hide a deletion by calling it the end of a rename.
     boolean isRename = writer.mayStateUser() && change.hasRename();
     boolean isDone = status == Status.DONE;
@@ -35,7 +40,8 @@ final class ChangeEntries {
         AuditEntry.newBuilder()
             .setKey(writer.name())
             .setAddress(address)
-            .setAction(isRename ? "rename" : action(change, owner))
+            .setAction(
+                isRename ? "rename" : isReport ? change.getRefusedAction() : action(change, owner))
             .setPath(root + (isRename ? change.getRename().getFrom() : change.getKey()))
             .setTo(isRename ? root + change.getRename().getTo() : "")
             .setOutcome(isDone ? "done" : status == Status.TRY_AGAIN ? "failed" : "refused")

@@ -51,4 +51,14 @@ class ChangeEntriesTest {
     assertThat(stepOfRename(RoleName.WRITER, Change.Kind.DELETE, Status.DONE))
         .isEqualTo("- delete /v/a done");
   }
+
+  @Test
+  void a_refusal_of_the_mount_is_recorded_whatever_the_node_answers() {
+    Change report = Change.newBuilder().setKey("a").setRefusedAction("delete").build();
+
+    assertThat(
+            ChangeEntries.of(report, "v", ApiKey.ANYONE, "", Status.DONE)
+                .map(one -> one.getAction() + " " + one.getOutcome()))
+        .contains("delete refused");
+  }
 }

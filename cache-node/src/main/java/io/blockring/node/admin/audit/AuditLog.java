@@ -112,7 +112,7 @@ public final class AuditLog implements AutoCloseable {
 
   /** Takes an entry over, and gives it its time and node. It never waits for the disk. */
   public void add(AuditEntry.Builder entry) {
-    entry.setPath(cut(entry.getPath())).setTo(cut(entry.getTo()));
+    entry.setAction(cut(entry.getAction())).setPath(cut(entry.getPath())).setTo(cut(entry.getTo()));
     entry.setHost(cut(entry.getHost())).setDetail(cut(entry.getDetail()));
     Series series =
         entry.getOutcome().equals("refused")
