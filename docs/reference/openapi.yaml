@@ -120,7 +120,7 @@ paths:
         - {name: action, in: query, schema: {type: string}, example: rename}
         - {name: outcome, in: query, schema: {type: string}, example: done}
         - {name: before, in: query, schema: {type: string}, example: '2026-03-01T14:30', description: A day or a time in UTC.}
-        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: lines, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {$ref: '#/components/parameters/deadline'}
       responses:
         '200':

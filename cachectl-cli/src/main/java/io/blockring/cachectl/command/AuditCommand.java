@@ -49,7 +49,7 @@ final class AuditCommand implements Callable<Integer> {
   private String before = "";
 
   @Option(
-      names = "--limit",
+      names = "--lines",
       paramLabel = "N",
       description = "How many of the newest lines to show (100; at most 1000).")
   private int limit = 100;
@@ -61,7 +61,7 @@ final class AuditCommand implements Callable<Integer> {
   @Override
   public Integer call() throws CommandFailure {
     path = invocation.path(path);
-    Request request = Request.get("audit").with("path", path).with("limit", "" + limit);
+    Request request = Request.get("audit").with("path", path).with("lines", "" + limit);
     request = request.with("action", action).with("outcome", outcome).with("before", before);
     invocation.print(invocation.client().ask(request), this::print);
     return ExitCode.OK.code();

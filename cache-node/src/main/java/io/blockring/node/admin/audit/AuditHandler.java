@@ -21,7 +21,7 @@ public record AuditHandler(
   private static final String TIME = "\\d{4}-\\d\\d-\\d\\d(T\\d\\d(:\\d\\d){0,2}(\\.\\d{1,6})?Z?)?";
 
   public Route route() {
-    return Route.of("GET", "audit", this::answer, "path", "action", "outcome", "before", "limit");
+    return Route.of("GET", "audit", this::answer, "path", "action", "outcome", "before", "lines");
   }
 
   private AuditReport answer(Call call) throws OperationException, InterruptedException {
@@ -33,7 +33,7 @@ public record AuditHandler(
             .setBefore(
                 parameter(call, "before", TIME, "a time in UTC, such as 2026-03-01T14:30")
                     .replace("Z", ""))
-            .setLimit(call.parameter("limit", 100, 1, 1_000))
+            .setLimit(call.parameter("lines", 100, 1, 1_000))
             .build();
     List<AuditEntry> newest = new ArrayList<>();
     Gatherer.Answers<Long> lost =

@@ -421,14 +421,14 @@ class AdminAccessTest {
     as(OPERATOR, "GET", "/api/v1/nodes");
     as(OPERATOR, "DELETE", "/api/v1/volumes/old?dry-run=true");
     as(READER, "POST", "/api/v1/nodes/gpu-02/weight");
-    as(OPERATOR, "POST", "/api/v1/nodes/gpu-02/weight");
+    as(OPERATOR, "POST", "/api/v1/nodes/gpu-03/weight");
     as(OPERATOR, "DELETE", "/api/v1/volumes/own?owner=a-token");
 
     assertThat(recorded)
         .extracting(one -> one.getKey() + " " + one.getOutcome() + " " + one.getPath())
         .containsExactly("reader refused /", "operator done /", "operator refused /own");
     assertThat(recorded.get(1).getDetail())
-        .startsWith("200 POST /api/v1/nodes/gpu-02/weight weight=0");
+        .startsWith("200 POST /api/v1/nodes/gpu-03/weight weight=0");
     assertThat(recorded.toString()).doesNotContain("token");
   }
 }
