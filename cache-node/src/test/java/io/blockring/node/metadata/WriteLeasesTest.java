@@ -124,6 +124,42 @@ class WriteLeasesTest {
   }
 
   @Test
+  void only_the_write_of_a_marker_ends_a_lease_for_it() throws Exception {
+    start(1);
+    caches.bucket.objects.put("ann/", 1);
+    MetadataClient markers = caches.ownerOf(KEY).cache.markers;
+    do { // On a busy host the lease may run out.
+      markers.openSettled(caches.volume, "ann/", TestedCaches.scope());
+      caches.mark("ann/x", Outcome.DELETED);
+    } while (markers.openNonBlocking(caches.volume, "ann/") == null);
+
+    caches.bucket.objects.put("ann/", 2);
+    caches.mark("ann/", Outcome.WRITTEN);
+
+    assertThat(markers.openSettled(caches.volume, "ann/", TestedCaches.scope()))
+        .extracting("size")
+        .isEqualTo(2L);
+  }
+
+  @Test
+  void a_listed_marker_does_not_pass_for_one_without_an_owner_in_an_outage() throws Exception {
+    start(1);
+    caches.bucket.objects.put("ann/", 1);
+    caches.names(0, "ann/", "/");
+    caches.beginOutage();
+
+    assertThat(caches.open(0, "ann/")).isEqualTo(1);
+    assertThatThrownBy(
+            () ->
+                caches
+                    .ownerOf(KEY)
+                    .cache
+                    .markers
+                    .openSettled(caches.volume, "ann/", TestedCaches.scope()))
+        .isInstanceOf(ReadException.class);
+  }
+
+  @Test
   void a_mount_shows_its_own_write_although_its_lease_is_not_revoked() throws Exception {
     start(1);
     Node owner = caches.ownerOf(KEY);

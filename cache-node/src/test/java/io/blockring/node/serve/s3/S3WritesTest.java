@@ -18,7 +18,10 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.wire.v1.Change;
+import io.blockring.wire.v1.Change.Kind;
+import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
+import io.blockring.wire.v1.WriteReply.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
@@ -101,6 +104,9 @@ class S3WritesTest {
         .getBytes(StandardCharsets.US_ASCII)
   };
 
+  private static final int ANN = 1001;
+  private static final int BOB = 1002;
+
   private static BucketLine line;
   private static TestedNode first;
   private static TestedNode second;
@@ -135,6 +141,8 @@ class S3WritesTest {
           team: {role: writer, accessKeyId: TEAM, secretAccessKey: %1$s, paths: [/data/team]}
           reader: {accessKeyId: READER, secretAccessKey: %1$s}
           oncall: {role: operator, token: %1$s}
+          mount: {role: mount, token: m-%1$s}
+          granted: {role: writer, accessKeyId: GRANTED, secretAccessKey: %1$s, paths: [/data/ann/in]}
         """
             .formatted(SECRET));
     Files.writeString(SecretFile.recreate(folder.resolve("credentials")), "NODE\n" + SECRET);
@@ -160,6 +168,7 @@ class S3WritesTest {
         credentials: {own: {file: %1$s/credentials}}
         volumes:
           data: {origin: {url: 's3://bucket/prod', %3$s}, freshness: immutable, writable: true}
+          inner: {origin: {url: 's3://bucket/prod/ann/inner', %3$s}, writable: true}
           all: {origin: {url: 's3://bucket', %3$s}, freshness: immutable}
           kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: true,
                  cacheOnWrite: true, blockBytes: 512KiB}
@@ -201,6 +210,112 @@ class S3WritesTest {
     assertRefused("NoSuchKey", () -> get(two, "data", "copy"));
     assertThat(delete(one, key)).containsExactly(key);
     assertRefused("NoSuchKey", () -> get(two, "data", key));
+  }
+
+  @Test
+  void the_key_of_all_users_changes_nothing_in_a_folder_of_one_and_sends_the_bucket_no_write()
+      throws Exception {
+    assertThat(send(ANN, mkdir("ann/", "1001:100:777"))).isEqualTo(Status.DONE);
+    put(one, "data", "ann/x", content(1));
+    put(two, "data", "ann/", content(0)); // This must keep the owner.
+    assertRefused("AccessDenied", () -> delete(two, "ann/"));
+    String id = one.createMultipartUpload(c -> c.bucket("data").key("ann/y")).uploadId();
+    // This store gives markers no ETag, so it cannot replace one.
+    bucket.putObject(
+        p ->
+            p.bucket("bucket").key("prod/ann/").metadata(Map.of("blockring-owner", "1001:100:775")),
+        RequestBody.empty());
+    assertThat(send(ANN, chmod("ann/", "1001:100:775"))).isEqualTo(Status.CONFLICT);
+    line.requests.clear();
+
+    for (S3Client s3 : List.of(one, two)) {
+      assertThatThrownBy(() -> put(s3, "data", "ann/x", content(2)))
+          .hasMessageContaining(
+              "key writer may not write in /data/ann/, which has the owner 1001, the group 100 and the mode 775");
+    }
+    for (String key :
+        List.of(
+            "ann/",
+            "/ann/x",
+            "ann//x",
+            "ann\\x",
+            "ann./x",
+            "ann",
+            "ann.rclonelink",
+            "ann__XLDIR__")) {
+      assertRefused("AccessDenied", () -> put(one, "data", key, content(0)));
+    }
+    List<ThrowingCallable> attacks =
+        List.of(
+            () -> put(one, "inner", "x", content(1)),
+            () -> delete(one, "harmless", "ann/x"),
+            () -> copy(one, "data", "untouched", "ann/x"),
+            () -> copy(one, "data", "ann/", "forged/"),
+            () -> one.deleteObject(d -> d.bucket("data").key("forged/").versionId("old")),
+            () -> one.deleteObjectTagging(d -> d.bucket("data").key("ann/x")),
+            () -> one.createMultipartUpload(c -> c.bucket("data").key("forged/")),
+            () ->
+                one.uploadPart(
+                    p -> p.bucket("data").key("ann/y").uploadId(id).partNumber(1),
+                    RequestBody.empty()),
+            () -> one.completeMultipartUpload(c -> c.bucket("data").key("ann/y").uploadId(id)),
+            () -> one.abortMultipartUpload(a -> a.bucket("data").key("ann/y").uploadId(id)));
+    attacks.forEach(attack -> assertRefused("AccessDenied", attack));
+    for (User.Builder lie : List.of(user(0), user(ANN), user(BOB).setIsConfined(true))) {
+      assertThat(send("w-", lie, change(Kind.PUT, "ann/z"))).isEqualTo(Status.DENIED);
+    }
+    assertThat(line.requests).allMatch(request -> request.matches("(GET|HEAD) .*"));
+
+    put(client(first.address.s3Port(), "GRANTED"), "data", "ann/in/x", content(1));
+    assertThat(send(ANN, change(Kind.ABORT_UPLOAD, "ann/y"))).isEqualTo(Status.DONE);
+  }
+
+  @Test
+  void a_group_writes_in_a_folder_but_only_its_owner_changes_it_and_only_root_gives_it_away()
+      throws Exception {
+    assertThat(send(BOB, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.DENIED);
+    assertThat(send(ANN, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.DONE);
+    User.Builder member = user(BOB).addGroups(100);
+
+    assertThat(send(BOB, change(Kind.PUT, "lab/a"))).isEqualTo(Status.DENIED);
+    assertThat(send("m-", member, change(Kind.PUT, "lab/a"))).isEqualTo(Status.DONE);
+    assertThat(send("m-", user(BOB).setIsConfined(true), change(Kind.PUT, "lab/b")))
+        .isEqualTo(Status.DONE);
+    for (Change.Builder change :
+        List.of(chmod("lab/", "1002:100:770"), chmod("lab/", ""), change(Kind.DELETE, "lab/"))) {
+      assertThat(send("m-", member, change)).isEqualTo(Status.DENIED);
+    }
+    assertThat(send(ANN, chmod("lab/", "1002:100:700"))).isEqualTo(Status.DENIED);
+    assertThat(send(0, mkdir("given/", "1002:100:700"))).isEqualTo(Status.DONE);
+    assertThat(send(ANN, change(Kind.PUT, "given/c"))).isEqualTo(Status.DENIED);
+  }
+
+  @Test
+  void nobody_claims_a_folder_without_an_owner_or_forges_one() throws Exception {
+    put(one, "data", "old/x", content(1));
+    send(BOB, mkdir("old/", "1002:100:700"));
+    assertThat(send(BOB, chmod("old/", "1002:100:700"))).isEqualTo(Status.DENIED);
+    // A mount from before owners still has the key of all users.
+    assertThat(send("w-", user(BOB), mkdir("upgraded/", "1002:100:700"))).isEqualTo(Status.DONE);
+    one.putObject(
+        p -> p.bucket("data").key("stated/").metadata(Map.of("blockring-owner", "1002:100:700")),
+        RequestBody.empty());
+    assertThat(send(BOB, mkdir("bob/", "1002:100:700"))).isEqualTo(Status.DONE);
+    assertThat(send(BOB, mkdir("copied/", "").setPropertiesOf("bob/"))).isEqualTo(Status.DONE);
+
+    for (String folder : List.of("old/", "upgraded/", "stated/", "copied/")) {
+      assertThat(send(ANN, change(Kind.PUT, folder + "ann"))).as(folder).isEqualTo(Status.DONE);
+    }
+  }
+
+  @Test
+  void files_in_a_folder_and_at_the_top_share_the_questions_about_their_owner() {
+    line.requests.clear();
+    for (int i = 0; i < 10; i++) {
+      put(one, "data", "unmarked/" + i, content(1));
+      put(one, "data", "top-" + i, content(1));
+    }
+    assertThat(line.requests).filteredOn(request -> !request.startsWith("PUT")).hasSizeLessThan(8);
   }
 
   @Test
@@ -259,17 +374,17 @@ class S3WritesTest {
   @ParameterizedTest
   @ValueSource(strings = {"data", "kept"})
   void other_bytes_with_the_same_etag_are_a_new_version(String volume) {
-    put(bucket, "bucket", (volume.equals("data") ? "prod/" : "kept/") + "md5", COLLIDING[0]);
-    assertEverywhere(volume, "md5", COLLIDING[0]);
-    String etag = one.headObject(h -> h.bucket(volume).key("md5")).eTag();
+    put(bucket, "bucket", (volume.equals("data") ? "prod/" : "kept/") + "md5/k", COLLIDING[0]);
+    assertEverywhere(volume, "md5/k", COLLIDING[0]);
+    String etag = one.headObject(h -> h.bucket(volume).key("md5/k")).eTag();
     Map<String, String> forged = Map.of("blockring-write", "0".repeat(16));
 
     for (int i = 1; i <= 3; i++) {
       byte[] bytes = COLLIDING[i % 2];
       one.putObject(
-          p -> p.bucket(volume).key("md5").metadata(forged), RequestBody.fromBytes(bytes));
-      assertEverywhere(volume, "md5", bytes);
-      var head = two.headObject(h -> h.bucket(volume).key("md5"));
+          p -> p.bucket(volume).key("md5/k").metadata(forged), RequestBody.fromBytes(bytes));
+      assertEverywhere(volume, "md5/k", bytes);
+      var head = two.headObject(h -> h.bucket(volume).key("md5/k"));
       assertThat(head.eTag()).isEqualTo(etag);
       assertThat(head.metadata()).isEmpty();
     }
@@ -319,19 +434,21 @@ class S3WritesTest {
 
   @Test
   void a_client_that_names_a_newer_etag_gets_that_version() {
-    put(bucket, "bucket", "prod/newer", content(1));
-    assertEverywhere("data", "newer", content(1));
+    put(bucket, "bucket", "prod/newer/k", content(1));
+    assertEverywhere("data", "newer/k", content(1));
     String etag =
         bucket
-            .putObject(p -> p.bucket("bucket").key("prod/newer"), RequestBody.fromBytes(content(2)))
+            .putObject(
+                p -> p.bucket("bucket").key("prod/newer/k"), RequestBody.fromBytes(content(2)))
             .eTag();
-    assertEverywhere("data", "newer", content(1));
+    assertEverywhere("data", "newer/k", content(1));
 
-    assertThat(two.getObjectAsBytes(g -> g.bucket("data").key("newer").ifMatch(etag)).asByteArray())
+    assertThat(
+            two.getObjectAsBytes(g -> g.bucket("data").key("newer/k").ifMatch(etag)).asByteArray())
         .isEqualTo(content(2));
     assertRefused(
         "PreconditionFailed",
-        () -> one.getObjectAsBytes(g -> g.bucket("data").key("newer").ifMatch("\"none\"")));
+        () -> one.getObjectAsBytes(g -> g.bucket("data").key("newer/k").ifMatch("\"none\"")));
   }
 
   @Test
@@ -844,6 +961,39 @@ class S3WritesTest {
             p -> p.bucket("kept").key(key).uploadId(id).partNumber(number),
             RequestBody.fromBytes(bytes));
     return CompletedPart.builder().partNumber(number).eTag(answer.eTag()).build();
+  }
+
+  private static User.Builder user(int uid) {
+    return User.newBuilder().setUid(uid);
+  }
+
+  private static Change.Builder change(Kind kind, String key) throws Exception {
+    return Change.newBuilder()
+        .setKind(kind)
+        .setVolumeId(cache.volumeOf("/data/x").id().toString())
+        .setKey(key)
+        .setWriteId(ReadScope.newTraceId())
+        .setMd5("1B2M2Y8AsgTpgAmY7PhCfg==");
+  }
+
+  private static Change.Builder mkdir(String key, String owner) throws Exception {
+    return change(Kind.PUT, key).setFolderOwner(owner);
+  }
+
+  private static Change.Builder chmod(String key, String owner) throws Exception {
+    return mkdir(key, owner).setExpectedEtag("\"any\"");
+  }
+
+  private static Status send(int uid, Change.Builder change) throws IOException {
+    return send("m-", user(uid), change);
+  }
+
+  private static Status send(String token, User.Builder user, Change.Builder change)
+      throws IOException {
+    return cache
+        .writes(() -> token + SECRET)
+        .send(change.setUser(user).build(), (_, _) -> {}, TIMEOUT::toNanos)
+        .getStatus();
   }
 
   private static void copy(S3Client s3, String volume, String from, String to) {
