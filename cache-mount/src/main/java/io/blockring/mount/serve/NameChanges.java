@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
@@ -9,6 +10,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.staging.Bucket;
 import io.blockring.mount.staging.Commits;
 import io.blockring.mount.staging.Commits.Move;
@@ -17,6 +19,7 @@ import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
+import io.blockring.wire.v1.User;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes and removes names: {@code mkdir}, {@code rmdir}, {@code unlink} and {@code rename}. A
@@ -38,6 +42,9 @@ final class NameChanges {
 
   static final int MAX_KEY_BYTES = 1_024;
 
+  /** The mode of a folder that gets its first owner without a mkdir. */
+  static final int USUAL_MODE = 0755;
+
   private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
@@ -46,13 +53,16 @@ final class NameChanges {
   private final StagedFiles files;
   private final Commits commits;
   private final Bucket bucket;
+  private final Permissions permissions;
 
   NameChanges(
       Namespace cluster,
       Folders folders,
       Lookups lookups,
       SharedInodes shared,
-      FileSystem.Writing writing) {
+      FileSystem.Writing writing,
+      Permissions permissions) {
+    this.permissions = permissions;
     this.cluster = cluster;
     this.folders = folders;
     this.lookups = lookups;
@@ -83,15 +93,18 @@ final class NameChanges {
     return key;
   }
 
-  void makeDirectory(Inode.Directory parent, FuseRequest.MakeDirectory asked)
+  void makeDirectory(User user, Inode.Directory parent, FuseRequest.MakeDirectory asked)
       throws ErrnoException {
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
     boolean isNew;
     try {
-      isNew = bucket.putMarker(volume, prefix);
+      FolderOwner owner =
+          isTop(prefix) ? permissions.ofNewFolder(asked.header(), asked.mode()) : null;
+      isNew = bucket.putMarker(user, volume, prefix, owner, "", "");
+      permissions.forget(volume.name(), prefix);
     } catch (ErrnoException e) {
-      commits.failed().addFolder(asked.header().userId(), volume.name(), prefix);
+      commits.failed().addFolder(user.getUid(), volume.name(), prefix);
       throw e;
     }
     if (!isNew && !asked.header().isResent()) {
@@ -99,11 +112,47 @@ final class NameChanges {
     }
   }
 
-  void unlink(Inode.Directory parent, FuseRequest.Unlink asked, Supplier<ReadScope> scope)
+  private static boolean isTop(String prefix) {
+    return !prefix.isEmpty() && FolderOwner.topOf(prefix).equals(prefix);
+  }
+
+  /** Stores the chmod, chgrp or chown of a top-level folder. Returns false if nothing changes. */
+  boolean changeOwner(
+      Inode.Directory folder, FuseRequest.SetAttributes asked, PendingRequest pending)
+      throws ErrnoException {
+    String prefix = folder.prefix();
+    if (!isTop(prefix) || (asked.mode() == -1 && asked.uid() == -1 && asked.gid() == -1)) {
+      return false;
+    }
+    VolumeInfo volume = lookups.volume(folder.volume());
+    OpenObject marker = files.current(volume, prefix);
+    FolderOwner owner = permissions.changed(pending, asked, folder, Permissions.ownerIn(marker));
+    if (owner == null) {
+      return false;
+    }
+    try {
+      String etag = marker == null ? "" : marker.etag();
+      if (!bucket.putMarker(pending.user(), volume, prefix, owner, etag, "")) {
+        throw new ErrnoException(Errno.ESTALE, prefix + " was made or removed meanwhile");
+      }
+    } catch (ErrnoException e) {
+      if (e.errno() != Errno.EACCES || Permissions.ownerIn(marker) != null) {
+        throw e;
+      }
+      // This mount's key cannot state a user, and root's tar must work with it too.
+      LoggerFactory.getLogger(NameChanges.class)
+          .warn("a chown changes nothing: {}", e.getMessage());
+    }
+    permissions.forget(volume.name(), prefix);
+    return true;
+  }
+
+  void unlink(
+      User user, Inode.Directory parent, FuseRequest.Unlink asked, Supplier<ReadScope> scope)
       throws ErrnoException {
     String key = key(parent, asked.name());
     VolumeInfo volume = lookups.volume(parent.volume());
-    commits.admit(asked.header().userId(), volume.name(), key, true, null);
+    commits.admit(user.getUid(), volume.name(), key, true, null);
     StagedFile staged = files.named(volume.name(), key);
     ReadScope looking = scope.get();
     ListPage.Entry object =
@@ -114,17 +163,18 @@ final class NameChanges {
       requireResent(asked, key);
       return;
     }
-    keepFolder(volume, parent.prefix(), key, scope.get());
+    keepFolder(user, volume, parent.prefix(), key, scope.get());
     if (staged != null) {
-      commits.delete(staged);
-    } else if (object != null && !bucket.delete(volume, key, object.etag())) {
+      commits.delete(user, staged);
+    } else if (object != null && !bucket.delete(user, volume, key, object)) {
       // The kernel tries once more, and then this mount knows the new object.
       throw new ErrnoException(Errno.ESTALE, key + " was replaced");
     }
-    commits.endFailures(asked.header().userId(), volume.name(), key);
+    commits.endFailures(user.getUid(), volume.name(), key);
   }
 
-  void removeDirectory(Inode.Directory parent, FuseRequest.RemoveDirectory asked, ReadScope scope)
+  void removeDirectory(
+      User user, Inode.Directory parent, FuseRequest.RemoveDirectory asked, ReadScope scope)
       throws ErrnoException {
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
@@ -134,8 +184,8 @@ final class NameChanges {
       requireResent(asked, prefix);
       return;
     }
-    keepFolder(volume, parent.prefix(), prefix, scope);
-    bucket.delete(volume, prefix, entries.getFirst().etag());
+    keepFolder(user, volume, parent.prefix(), prefix, scope);
+    bucket.delete(user, volume, prefix, entries.getFirst());
     inodes.retireDirectory(volume.name(), prefix);
   }
 
@@ -156,13 +206,14 @@ final class NameChanges {
   /**
    * Gives a folder a marker before its last name leaves, because it would vanish with that name.
    */
-  private void keepFolder(VolumeInfo volume, String prefix, String leaving, ReadScope scope)
+  private void keepFolder(
+      User user, VolumeInfo volume, String prefix, String leaving, ReadScope scope)
       throws ErrnoException {
     if (!prefix.isEmpty()
         && !lookups.knowsOtherName(volume, prefix, leaving, scope)
         && firstEntries(volume, prefix, scope).stream()
             .allMatch(entry -> entry.name().equals(leaving))) {
-      bucket.putMarker(volume, prefix);
+      bucket.putMarker(user, volume, prefix);
     }
   }
 
@@ -183,7 +234,11 @@ final class NameChanges {
   }
 
   void rename(
-      Inode.Directory parent, Inode.Directory newParent, FuseRequest.Rename asked, ReadScope scope)
+      User user,
+      Inode.Directory parent,
+      Inode.Directory newParent,
+      FuseRequest.Rename asked,
+      ReadScope scope)
       throws ErrnoException {
     String from = key(parent, asked.name());
     String to = key(newParent, asked.newName());
@@ -191,17 +246,17 @@ final class NameChanges {
       throw new ErrnoException(Errno.EXDEV, "a rename stays within its volume");
     }
     VolumeInfo volume = lookups.volume(parent.volume());
-    bucket.check(volume, to);
-    bucket.check(volume, from);
+    bucket.check(user, volume, to, from, to);
+    bucket.check(user, volume, from, from, to);
+    files.requireShare(user.getUid());
     boolean isReplacing =
         files.named(volume.name(), to) != null || files.current(volume, to) != null;
-    commits.admit(
-        asked.header().userId(), volume.name(), to, isReplacing, files.named(volume.name(), from));
+    commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
     OpenObject object = file == null ? files.current(volume, from) : null;
     if (!parent.prefix().equals(newParent.prefix())) {
       keepFolder(
-          volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
+          user, volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
     }
     if (object != null) {
       file = shared.toMove(volume, from, Stamp.of(object));
@@ -209,9 +264,9 @@ final class NameChanges {
 
     try {
       if (file != null) {
-        renameFile(volume, file, to, asked);
+        renameFile(user, volume, file, to, asked);
       } else {
-        renameFolder(volume, from + "/", to + "/", asked, scope);
+        renameFolder(user, volume, from + "/", to + "/", asked, scope);
         inodes.rename(volume.name(), from + "/", to + "/");
       }
     } finally {
@@ -224,7 +279,8 @@ final class NameChanges {
     return asked.header().isResent() && files.hasBegunRename(asked.header().id());
   }
 
-  private void renameFile(VolumeInfo volume, StagedFile file, String to, FuseRequest.Rename asked)
+  private void renameFile(
+      User user, VolumeInfo volume, StagedFile file, String to, FuseRequest.Rename asked)
       throws ErrnoException {
     StagedFile replaced = files.named(volume.name(), to);
     OpenObject object = replaced == null ? files.current(volume, to) : null;
@@ -233,13 +289,19 @@ final class NameChanges {
     }
     files.beginRename(asked.header().id());
     commits.move(
+        user,
         List.of(new Move(file, to, object == null ? "" : object.etag(), asked.mayReplace())),
         replaced);
-    commits.endFailures(asked.header().userId(), volume.name(), to);
+    commits.endFailures(user.getUid(), volume.name(), to);
   }
 
   private void renameFolder(
-      VolumeInfo volume, String from, String to, FuseRequest.Rename asked, ReadScope scope)
+      User user,
+      VolumeInfo volume,
+      String from,
+      String to,
+      FuseRequest.Rename asked,
+      ReadScope scope)
       throws ErrnoException {
     String oldFolder = "/" + volume.name() + "/" + from;
     commits.awaitClosing(oldFolder);
@@ -261,8 +323,11 @@ final class NameChanges {
           Errno.EXDEV, from + " has more than " + MAX_MOVED_OBJECTS + " objects");
     }
 
+    ListPage.Entry marker = null;
     for (ListPage.Entry object : objects) {
-      if (!moved.containsKey(object.name())) {
+      if (isTop(to) && object.name().equals(from)) {
+        marker = object;
+      } else if (!moved.containsKey(object.name())) {
         moved.put(object.name(), shared.toMove(volume, object.name(), Stamp.of(object)));
       }
     }
@@ -273,8 +338,52 @@ final class NameChanges {
       String key = requireLength(to + one.getKey().substring(from.length()));
       moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, ""), false));
     }
+    if (!moves.isEmpty()) {
+      bucket.check(
+          user, volume, moves.getFirst().file().key()); // Its mode may bind even its owner.
+    }
     files.beginRename(asked.header().id());
-    commits.move(moves, null);
+    if (isTop(to)) {
+      beginTop(user, volume, from, to, marker != null, asked);
+    }
+    commits.move(user, moves, null);
+    if (marker != null) {
+      bucket.deleteMarker(user, volume, from, marker.etag(), to);
+    }
+  }
+
+  /**
+   * Gives a folder's new name at the top its owner, before any file arrives there. A top-level
+   * folder keeps its owner, or its lack of one. Another folder becomes the user's, with the group
+   * and the mode that it had.
+   */
+  private void beginTop(
+      User user,
+      VolumeInfo volume,
+      String from,
+      String to,
+      boolean hasMarker,
+      FuseRequest.Rename asked)
+      throws ErrnoException {
+    FolderOwner owner = Permissions.ownerIn(files.current(volume, FolderOwner.topOf(from)));
+    if (!isTop(from)) {
+      owner =
+          owner == null
+              ? permissions.ofNewFolder(asked.header(), USUAL_MODE)
+              : new FolderOwner(
+                  user.getUid() == 0 ? owner.uid() : user.getUid(), owner.gid(), owner.mode());
+    }
+    OpenObject replaced = files.current(volume, to);
+    String etag = replaced == null ? "" : replaced.etag();
+    if (replaced != null && (owner == null || Permissions.ownerIn(replaced) == null)) {
+      // No user may add or remove the owner of a marker.
+      bucket.deleteMarker(user, volume, to, etag, to);
+      etag = "";
+    }
+    if (!bucket.putMarker(user, volume, to, owner, etag, hasMarker ? from : "")) {
+      throw new ErrnoException(Errno.EEXIST, to + " exists");
+    }
+    permissions.forget(volume.name(), to);
   }
 
   /** Returns the objects at any depth below a prefix, or more than a rename moves. */
