@@ -93,6 +93,7 @@ class MetricsTest {
         metrics, new MemoryTier(1 << 20, 1 << 16), new ByteBudget(1 << 20, 1 << 16));
     ReadMeters.bindRunning(metrics, () -> 0);
     ClusterMeters.bindNode(metrics, "a", "", "1");
+    EdgeMeters.bindAudit(metrics, () -> 0);
     EdgeMeters.bindS3(metrics, new S3Counters());
     EdgeMeters.bindHub(metrics, new Outcomes());
     EdgeMeters.bindWrites(metrics, new WriteProgress.All(), () -> 0, () -> 0);
