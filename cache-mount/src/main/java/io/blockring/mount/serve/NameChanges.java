@@ -45,6 +45,8 @@ final class NameChanges {
   /** The mode of a folder that gets its first owner without a mkdir. */
   static final int USUAL_MODE = 0755;
 
+  private static final String ETAG_OF_NO_BYTES = "\"d41d8cd98f00b204e9800998ecf8427e\"";
+
   private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
@@ -112,6 +114,11 @@ final class NameChanges {
     }
   }
 
+  /** Some stores show no ETag for a marker, but a change without one would mean a new folder. */
+  private static String etagOf(@Nullable OpenObject marker) {
+    return marker == null ? "" : marker.etag().isEmpty() ? ETAG_OF_NO_BYTES : marker.etag();
+  }
+
   private static boolean isTop(String prefix) {
     return !prefix.isEmpty() && FolderOwner.topOf(prefix).equals(prefix);
   }
@@ -131,8 +138,7 @@ final class NameChanges {
       return false;
     }
     try {
-      String etag = marker == null ? "" : marker.etag();
-      if (!bucket.putMarker(pending.user(), volume, prefix, owner, etag, "")) {
+      if (!bucket.putMarker(pending.user(), volume, prefix, owner, etagOf(marker), "")) {
         throw new ErrnoException(Errno.ESTALE, prefix + " was made or removed meanwhile");
       }
     } catch (ErrnoException e) {
@@ -374,7 +380,7 @@ final class NameChanges {
                   user.getUid() == 0 ? owner.uid() : user.getUid(), owner.gid(), owner.mode());
     }
     OpenObject replaced = files.current(volume, to);
-    String etag = replaced == null ? "" : replaced.etag();
+    String etag = etagOf(replaced);
     if (replaced != null && (owner == null || Permissions.ownerIn(replaced) == null)) {
       // No user may add or remove the owner of a marker.
       bucket.deleteMarker(user, volume, to, etag, to);

@@ -150,9 +150,9 @@ final class Permissions {
       PendingRequest pending, long parentId, @Nullable String name, @Nullable ReadScope scope)
       throws ErrnoException, IOException {
     Inode inode = inodes.get(parentId);
-    return inode instanceof Inode.Directory parent
+    return (inode instanceof Inode.Directory parent
             && parent.prefix().isEmpty()
-            && inodes.hasDirectory(parent.volume(), name + "/")
+            && inodes.hasDirectory(parent.volume(), name + "/"))
         ? admitTo(pending, parent.volume(), name + "/", OWN, scope)
         : admitTo(pending, inode, WRITE, scope);
   }
@@ -250,7 +250,7 @@ final class Permissions {
     int needed = (wanted & WRITE) == 0 ? wanted : wanted | SEARCH;
     boolean asMember = owner.allows(uid, List.of(owner.gid()), needed);
     boolean asOther = owner.allows(uid, List.of(), needed);
-    return asMember != asOther && isMember(pending, owner.gid()) ? asMember : asOther;
+    return (asMember != asOther && isMember(pending, owner.gid())) ? asMember : asOther;
   }
 
   /** Returns whether the caller is in a group. The request's changes then state that group. */
