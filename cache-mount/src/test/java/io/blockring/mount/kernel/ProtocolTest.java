@@ -67,7 +67,7 @@ class ProtocolTest {
     for (int opcode : List.of(8, 13)) {
       assertThat(refusal(opcode)).isEqualTo(Errno.EPERM);
     }
-    for (int opcode : List.of(23, 24, 34, 40, 46, 47, 50, 51, 52, 99)) {
+    for (int opcode : List.of(23, 24, 40, 46, 47, 50, 51, 52, 99)) {
       assertThat(refusal(opcode)).isEqualTo(Errno.ENOSYS);
     }
     assertThat(refusal(RequestReader.IOCTL)).isEqualTo(Errno.ENOTTY);

@@ -57,7 +57,7 @@ class BucketTimesTest {
     assertThat(time("d")).isEqualTo(first);
 
     cluster.put("d/new", 1, "1");
-    cluster.unanswered.set(1);
+    cluster.unanswered.set(2); // One question is for the owner, and one for the time.
     pass(1);
     assertThat(time(folder)).isEqualTo(first);
     pass(1);
@@ -72,7 +72,7 @@ class BucketTimesTest {
     pass(5);
     assertThat(time("d")).isEqualTo(first);
     assertThat(cluster.lists).hasValue(0);
-    assertThat(cluster.intents).as("questions for the marker").hasSize(1);
+    assertThat(cluster.intents).as("one question for the owner, and one for the time").hasSize(2);
 
     kernel.list(kernel.find("d"));
     cluster.put("d/g", 1, "1");
