@@ -240,13 +240,21 @@ final class ConditionalWrite {
                 key,
                 change.getWriteId(),
                 headers,
-                change.getExpectedEtag(),
+                expectedByStore(),
                 new OriginWriter.Bytes(body, change.getLength(), checksum));
           },
           stored -> cache(stored, body));
     } finally {
       body.end();
     }
+  }
+
+  /** S3Proxy gives a marker no ETag, and takes its chmod only as the put of a new key. */
+  private String expectedByStore() throws OriginException {
+    String expected = change.getExpectedEtag();
+    Stored marker =
+        change.getFolderOwner().isEmpty() || expected.isEmpty() ? null : origin.current(key);
+    return marker != null && marker.etag().isEmpty() ? "" : expected;
   }
 
   /** MinIO ignores the condition of a missing key, so an append would bring a rotated log back. */
