@@ -463,7 +463,7 @@ def owners_survive_copies_and_renames():
         os.rename("renamed/deep", "raised")
     assert (owner("renamed"), owner("raised")) == ((ANN, TEAM, 0o770), (CARL, TEAM, 0o770))
     assert seen("raised/file") == seen("python/lowered/deep/file") == b"x"
-    assert not {"copied", "tree"} & set(os.listdir(there))
+    assert not {"copied", "tree"} & set(os.listdir(there)), os.listdir(there)
 
 
 os.chdir(here)

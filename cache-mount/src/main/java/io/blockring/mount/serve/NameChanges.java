@@ -345,8 +345,8 @@ final class NameChanges {
       moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, ""), false));
     }
     if (!moves.isEmpty()) {
-      bucket.check(
-          user, volume, moves.getFirst().file().key()); // Its mode may bind even its owner.
+      // A mode without the right to write binds the owner too.
+      bucket.check(user, volume, moves.getFirst().file().key());
     }
     files.beginRename(asked.header().id());
     if (isTop(to)) {

@@ -421,7 +421,8 @@ public final class Commits {
    */
   private void deleteObject(User user, StagedFile file, String newKey) throws ErrnoException {
     // After a failed commit, the bucket may have an object that this mount has not heard of.
-    if (file.baseEtag.isEmpty() && !file.state.isFailed()) {
+    // Some stores show no ETag for a marker.
+    if (file.baseEtag.isEmpty() && !file.state.isFailed() && !file.key.endsWith("/")) {
       return;
     }
     Change.Builder delete = Bucket.change(user, Change.Kind.DELETE, file.volumeId, file.key);
