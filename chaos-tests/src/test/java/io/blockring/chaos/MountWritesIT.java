@@ -158,6 +158,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void three_users_share_two_mounts() throws Exception {
     try (MountedDirectory one = mountAt("/models", "one");
         MountedDirectory other = mountAt("/", "other")) {
