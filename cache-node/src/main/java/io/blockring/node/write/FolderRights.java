@@ -34,7 +34,7 @@ public final class FolderRights {
   private static final String MINIO_MARKER = "__XLDIR__";
 
   /** Some stores take each of these for one slash. */
-  private static final Pattern SLASH = Pattern.compile("\\.*+[/\\\\]++|" + MINIO_MARKER + "$");
+  private static final Pattern SLASH = Pattern.compile("\\.*+[/\\\\]++|" + MINIO_MARKER);
 
   /** What a request does to its key. Below a top-level folder, all need the same right. */
   public enum Act {
@@ -207,7 +207,7 @@ public final class FolderRights {
             || key.contains("//")
             || key.contains("./")
             || key.contains("\\")
-            || key.endsWith(MINIO_MARKER);
+            || key.contains(MINIO_MARKER);
     return isOdd ? SLASH.matcher(key).replaceAll("/").replaceAll("(^|/)/+", "$1") : key;
   }
 

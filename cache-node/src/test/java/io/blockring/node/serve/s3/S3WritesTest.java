@@ -244,7 +244,8 @@ class S3WritesTest {
             "ann./x",
             "ann",
             "ann.rclonelink",
-            "ann__XLDIR__")) {
+            "ann__XLDIR__",
+            "ann__XLDIR__/x")) {
       assertRefused("AccessDenied", () -> put(one, "data", key, content(0)));
     }
     List<ThrowingCallable> attacks =
