@@ -268,16 +268,16 @@ class HubIT {
   }
 
   @Test
-  @Order(4)
+  @Order(6)
   @Tag("long")
   void a_tree_of_many_pages_is_fetched_once() throws Exception {
     Map<String, File> files = new HashMap<>();
     IntStream.range(0, 1_050).forEach(i -> files.put(i % 3 + "/in/" + i, CONFIG));
-    hub.commit("acme/many", Visibility.PUBLIC, files);
-    awaitStatus(1, "/acme/many/resolve/main/2/in/998", 200);
-    assertThat(outcome("/acme/many/resolve/main/2/no/such/file")).isEqualTo("404 EntryNotFound");
-    assertThat(text("/api/models/acme/many").split("rfilename")).hasSize(files.size() + 1);
-    assertThat(hub.asked).filteredOn(path -> path.contains("many/tree/")).hasSize(files.size() / 3);
+    hub.commit("acme/wide", Visibility.PUBLIC, files);
+    awaitStatus(1, "/acme/wide/resolve/main/2/in/998", 200);
+    assertThat(outcome("/acme/wide/resolve/main/2/no/such/file")).isEqualTo("404 EntryNotFound");
+    assertThat(text("/api/models/acme/wide").split("rfilename")).hasSize(files.size() + 1);
+    assertThat(hub.asked).filteredOn(path -> path.contains("wide/tree/")).hasSize(files.size() / 3);
   }
 
   @Test

@@ -239,17 +239,23 @@ record HubApi(HubClient client, AllowList allowed) {
   }
 
   /**
-   * Returns where a file's bytes are. A small file is one request anyway, so it costs none here.
+   * Returns where a file's bytes are. A small file is one request anyway, so it costs none here,
+   * unless the token has to show that it still works.
    */
   Address address(
-      Repository repository, String commit, ListPage.Entry file, String token, long deadlineNanos)
+      Repository repository,
+      String commit,
+      ListPage.Entry file,
+      boolean wasRefused,
+      String token,
+      long deadlineNanos)
       throws OriginException {
     String path = file.name().substring(repository.snapshot(commit).length());
     URI uri =
         client.uri(
             "/%s/resolve/%s/%s"
                 .formatted(repository, commit, Http.encode(path).replace("%2F", "/")));
-    return file.size() > Blocks.DEFAULT_BLOCK_BYTES
+    return wasRefused || file.size() > Blocks.DEFAULT_BLOCK_BYTES
         ? client.resolve(uri, token, deadlineNanos)
         : new Address(uri, token);
   }

@@ -349,7 +349,8 @@ final class Keeper {
       if (asked.refused() != null) {
         addresses.asMap().remove(file, asked.refused());
       }
-      Load<Address> resolve = until -> hub.address(repository, commit, file, token, until);
+      Load<Address> resolve =
+          until -> hub.address(repository, commit, file, asked.refused() != null, token, until);
       return cached(addresses, file, resolve, deadlineNanos);
     }
 
