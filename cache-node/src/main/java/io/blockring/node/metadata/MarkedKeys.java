@@ -27,7 +27,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -51,11 +50,8 @@ public final class MarkedKeys {
   /** This is longer than a node waits for the bucket's answer. */
   static final Duration LIFETIME = Origin.WRITE_TIMEOUT.plusMinutes(5);
 
-  /**
-   * Stores a step of an unlink when the next request is on its way, and nobody waits for a core.
-   */
-  private static final Executor BEHIND =
-      CompletableFuture.delayedExecutor(4, TimeUnit.MILLISECONDS, Thread::startVirtualThread);
+  /** A step of an unlink is stored this much later, when the next request is on its way. */
+  private static final long BEHIND_MILLIS = 4;
 
   private static final int MAX_ENDED = 10_000;
 
@@ -118,7 +114,8 @@ public final class MarkedKeys {
 
   private record Mark(Set<Name> names, long until) {}
 
-  private record Recording(Set<Folder> folders, CompletableFuture<?> done) {}
+  private record Recording(
+      Set<Folder> folders, CompletableFuture<Boolean> due, CompletableFuture<?> done) {}
 
   private final PageStore store;
   private final OwnedPages pages;
@@ -200,7 +197,7 @@ public final class MarkedKeys {
     } else if (!names.isEmpty()) {
       Map.Entry<String, Mark> added = add(id, names);
       if (isUnlink(mark)) {
-        BEHIND.execute(() -> commit(id, added, true));
+        soon().thenRunAsync(() -> commit(id, added, true), Thread::startVirtualThread);
       } else {
         overtakeUnlinks(names).forEach(older -> commit(older.getKey(), older, false));
         commit(id, added, false);
@@ -215,6 +212,11 @@ public final class MarkedKeys {
     return mark.getMayDelete()
         && mark.getOwnLease().getHolder() != 0
         && !mark.getOwnLease().getKey().getKey().endsWith("/");
+  }
+
+  private static CompletableFuture<Boolean> soon() {
+    return new CompletableFuture<Boolean>()
+        .completeOnTimeout(true, BEHIND_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void commit(String id, Map.Entry<String, Mark> added, boolean isUnlink) {
@@ -247,8 +249,9 @@ public final class MarkedKeys {
           end(mark.getId());
         };
     if (mark.getOutcome() == Outcome.DELETED && isStoredUnlink(mark.getId(), names)) {
-      CompletableFuture<?> done = CompletableFuture.runAsync(work, BEHIND);
-      recording.put(mark.getId(), new Recording(folders, done));
+      CompletableFuture<Boolean> due = soon();
+      CompletableFuture<?> done = due.thenRunAsync(work, Thread::startVirtualThread);
+      recording.put(mark.getId(), new Recording(folders, due, done));
       done.whenComplete((_, _) -> recording.remove(mark.getId()));
     } else {
       work.run();
@@ -279,6 +282,7 @@ public final class MarkedKeys {
   void awaitRecorded(Predicate<Folder> wanted) {
     for (Recording one : List.copyOf(recording.values())) {
       if (one.folders().stream().anyMatch(wanted)) {
+        one.due().complete(true);
         one.done().exceptionally(_ -> null).join(); // After a failure the mark stays.
       }
     }
