@@ -76,14 +76,21 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
       if (!channel.isActive()) {
         throw new ConnectException("the server has closed the connection");
       }
-      channel.write(request);
       boolean isLast =
           !HttpUtil.isKeepAlive(request) || request.method().equals(HttpMethod.CONNECT);
       ChannelPromise sent =
           channel.newPromise().addListener(end -> isReusable = end.isSuccess() && !isLast);
       if (content == null || content.length() == 0) {
-        channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
+        // In two turns of the loop, the answer could come before the request counts as sent.
+        channel
+            .eventLoop()
+            .execute(
+                () -> {
+                  channel.write(request);
+                  channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
+                });
       } else {
+        channel.write(request);
         if (HttpUtil.is100ContinueExpected(request)) {
           channel.flush();
           own.await(own::isContinued, CONTINUE_NANOS);
