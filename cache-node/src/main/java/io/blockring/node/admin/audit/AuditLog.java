@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.blockring.client.credentials.SecretFile;
@@ -84,6 +85,14 @@ public final class AuditLog implements AutoCloseable {
   /** The bytes that each user may add to {@link #changes}. Further ones go to {@link #bulk}. */
   private final LoadingCache<String, TokenBucket> shares;
 
+  /** A mount repeats a failed change many times, and that gives one line a minute. */
+  private final Cache<AuditEntry, Boolean> failures =
+      Caffeine.newBuilder()
+          .maximumSize(1_000)
+          .expireAfterWrite(Duration.ofMinutes(1))
+          .executor(Runnable::run)
+          .build();
+
   private final LongAdder lost = new LongAdder();
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
   private final AtomicBoolean isFlushDue = new AtomicBoolean();
@@ -114,6 +123,10 @@ public final class AuditLog implements AutoCloseable {
   public void add(AuditEntry.Builder entry) {
     entry.setAction(cut(entry.getAction())).setPath(cut(entry.getPath())).setTo(cut(entry.getTo()));
     entry.setHost(cut(entry.getHost())).setDetail(cut(entry.getDetail()));
+    if (entry.getOutcome().equals("failed")
+        && failures.asMap().putIfAbsent(entry.build(), true) != null) {
+      return;
+    }
     Series series =
         entry.getOutcome().equals("refused")
             ? refusals

@@ -103,4 +103,15 @@ class AuditLogTest {
 
     assertThat(paths(below("/"))).containsExactly("/v/a");
   }
+
+  @Test
+  void the_attempts_of_one_failed_save_give_one_line() {
+    for (int i = 0; i < 3; i++) {
+      log.add(done("write", "/v/failed").setOutcome("failed"));
+      log.add(done("write", "/v/saved").setSize(i));
+    }
+
+    assertThat(paths(below("/v/failed"))).hasSize(1);
+    assertThat(paths(below("/v/saved"))).hasSize(3);
+  }
 }
