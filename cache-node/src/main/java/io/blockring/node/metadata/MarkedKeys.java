@@ -195,6 +195,9 @@ public final class MarkedKeys {
         }
       }
     }
+    if (!isUnlink(mark)) {
+      overtakeUnlinks(names).forEach(older -> commit(older.getKey(), older, false));
+    }
     if (mark.getOutcome() != Outcome.RUNNING) {
       takeEnd(mark, keys, names, revoked);
     } else if (!names.isEmpty()) {
@@ -202,7 +205,6 @@ public final class MarkedKeys {
       if (isUnlink(mark)) {
         BEHIND.execute(() -> commit(id, added, true));
       } else {
-        overtakeUnlinks(names).forEach(older -> commit(older.getKey(), older, false));
         commit(id, added, false);
       }
     }

@@ -85,4 +85,17 @@ class UnlinkTest {
 
     assertThat(caches.names(0, "d/", "/")).contains("d/0");
   }
+
+  @Test
+  void an_unlink_without_an_end_does_not_hide_a_save_that_began_before_it() throws Exception {
+    caches.pass(Duration.ofSeconds(10));
+    caches.mark("d/0", WriteMark.Outcome.RUNNING);
+    begin("d/0");
+    caches.bucket.objects.put("d/0", 2);
+    caches.mark("d/0", WriteMark.Outcome.WRITTEN);
+    node.stop();
+    node.start();
+    caches.beginOutage();
+    assertThat(caches.names(0, "d/", "/")).contains("d/0");
+  }
 }
