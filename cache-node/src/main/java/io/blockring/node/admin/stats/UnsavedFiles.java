@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
  * empty, or when an operator forgets it. Safe for many threads.
  */
 public final class UnsavedFiles {
-  /** The keys of an address are used again, so invented journals leave few tombstones. */
   static final int MAX_OF_HOST = 16;
+
+  /** Keys are used again, so invented journals and addresses leave few tombstones. */
+  static final int MAX_KEYS = 2_048;
 
   private static final String KIND = "unsaved";
 
@@ -89,7 +91,8 @@ public final class UnsavedFiles {
 
   private @Nullable RecordKey freeKey(String client) {
     return IntStream.range(0, journals.size() < MountReports.MAX_MOUNTS ? MAX_OF_HOST : 0)
-        .mapToObj(place -> new RecordKey(KIND, client + "/" + place))
+        .map(place -> Math.floorMod(Digest.of(KIND, client).high() + place, MAX_KEYS))
+        .mapToObj(number -> new RecordKey(KIND, "" + number))
         .filter(key -> !journals.containsKey(key))
         .findFirst()
         .orElse(null);

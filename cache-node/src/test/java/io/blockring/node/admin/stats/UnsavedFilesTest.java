@@ -75,4 +75,17 @@ class UnsavedFilesTest {
     }
     assertThat(unsaved.sum(UnsavedRecord::getPending)).isEqualTo(2 * UnsavedFiles.MAX_OF_HOST);
   }
+
+  @Test
+  void many_addresses_leave_a_bounded_number_of_tombstones() {
+    ClusterState state = ClusterState.open(folder.resolve("state"), "a");
+    state.close(); // It goes on in memory.
+    UnsavedFiles unsaved = new UnsavedFiles(state, () -> nanos);
+    for (int i = 0; i <= UnsavedFiles.MAX_KEYS; i++) {
+      nanos += 1_000_000_000;
+      unsaved.add("fd00::" + i, journal("a", 1));
+      unsaved.add("fd00::" + i, journal("a", 0));
+    }
+    assertThat(state.size()).isBetween(1, UnsavedFiles.MAX_KEYS);
+  }
 }
