@@ -3,6 +3,7 @@ package io.blockring.origin.hub;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.origin.OriginContext;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param epochMillis when the Hub gave it
  */
 public record Document(int status, String json, String nextQuery, long epochMillis) {
-  /** A page of names in the metadata cache can have this size too. */
-  private static final int MAX_KEPT_CHARACTERS = 100_000;
+  /** Members hand pages over in batches, and a batch must fit into one message. */
+  private static final int MAX_KEPT_BYTES = 100_000;
 
   private static final Duration REFS_FOR = Duration.ofSeconds(10);
   private static final Duration OF_COMMIT_FOR = Duration.ofMinutes(5);
@@ -39,7 +40,7 @@ public record Document(int status, String json, String nextQuery, long epochMill
 
   void keep(OriginContext.Members members, Question.Relay asked) {
     String text = nextQuery + "\n" + json;
-    if (status == 200 && text.length() <= MAX_KEPT_CHARACTERS) {
+    if (status == 200 && text.getBytes(StandardCharsets.UTF_8).length <= MAX_KEPT_BYTES) {
       members.keep(shelf(asked), List.of(new ListPage.Entry("text", false, 0, text, epochMillis)));
     }
   }

@@ -44,6 +44,9 @@ final class Keeper {
 
   static final int MAX_ENTRIES = 10_000;
 
+  /** Anybody can invent documents, and their loads must not fill the queue for the Hub's API. */
+  static final int MAX_RELAYS = 32;
+
   private static final Logger log = LoggerFactory.getLogger(Keeper.class);
   private static final int MAX_TOKENS = 4;
   private static final Duration YES_FOR = Duration.ofMinutes(5);
@@ -268,7 +271,11 @@ final class Keeper {
     }
 
     @Nullable Document relay(Question.Relay asked) throws OriginException {
-      if (token == null) {
+      long others =
+          loading.keySet().stream()
+              .filter(key -> key instanceof Question.Relay && !key.equals(asked))
+              .count();
+      if (token == null || others >= MAX_RELAYS) {
         return null;
       }
       Load<Document> load =

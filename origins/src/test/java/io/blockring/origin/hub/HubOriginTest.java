@@ -7,9 +7,11 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginContext;
 import io.blockring.origin.OriginContract;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
@@ -19,8 +21,12 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +42,7 @@ class HubOriginTest extends OriginContract {
   private final Map<String, File> files = new ConcurrentHashMap<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final HttpServer hub = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 64);
+  private final CompletableFuture<Boolean> refsAnswer = new CompletableFuture<>();
   private volatile String storeHost = "127.0.0.1";
 
   HubOriginTest() throws IOException {
@@ -46,6 +53,7 @@ class HubOriginTest extends OriginContract {
 
   @AfterEach
   void stop() {
+    refsAnswer.complete(true);
     hub.stop(0);
   }
 
@@ -140,6 +148,41 @@ class HubOriginTest extends OriginContract {
     }
   }
 
+  @Test
+  void invented_documents_are_refused_instead_of_queued() throws Exception {
+    HubOrigin open = Objects.requireNonNull(origin.unwrap(HubOrigin.class));
+    var refusals = new ExecutorCompletionService<Boolean>(Thread::startVirtualThread);
+    for (int i = 0; i < 3 * Keeper.MAX_RELAYS; i++) {
+      String target = "/refs?include_prs=" + i;
+      refusals.submit(() -> open.document(MODEL, target, "", "", true, in(60_000)) == null);
+    }
+    assertThat(refusals.poll(20, TimeUnit.SECONDS))
+        .succeedsWithin(0, TimeUnit.SECONDS)
+        .isEqualTo(true);
+  }
+
+  @Test
+  void the_limit_of_a_kept_document_counts_bytes() {
+    List<ListPage.Entry> kept = new CopyOnWriteArrayList<>();
+    var members =
+        new OriginContext.Members() {
+          @Override
+          public byte[] ask(String folder, byte[] question, long deadlineNanos) {
+            return question;
+          }
+
+          @Override
+          public void keep(Digest shelf, List<ListPage.Entry> entries) {
+            kept.addAll(entries);
+          }
+        };
+    for (String letter : List.of("a", "語")) {
+      new Document(200, letter.repeat(90_000), "", 0)
+          .keep(members, new Question.Relay(MODEL.folder(), "/refs", "", ""));
+    }
+    assertThat(kept.size()).isOne();
+  }
+
   private Identity weights(Repository repository, String commit) throws Exception {
     return identity(origin.head(repository.snapshot(commit) + "model.safetensors", in(60_000)));
   }
@@ -172,6 +215,9 @@ class HubOriginTest extends OriginContract {
   }
 
   private Object document(HttpExchange exchange, String path) {
+    if (path.endsWith("/refs")) {
+      return refsAnswer.join();
+    }
     if (path.endsWith("/commits/main")) {
       return List.of(Map.of("id", MAIN), Map.of("id", EARLIER));
     }
