@@ -192,6 +192,9 @@ public final class MarkedKeys {
         }
       }
     }
+    if (!isUnlink(mark)) {
+      overtakeUnlinks(names).forEach(older -> commit(older.getKey(), older, false));
+    }
     if (mark.getOutcome() != Outcome.RUNNING) {
       takeEnd(mark, keys, names, revoked);
     } else if (!names.isEmpty()) {
@@ -199,7 +202,6 @@ public final class MarkedKeys {
       if (isUnlink(mark)) {
         soon().thenRunAsync(() -> commit(id, added, true), Thread::startVirtualThread);
       } else {
-        overtakeUnlinks(names).forEach(older -> commit(older.getKey(), older, false));
         commit(id, added, false);
       }
     }
