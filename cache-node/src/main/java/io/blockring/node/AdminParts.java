@@ -68,7 +68,7 @@ import org.jspecify.annotations.Nullable;
 /** The parts that look at a node and its cluster: stats, meters, checks and the admin API. */
 final class AdminParts {
   private final NodeParts node;
-  final Outcomes hub = new Outcomes();
+  final Outcomes hub;
   private final UnsavedFiles unsaved;
   private final SaveHistory saves;
   private final MountReports mounts = new MountReports(System::currentTimeMillis);
@@ -80,6 +80,7 @@ final class AdminParts {
 
   AdminParts(NodeParts node) {
     this.node = node;
+    this.hub = EdgeMeters.newHubRequests(node.metrics);
     unsaved = new UnsavedFiles(node.clusterState, System::nanoTime);
     saves = new SaveHistory(node.writes.progress(), node.volumes::volumes);
     history = node.closing(history());
@@ -201,7 +202,7 @@ final class AdminParts {
     ReadMeters.bindRunning(metrics, node.fills::inFlight);
     NameMeters.bind(metrics, node.metadataCounters);
     NameMeters.bindMounts(metrics, mounts, unsaved);
-    EdgeMeters.bindHub(metrics, hub);
+
     PeerMeters.bind(metrics, node.peers);
     PeerMeters.bindReplicas(metrics, node.replicas);
     PeerMeters.bindCopies(metrics, node.localCopies);

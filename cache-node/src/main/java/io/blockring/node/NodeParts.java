@@ -9,6 +9,7 @@ import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.node.admin.audit.AuditLog;
+import io.blockring.node.admin.metrics.EdgeMeters;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.metrics.OriginMeters;
 import io.blockring.node.admin.metrics.ReadMeters;
@@ -335,7 +336,7 @@ final class NodeParts {
         volumes,
         new FolderRights(volumes, metadata.client, metadata.markers),
         new WriteMarks(cluster::view, metadata, WriteMarks.TIMEOUT),
-        uploads,
+        EdgeMeters.newWrites(metrics),
         closing(new CacheOnWrite(namespace, uploads, pendingBlocks, cluster::view, control)),
         namespace,
         audit::add);

@@ -28,10 +28,10 @@ public final class Outcomes {
 
   private final List<LongAdder> counts =
       Stream.of(Outcome.values()).map(_ -> new LongAdder()).toList();
-  private volatile Consumer<Duration> histogram = _ -> {};
+  private final Consumer<Duration> histogram;
 
-  /** Gives all later durations to a histogram, which must not block. */
-  public void recordIn(Consumer<Duration> histogram) {
+  /** Gives each duration to a histogram too, which must not block. */
+  public Outcomes(Consumer<Duration> histogram) {
     this.histogram = histogram;
   }
 

@@ -87,7 +87,7 @@ public final class CacheOnWrite implements AutoCloseable {
   }
 
   private final Namespace namespace;
-  private final Uploads uploads;
+  final Uploads uploads;
   private final PendingBlocks own;
   private final Supplier<ClusterView> view;
   private final MemberClient control;

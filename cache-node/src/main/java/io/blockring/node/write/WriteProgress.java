@@ -7,10 +7,13 @@ import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteRequest;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,11 +23,17 @@ import org.jspecify.annotations.Nullable;
 public final class WriteProgress {
   /** The writes of a node. */
   public static final class All {
-    public final Outcomes ofMounts = new Outcomes();
-    public final Outcomes ofS3 = new Outcomes();
+    public final Outcomes ofMounts;
+    public final Outcomes ofS3;
 
     /** A connection has one write at a time, so the ports' limits bound this set. */
     public final Set<WriteProgress> running = ConcurrentHashMap.newKeySet();
+
+    /** Asks for the histograms of {@code mount} and {@code s3}. */
+    public All(Function<String, Consumer<Duration>> histograms) {
+      this.ofMounts = new Outcomes(histograms.apply("mount"));
+      this.ofS3 = new Outcomes(histograms.apply("s3"));
+    }
   }
 
   /**

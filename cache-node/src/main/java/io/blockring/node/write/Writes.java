@@ -55,13 +55,13 @@ public final class Writes {
   private final VolumeTable volumes;
   private final FolderRights rights;
   private final WriteMarks marks;
-  private final Uploads uploads;
+
   private final CacheOnWrite cache;
   private final Namespace namespace;
   private final Consumer<AuditEntry.Builder> audit;
   private final Permits permits = new Permits("writes", MAX_WRITES);
 
-  private final WriteProgress.All progress = new WriteProgress.All();
+  private final WriteProgress.All progress;
   private final AsyncCache<Probe, Finding> probes =
       Caffeine.newBuilder()
           .expireAfterWrite(PROBE_VALID)
@@ -72,7 +72,7 @@ public final class Writes {
       VolumeTable volumes,
       FolderRights rights,
       WriteMarks marks,
-      Uploads uploads,
+      WriteProgress.All progress,
       CacheOnWrite cache,
       Namespace namespace,
       Consumer<AuditEntry.Builder> audit) {
@@ -80,7 +80,7 @@ public final class Writes {
     this.volumes = volumes;
     this.rights = rights;
     this.marks = marks;
-    this.uploads = uploads;
+    this.progress = progress;
     this.cache = cache;
     this.namespace = namespace;
   }
@@ -99,7 +99,7 @@ public final class Writes {
   }
 
   public Uploads uploads() {
-    return uploads;
+    return cache.uploads;
   }
 
   public CacheOnWrite cache() {

@@ -29,12 +29,17 @@ public final class EdgeMeters {
     metrics.counter(NodeMeter.S3_BROKEN_OFF, counters.disconnects::sum, "disconnect");
   }
 
-  public static void bindHub(Metrics metrics, Outcomes requests) {
+  public static Outcomes newHubRequests(Metrics metrics) {
+    Outcomes requests = new Outcomes(metrics.histogram(NodeMeter.HUB_SECONDS));
     for (Outcome outcome : Outcome.values()) {
       String label = outcome == Outcome.OK ? "answered" : ReadMeters.label(outcome);
       metrics.counter(NodeMeter.HUB_REQUESTS, () -> requests.count(outcome), label);
     }
-    requests.recordIn(metrics.histogram(NodeMeter.HUB_SECONDS));
+    return requests;
+  }
+
+  public static WriteProgress.All newWrites(Metrics metrics) {
+    return new WriteProgress.All(via -> metrics.histogram(NodeMeter.WRITE_SECONDS, via));
   }
 
   public static void bindWrites(
@@ -50,7 +55,6 @@ public final class EdgeMeters {
                     via);
               }
               metrics.counter(NodeMeter.WRITE_BYTES, requests.bytes::sum, via);
-              requests.recordIn(metrics.histogram(NodeMeter.WRITE_SECONDS, via));
             });
     metrics.gauge(NodeMeter.WRITE_PENDING_BLOCKS, pendingBlocks::getAsLong);
     metrics.counter(NodeMeter.WRITE_UNCACHED, uncached::getAsLong);

@@ -28,7 +28,7 @@ final class WriteHandler {
    * @param writes null when no volume can be writable
    */
   WriteHandler(@Nullable Writes writes) {
-    this.all = writes == null ? new WriteProgress.All() : writes.progress();
+    this.all = writes == null ? new WriteProgress.All(_ -> _ -> {}) : writes.progress();
     this.writes = writes;
   }
 

@@ -35,7 +35,6 @@ import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.metadata.MetadataCounters;
 import io.blockring.node.read.LocalCopies;
-import io.blockring.node.read.Outcomes;
 import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ReplicaCopies;
 import io.blockring.node.read.ServedBlocks;
@@ -57,7 +56,6 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
-import io.blockring.node.write.WriteProgress;
 import io.blockring.origin.OriginContext;
 import io.blockring.store.BlockLease;
 import io.blockring.store.StoreCounters;
@@ -95,8 +93,8 @@ class MetricsTest {
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindAudit(metrics, () -> 0);
     EdgeMeters.bindS3(metrics, new S3Counters());
-    EdgeMeters.bindHub(metrics, new Outcomes());
-    EdgeMeters.bindWrites(metrics, new WriteProgress.All(), () -> 0, () -> 0);
+    EdgeMeters.newHubRequests(metrics);
+    EdgeMeters.bindWrites(metrics, EdgeMeters.newWrites(metrics), () -> 0, () -> 0);
     EdgeMeters.bindPool(metrics, adminRequests());
     try (MemberClient client = new MemberClient(PeerCredentials.none());
         PeerClient peers =

@@ -47,7 +47,7 @@ class ReadHistoryTest {
 
   private long now = 1_000_000;
   private int socketCalls;
-  private final WriteProgress.All writes = new WriteProgress.All();
+  private final WriteProgress.All writes = new WriteProgress.All(_ -> _ -> {});
   private final SaveHistory saves = new SaveHistory(writes, () -> List.of(VOLUME));
   private final MountReports mounts = new MountReports(() -> now);
   private final MetadataCounters names = new MetadataCounters();

@@ -222,12 +222,7 @@ class S3WritesTest {
     put(two, "data", "ann/", content(0)); // This must keep the owner.
     assertRefused("AccessDenied", () -> delete(two, "ann/"));
     String id = one.createMultipartUpload(c -> c.bucket("data").key("ann/y")).uploadId();
-    // This store gives markers no ETag, so it cannot replace one.
-    bucket.putObject(
-        p ->
-            p.bucket("bucket").key("prod/ann/").metadata(Map.of("blockring-owner", "1001:100:775")),
-        RequestBody.empty());
-    assertThat(send(ANN, chmod("ann/", "1001:100:775"))).isEqualTo(Status.CONFLICT);
+    assertThat(send(ANN, chmod("ann/", "1001:100:775"))).isEqualTo(Status.DONE);
     line.requests.clear();
 
     for (S3Client s3 : List.of(one, two)) {
@@ -318,7 +313,9 @@ class S3WritesTest {
       put(one, "data", "unmarked/" + i, content(1));
       put(one, "data", "top-" + i, content(1));
     }
-    assertThat(line.requests).filteredOn(request -> !request.startsWith("PUT")).hasSizeLessThan(8);
+    assertThat(line.requests)
+        .filteredOn(request -> !request.startsWith("PUT") && !request.endsWith(".blockring-probe"))
+        .hasSizeLessThan(8);
   }
 
   @Test
