@@ -193,6 +193,7 @@ public final class FolderRights {
             if (owner != null
                 && !asker.mayWriteIn(owner)
                 && !(name.equals(top) && asker.owns(owner))) {
+              // Mounts know this refusal by its words: see StagedFile.isShutOut.
               throw asker.mayNot("write in", volume, top, owner);
             }
           }
@@ -238,8 +239,9 @@ public final class FolderRights {
       throws DeniedException, IOException {
     int end = file.length() - (file.endsWith(LINK_SUFFIX) ? LINK_SUFFIX.length() : 0);
     String top = file.substring(0, end) + "/";
-    if (act != Act.REMOVE && end > 0 && exists(volume, top)) {
-      requireOwnMarker(asker, volume, top, Act.REPLACE);
+    // S3 deletes a missing key with success, and its record would read as the folder's deletion.
+    if ((act != Act.REMOVE || asker.user == null) && end > 0 && exists(volume, top)) {
+      requireOwnMarker(asker, volume, top, act == Act.REMOVE ? act : Act.REPLACE);
     }
   }
 

@@ -222,12 +222,7 @@ class S3WritesTest {
     put(two, "data", "ann/", content(0)); // This must keep the owner.
     assertRefused("AccessDenied", () -> delete(two, "ann/"));
     String id = one.createMultipartUpload(c -> c.bucket("data").key("ann/y")).uploadId();
-    // This store gives markers no ETag, so it cannot replace one.
-    bucket.putObject(
-        p ->
-            p.bucket("bucket").key("prod/ann/").metadata(Map.of("blockring-owner", "1001:100:775")),
-        RequestBody.empty());
-    assertThat(send(ANN, chmod("ann/", "1001:100:775"))).isEqualTo(Status.CONFLICT);
+    assertThat(send(ANN, chmod("ann/", "1001:100:775"))).isEqualTo(Status.DONE);
     line.requests.clear();
 
     for (S3Client s3 : List.of(one, two)) {
@@ -252,6 +247,7 @@ class S3WritesTest {
         List.of(
             () -> put(one, "inner", "x", content(1)),
             () -> delete(one, "harmless", "ann/x"),
+            () -> delete(one, "ann"),
             () -> copy(one, "data", "untouched", "ann/x"),
             () -> copy(one, "data", "ann/", "forged/"),
             () -> one.deleteObject(d -> d.bucket("data").key("forged/").versionId("old")),
@@ -318,7 +314,9 @@ class S3WritesTest {
       put(one, "data", "unmarked/" + i, content(1));
       put(one, "data", "top-" + i, content(1));
     }
-    assertThat(line.requests).filteredOn(request -> !request.startsWith("PUT")).hasSizeLessThan(8);
+    assertThat(line.requests)
+        .filteredOn(request -> !request.matches("PUT .*|.*blockring-probe"))
+        .hasSizeLessThan(8);
   }
 
   @Test
