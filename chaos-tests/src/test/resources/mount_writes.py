@@ -440,7 +440,31 @@ def a_top_level_folder_belongs_to_its_maker():
     with user(BOB):
         shutil.rmtree(f"{there}/ann")
         os.chmod("team", 0o700)  # An S3 tool has made it, so nobody can claim it.
+        assert [subprocess.call(["chmod", mode, "team"]) for mode in ("700", "go-w", "777")] == [1, 1, 0]
     assert owner("team") == (0, 0, 0o777)
+
+
+def a_user_who_is_shut_out_blocks_nothing():
+    with user(ANN):
+        os.mkdir("shared")
+        os.chmod("shared", 0o777)
+        save("shared/old", b"ann")
+    with user(BOB):
+        new, old = (os.open(f"shared/{name}", os.O_WRONLY | os.O_CREAT) for name in ("new", "old"))
+    with user(ANN):
+        os.chmod("shared", 0o755)
+    with user(BOB):
+        for file, end in [(new, os.close), (old, os.fsync)]:
+            os.write(file, b"bob")
+            fails(errno.EACCES, end, file)
+    with user(ANN):
+        save("shared/new", b"ann", "ab")
+        save("shared/old", b"ann", "ab")
+        os.rename("shared", "closed")
+    assert (seen("closed/new"), seen("closed/old")) == (b"ann", b"annann")
+    with user(BOB):
+        assert len(os.getxattr(".", "user.blockring.journal").splitlines()) == 2
+        os.setxattr(".", "user.blockring.journal", b"discard")
 
 
 def owners_survive_copies_and_renames():

@@ -163,7 +163,10 @@ class MountWritesIT {
     try (MountedDirectory one = mountAt("/models", "one");
         MountedDirectory other = mountAt("/", "other")) {
       for (String rule :
-          List.of("a_top_level_folder_belongs_to_its_maker", "owners_survive_copies_and_renames")) {
+          List.of(
+              "a_top_level_folder_belongs_to_its_maker",
+              "a_user_who_is_shut_out_blocks_nothing",
+              "owners_survive_copies_and_renames")) {
         check(rule, home, one.path(""), other.path("models"));
       }
     }

@@ -317,7 +317,7 @@ final class NameChanges {
       throws ErrnoException {
     String oldFolder = "/" + volume.name() + "/" + from;
     commits.awaitClosing(oldFolder);
-    commits.failed().checkBelow(oldFolder);
+    commits.failed().checkBelow(user.getUid(), oldFolder);
     // A file that is saved during the listing must be in one of the two.
     Map<String, StagedFile> moved = new HashMap<>(files.below(volume.name(), from));
     List<ListPage.Entry> objects = allObjects(volume, from, scope);

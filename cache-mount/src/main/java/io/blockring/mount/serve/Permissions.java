@@ -360,8 +360,18 @@ final class Permissions {
       @Nullable FolderOwner old)
       throws ErrnoException {
     boolean isRoot = asked.header().userId() == 0;
-    if (mount.folders() == Ownership.Owners.IGNORED
-        || (old == null && !(isRoot && asked.uid() != -1))) {
+    if (mount.folders() == Ownership.Owners.IGNORED) {
+      return null;
+    }
+    if (old == null && !(isRoot && asked.uid() != -1)) {
+      // A person must not believe that the folder is protected. But rsync and copytree make the
+      // same
+      // call for each folder that they fill, and would fail.
+      if ((asked.mode() & WRITE) == 0
+          && FileWrites.text(asked.header().processId(), "status", "Name:").equals("chmod")) {
+        throw new ErrnoException(
+            Errno.EPERM, top.prefix() + " is everybody's until root gives it an owner with chown");
+      }
       return null;
     }
     FolderOwner base = old != null ? old : ofNewFolder(asked.header(), NameChanges.USUAL_MODE);

@@ -219,7 +219,7 @@ public final class Commits {
     try {
       commitLocked(file, false);
     } finally {
-      if (!file.hasWriters()) {
+      if (!file.hasWriters() || file.isShutOut()) {
         files.settle(file);
       }
       file.lock.release();

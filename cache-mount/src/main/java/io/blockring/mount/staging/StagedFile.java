@@ -358,10 +358,16 @@ public final class StagedFile {
   boolean needsName() {
     return switch (state) {
       case CHANGED, PENDING -> true;
-      case SET_ASIDE -> changes.isAppend() || (holdsBack && baseEtag.isEmpty());
+      case SET_ASIDE -> !isShutOut() && (changes.isAppend() || (holdsBack && baseEtag.isEmpty()));
       case LOST -> holdsBack && baseEtag.isEmpty();
       case SAVED, CONFLICT -> false;
     };
+  }
+
+  /** Whether its writer has lost the right to the folder. Then it must be in nobody else's way. */
+  boolean isShutOut() {
+    return state == State.SET_ASIDE
+        && failure.startsWith("uid " + Integer.toUnsignedString(user) + " may not write in ");
   }
 
   /** Whether this file may reach the bucket while it is open. */
