@@ -247,6 +247,7 @@ class S3WritesTest {
         List.of(
             () -> put(one, "inner", "x", content(1)),
             () -> delete(one, "harmless", "ann/x"),
+            () -> delete(one, "ann"),
             () -> copy(one, "data", "untouched", "ann/x"),
             () -> copy(one, "data", "ann/", "forged/"),
             () -> one.deleteObject(d -> d.bucket("data").key("forged/").versionId("old")),
@@ -314,7 +315,7 @@ class S3WritesTest {
       put(one, "data", "top-" + i, content(1));
     }
     assertThat(line.requests)
-        .filteredOn(request -> !request.startsWith("PUT") && !request.endsWith(".blockring-probe"))
+        .filteredOn(request -> !request.matches("PUT .*|.*blockring-probe"))
         .hasSizeLessThan(8);
   }
 
