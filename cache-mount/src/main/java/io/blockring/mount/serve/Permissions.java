@@ -364,9 +364,8 @@ final class Permissions {
       return null;
     }
     if (old == null && !(isRoot && asked.uid() != -1)) {
-      // A person must not believe that the folder is protected. But rsync and copytree make the
-      // same
-      // call for each folder that they fill, and would fail.
+      // A person must not believe that the folder is protected.
+      // But rsync and copytree make the same call for each folder that they fill, and would fail.
       if ((asked.mode() & WRITE) == 0
           && FileWrites.text(asked.header().processId(), "status", "Name:").equals("chmod")) {
         throw new ErrnoException(
