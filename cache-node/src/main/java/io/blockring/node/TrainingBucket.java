@@ -8,13 +8,16 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 
@@ -26,7 +29,7 @@ final class TrainingBucket {
   private static final String OK = "200 OK\r\netag: \"1\"";
 
   /** The headers of each object, by its path. */
-  private final Map<String, String> objects = new HashMap<>();
+  private final Map<String, String> objects = new TreeMap<>();
 
   // There is one upload at a time.
   private long uploadBytes;
@@ -91,8 +94,7 @@ final class TrainingBucket {
     return switch (head.requestLine().method()) {
       case "HEAD" ->
           object != null ? object : reply(target[0].matches("/\\w+/?") ? OK : "404 Not Found", "");
-      case "GET" ->
-          reply(OK, "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>");
+      case "GET" -> reply(OK, listing(target[0].replaceFirst("/?$", "/"), target[1]));
       case "PUT" -> {
         uploadBytes += head.number("content-length");
         yield isOfUpload ? reply(OK, "") : store(target[0], head.number("content-length"));
@@ -108,6 +110,29 @@ final class TrainingBucket {
         yield reply(OK, "");
       }
     };
+  }
+
+  /** Lists all names in one answer. */
+  private String listing(String bucket, String query) {
+    String prefix = bucket + parameter(query, "prefix");
+    String after = bucket + parameter(query, "start-after");
+    StringBuilder list = new StringBuilder("<ListBucketResult><IsTruncated>false</IsTruncated>");
+    objects.forEach(
+        (path, headers) -> {
+          if (path.startsWith(prefix) && path.compareTo(after) > 0) {
+            list.append(
+                "<Contents><Key>%s</Key><Size>%s</Size><ETag>\"1\"</ETag><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
+                    .formatted(
+                        path.substring(bucket.length()),
+                        headers.substring(headers.lastIndexOf(' ')).strip()));
+          }
+        });
+    return list + "</ListBucketResult>";
+  }
+
+  private static String parameter(String query, String name) {
+    Matcher value = Pattern.compile(name + "=([^&?]*)").matcher(query);
+    return value.find() ? URLDecoder.decode(value.group(1), StandardCharsets.UTF_8) : "";
   }
 
   private String store(String path, long size) {
