@@ -290,7 +290,9 @@ public final class CacheOnWrite implements AutoCloseable {
         offset += part.getLength();
       }
       for (int index = 0; index < version.blockCount(); index++) {
-        owners(index).forEach(_ -> missing.increment());
+        List<Member> owners = cluster.owners(placement.hash(index), volume.replicas());
+        owners.forEach(this::partsOf);
+        missing.add(owners.size());
       }
       if (copied != null && offset == copied.size() && offset == version.size()) {
         end.setSource(ControlWire.wire(copied));
@@ -299,20 +301,15 @@ public final class CacheOnWrite implements AutoCloseable {
       }
     }
 
-    private List<Set<SentPart>> owners(int index) {
-      return cluster.owners(placement.hash(index), volume.replicas()).stream()
-          .map(this::partsOf)
-          .toList();
-    }
-
     private Set<SentPart> partsOf(Member owner) {
       return told.computeIfAbsent(owner, _ -> new HashSet<>());
     }
 
     void tell(List<SentPart> sent) throws InterruptedException {
       for (SentPart part : sent) {
-        PendingBlocks.keys(part, volume.blockBytes())
-            .forEach(block -> owners(block.index()).forEach(parts -> parts.add(part)));
+        part.getHoldersList().stream()
+            .flatMap(id -> cluster.member(id).filter(Member::isAlive).stream())
+            .forEach(holder -> partsOf(holder).add(part));
       }
       WriteEnd common = end.build();
       BoundedThreads.forEach(
@@ -331,7 +328,8 @@ public final class CacheOnWrite implements AutoCloseable {
               part ->
                   (kept.contains(part) ? message.addKeptBuilder() : message.addDroppedBuilder())
                       .mergeFrom(part)
-                      .clearEtag());
+                      .clearEtag()
+                      .clearHolders());
       try {
         missing.add(
             -(owner.isSelf()

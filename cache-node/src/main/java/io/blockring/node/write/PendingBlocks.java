@@ -167,7 +167,7 @@ public final class PendingBlocks implements AutoCloseable {
   }
 
   /** Returns the keys of the blocks that begin in a part. */
-  static List<BlockKey> keys(SentPart part, int blockBytes) {
+  private static List<BlockKey> keys(SentPart part, int blockBytes) {
     if (part.getDigest().isEmpty()) {
       return List.of();
     }

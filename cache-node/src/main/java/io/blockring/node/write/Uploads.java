@@ -148,7 +148,7 @@ public final class Uploads {
   public final class Body {
     final VolumeInfo volume;
     final ObjectName name;
-    private final SentPart part;
+    private SentPart part;
     private final Permits.Holder holder;
     private CompletableFuture<?> pushes = CompletableFuture.allOf();
     private ByteBudget.@Nullable Loan filling;
@@ -249,6 +249,9 @@ public final class Uploads {
       CompletableFuture<?> uses = ofCaller;
       List<Routes.Member> order = routes.candidates(block.getPlacementHash(), volume.replicas());
       for (Routes.Member owner : order.subList(0, Math.min(order.size(), volume.replicas()))) {
+        if (!part.getHoldersList().contains(owner.id())) {
+          part = part.toBuilder().addHolders(owner.id()).build();
+        }
         if (owner.isSelf()) {
           uses = CompletableFuture.allOf(uses, own.keep(block, bytes, cells));
         } else {

@@ -151,6 +151,9 @@ class S3WritesTest {
     first = node(folder, "one");
     second = node(folder, "two", "--cluster.join=127.0.0.1:" + first.address.controlPort());
     awaitOnBoth("blockring_members\\{state=\"alive\"} 2");
+    // The ring follows the members up to half a second later.
+    awaitTrue(() -> admin(first, "GET", "ring", "").contains("\"id\":\"two\""));
+    awaitTrue(() -> admin(second, "GET", "ring", "").contains("\"id\":\"one\""));
     one = client(first.address.s3Port(), "WRITER");
     two = client(second.address.s3Port(), "WRITER");
     cache = closing(CacheClient.connect(CacheClientSettings.of(first.control())));
@@ -828,13 +831,19 @@ class S3WritesTest {
 
   @Test
   @Order(0) // No other write has left blocks.
-  void an_aborted_upload_leaves_no_block() throws Exception {
+  void an_aborted_upload_leaves_no_block_even_if_the_owners_have_changed() throws Exception {
     String id = one.createMultipartUpload(c -> c.bucket("kept").key("given-up")).uploadId();
 
     part(one, "given-up", id, 1, content(2_000_000));
-    awaitTrue(() -> pendingBlocks() == 4);
+    awaitTrue(() -> pendingBlocks(first) + pendingBlocks(second) == 4);
+    String holder = pendingBlocks(first) > 0 ? "one" : "two";
+    admin(second, "POST", "nodes/" + holder + "/isolate", "{}");
     two.abortMultipartUpload(a -> a.bucket("kept").key("given-up").uploadId(id));
-    awaitTrue(() -> pendingBlocks() == 0);
+    awaitTrue(() -> pendingBlocks(first) + pendingBlocks(second) == 0);
+
+    awaitTrue(() -> admin(first, "GET", "nodes", "").contains("\"isolated\":true"));
+    admin(second, "POST", "nodes/" + holder + "/readmit", "{}");
+    awaitTrue(() -> !admin(first, "GET", "nodes", "").contains("\"isolated\":true"));
   }
 
   @Test
@@ -956,14 +965,9 @@ class S3WritesTest {
     }
   }
 
-  private static long pendingBlocks() throws IOException {
-    long sum = 0;
-    for (TestedNode node : List.of(first, second)) {
-      sum +=
-          Long.parseLong(
-              metrics(node).replaceFirst("(?s).*\\nblockring_write_pending_blocks (\\d+).*", "$1"));
-    }
-    return sum;
+  private static long pendingBlocks(TestedNode node) throws IOException {
+    return Long.parseLong(
+        metrics(node).replaceFirst("(?s).*\\nblockring_write_pending_blocks (\\d+).*", "$1"));
   }
 
   private static void importData() throws Exception {
@@ -973,13 +977,18 @@ class S3WritesTest {
 
   /** Gives an operator's order about a path to the first node, and returns the answer. */
   private static String operate(String endpoint, String path) throws Exception {
+    return admin(first, "POST", endpoint, "{\"path\": \"" + path + "\"}");
+  }
+
+  private static String admin(TestedNode node, String method, String endpoint, String body)
+      throws Exception {
     try (HttpClient http = HttpClient.newHttpClient()) {
-      URI uri = URI.create("http://127.0.0.1:" + first.address.adminPort() + "/api/v1/" + endpoint);
+      URI uri = URI.create("http://127.0.0.1:" + node.address.adminPort() + "/api/v1/" + endpoint);
       var request =
           HttpRequest.newBuilder(uri)
               .header("Authorization", "Bearer " + SECRET)
               .header("Content-Type", "application/json")
-              .POST(HttpRequest.BodyPublishers.ofString("{\"path\": \"" + path + "\"}"));
+              .method(method, HttpRequest.BodyPublishers.ofString(body));
       var answer = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
       assertThat(answer.statusCode()).as(answer.body()).isBetween(200, 201);
       return answer.body();
