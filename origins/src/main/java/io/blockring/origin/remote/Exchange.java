@@ -1,5 +1,6 @@
 package io.blockring.origin.remote;
 
+import io.blockring.client.flow.TimerWheel;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpContent;
@@ -127,7 +128,7 @@ final class Exchange implements Download.Source {
           return isDue();
         }
       }
-      LockSupport.parkNanos(left);
+      TimerWheel.park(left);
     }
     throw new InterruptedIOException("interrupted");
   }

@@ -3,6 +3,7 @@ package io.blockring.origin.remote;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.client.flow.HostShare;
+import io.blockring.client.flow.TimerWheel;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OwnCluster;
 import io.netty.bootstrap.Bootstrap;
@@ -131,8 +132,12 @@ public final class Http implements AutoCloseable {
                     MAX_READ_BYTES / 4, MAX_READ_BYTES / 4, MAX_READ_BYTES));
   }
 
-  /** Starts the loops, which inherit this thread's priority, and runs a task on each. */
+  /**
+   * Starts the loops and their timer, which inherit this thread's priority, and runs a task on each
+   * loop.
+   */
   public static void startLoops(Runnable first) {
+    TimerWheel.start();
     LOOPS.forEach(loop -> loop.execute(first));
   }
 

@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.flow.TimerWheel;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -452,12 +452,7 @@ public final class OriginCalls {
     }
 
     private boolean isSilentFor(long nanos) throws InterruptedException {
-      try {
-        first.get(nanos, TimeUnit.NANOSECONDS);
-        return false;
-      } catch (ExecutionException | TimeoutException e) {
-        return !first.isDone();
-      }
+      return !TimerWheel.await(first, nanos);
     }
 
     private void giveUp(OriginException why) {

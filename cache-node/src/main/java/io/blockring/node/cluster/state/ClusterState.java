@@ -155,6 +155,12 @@ public final class ClusterState implements AutoCloseable {
     return contents.records.get(key);
   }
 
+  /** Whether a record exists, and another process has written it. */
+  boolean isByPeer(RecordKey key) {
+    StateRecord record = get(key);
+    return record != null && !record.author().equals(author);
+  }
+
   /** Returns the records of a kind that are not removed, ordered by id. */
   public List<StateRecord> living(String kind) {
     return all(kind).stream().filter(record -> !record.isTombstone()).toList();

@@ -9,12 +9,13 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
  * Decides when this node talks with whom. A round follows each change, and comes every {@link
- * #INTERVAL} without one. The caller gives all times, on {@link System#nanoTime}'s clock. Safe for
- * many threads.
+ * #INTERVAL} without one. Such a quiet round leaves out half of the living members in turn. The
+ * caller gives all times, on {@link System#nanoTime}'s clock. Safe for many threads.
  *
  * <p>In a small cluster a round calls all members at once. In a large one it calls {@link
  * #NEIGHBOURS} living members, and rounds are {@link #APART}. Each node ranks the others by a hash
@@ -38,8 +39,8 @@ final class GossipRounds {
   private final long salt;
   private final Supplier<StateExchanger.Peers> peers;
 
-  @GuardedBy("this")
-  private StateExchanger.Peers known = new StateExchanger.Peers(List.of(), List.of(), List.of());
+  private volatile StateExchanger.Peers known =
+      new StateExchanger.Peers(List.of(), List.of(), List.of());
 
   @GuardedBy("this")
   private List<ControlAddress> neighbours = List.of();
@@ -55,12 +56,15 @@ final class GossipRounds {
   private int turn;
 
   @GuardedBy("this")
+  private int quietRounds;
+
+  @GuardedBy("this")
   private long turnNanos;
 
   @GuardedBy("this")
   private long roundNanos;
 
-  private volatile boolean isWanted;
+  private final AtomicBoolean isWanted = new AtomicBoolean();
 
   GossipRounds(String nodeId, Supplier<StateExchanger.Peers> peers, long nowNanos) {
     this.salt = StateHashes.mix(nodeId.hashCode());
@@ -71,13 +75,13 @@ final class GossipRounds {
 
   /** Asks for a round as soon as one is allowed. Never blocks. */
   void want() {
-    isWanted = true;
+    isWanted.set(true);
   }
 
   /** Returns the time until the next round, which is not positive when one is due. */
   synchronized Duration pause(long nowNanos) {
     Duration apart = isLarge() ? APART : Duration.ZERO;
-    return (isWanted ? apart : INTERVAL).minusNanos(nowNanos - roundNanos);
+    return (isWanted.get() ? apart : INTERVAL).minusNanos(nowNanos - roundNanos);
   }
 
   /** Begins a round if one is due, and returns whom it calls. */
@@ -85,7 +89,7 @@ final class GossipRounds {
     if (pause(nowNanos).isPositive()) {
       return List.of();
     }
-    isWanted = false;
+    boolean isQuiet = !isWanted.getAndSet(false);
     roundNanos = nowNanos;
     follow(peers.get());
     int perTurn = Math.min(others.size(), isLarge() ? 1 : SEEDS_PER_TURN);
@@ -95,6 +99,12 @@ final class GossipRounds {
       turn = (turn + perTurn) % Math.max(1, others.size());
     }
     List<ControlAddress> called = new ArrayList<>(neighbours);
+    if (isQuiet) {
+      List<ControlAddress> living = livingNeighbours();
+      for (int i = quietRounds++ & 1; i < living.size(); i += 2) {
+        called.remove(living.get(i));
+      }
+    }
     for (int i = 0; i < perTurn && (isNextTurn || !isLarge()); i++) {
       called.add(others.get((turn + i) % others.size()));
     }
@@ -127,11 +137,12 @@ final class GossipRounds {
         .toList();
   }
 
-  synchronized boolean isLarge() {
-    return known.alive().size() + known.away().size() > FEW_MEMBERS;
+  boolean isLarge() {
+    StateExchanger.Peers now = known;
+    return now.alive().size() + now.away().size() > FEW_MEMBERS;
   }
 
-  /** Returns the members that every round calls, without those that are away. */
+  /** Returns the members that a round calls after a change, without those that are away. */
   synchronized List<ControlAddress> livingNeighbours() {
     return neighbours.subList(0, Math.min(neighbours.size(), known.alive().size()));
   }

@@ -115,7 +115,19 @@ public final class StateExchanger implements AutoCloseable {
                 () -> schedule.pause(nanoTime.getAsLong()),
                 () -> startRound(Thread.ofVirtual().name("cluster-state-talk")::start))
             .gatheringWakeUps(ROUNDS_APART);
-    clusterState.onChange(changed -> poke());
+    clusterState.onChange(this::changed);
+  }
+
+  /**
+   * The author of a change in a small cluster tells all members itself. Only news of members is
+   * passed on at once, because a node that joins knows few of them.
+   */
+  private void changed(Set<RecordKey> keys) {
+    if (schedule.isLarge()
+        || keys.stream()
+            .anyMatch(key -> key.kind().equals("member") || !clusterState.isByPeer(key))) {
+      poke();
+    }
   }
 
   /** Begins to talk to peers. */
@@ -183,8 +195,8 @@ public final class StateExchanger implements AutoCloseable {
   }
 
   /**
-   * Whether this node has just talked with most of the living members that it calls in every round.
-   * Then it has what they had.
+   * Whether this node has just talked with most of the living members that are its neighbours. Then
+   * it has what they had.
    */
   public boolean isInTouch() {
     long now = nanoTime.getAsLong();

@@ -2,6 +2,7 @@ package io.blockring.node.read.fill;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.TimerWheel;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ArrivingBlock;
@@ -18,8 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +39,7 @@ final class Fill {
   private final ByteBudget budget;
   private final BlockRange block;
   private final ArrivingBlock arriving;
-  private final Executor afterLag;
+  private final Duration lag;
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger followers = new AtomicInteger();
 
@@ -77,8 +76,7 @@ final class Fill {
     this.block = wholeBlock;
     this.trafficClass = new AtomicReference<>(begunFor);
     this.arriving = new ArrivingBlock(wholeBlock.length(), first);
-    this.afterLag =
-        CompletableFuture.delayedExecutor(lag.toNanos(), TimeUnit.NANOSECONDS, Runnable::run);
+    this.lag = lag;
   }
 
   BlockRange block() {
@@ -257,7 +255,7 @@ final class Fill {
       end.thenAccept(
           ended -> {
             if (ended.isResident() && followers.get() > 0) {
-              afterLag.execute(this::close);
+              TimerWheel.after(lag, this::close);
             }
           });
     }

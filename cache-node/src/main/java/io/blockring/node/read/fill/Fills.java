@@ -2,6 +2,7 @@ package io.blockring.node.read.fill;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.TimerWheel;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -32,7 +33,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -494,7 +494,9 @@ public final class Fills {
 
   private void awaitReader(Fill fill) {
     awaitingReaders.add(fill);
-    fill.joined.completeOnTimeout(false, limits.lag().toMillis() / 2, TimeUnit.MILLISECONDS).join();
+    TimerWheel.after(
+        Duration.ofMillis(limits.lag().toMillis() / 2), () -> fill.joined.complete(false));
+    fill.joined.join();
     awaitingReaders.remove(fill);
   }
 

@@ -2,6 +2,7 @@ package io.blockring.node.cluster.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -56,6 +57,47 @@ class GossipTest {
     try (SimulatedFleet fleet = new SimulatedFleet(GossipRounds.FEW_MEMBERS + 1, directory)) {
       // A talk has three legs of up to 60 ms before the records arrive, and may follow another.
       assertThat(spread(fleet, CHANGES)).isLessThanOrEqualTo(Duration.ofMillis(320));
+    }
+  }
+
+  @Test
+  void in_a_small_cluster_only_the_author_spreads_a_change_unless_it_hangs() throws Exception {
+    try (SimulatedFleet fleet = new SimulatedFleet(5, directory)) {
+      runFor(fleet, SECOND);
+      long before = fleet.callsPerSecond().getSum();
+      SimulatedFleet.Node author = fleet.nodes.getFirst();
+      SimulatedFleet.Node missed = fleet.nodes.getLast();
+      RecordKey key = new RecordKey("note", "one");
+
+      missed.isHanging = true;
+      author.state.put(key, ByteString.EMPTY);
+      runFor(fleet, SECOND.dividedBy(2));
+      assertThat(fleet.nodes).filteredOn(node -> node.state.get(key) == null).containsOnly(missed);
+      assertThat(fleet.callsPerSecond().getSum() - before).isEqualTo(3 * 2 + 1);
+
+      author.isHanging = true;
+      missed.isHanging = false;
+      runFor(fleet, GossipRounds.INTERVAL);
+      assertThat(missed.state.get(key)).isNotNull();
+    }
+  }
+
+  @Test
+  void quiet_rounds_call_half_of_the_members_and_stay_in_touch() throws Exception {
+    try (SimulatedFleet fleet = new SimulatedFleet(5, directory)) {
+      runFor(fleet, SECOND);
+      long before = fleet.callsPerSecond().getSum();
+      for (int second = 0; second < 20; second++) {
+        runFor(fleet, SECOND);
+        assertThat(fleet.nodes).allMatch(node -> node.exchanger.isInTouch());
+      }
+      assertThat(fleet.callsPerSecond().getSum() - before).isEqualTo(5 * 10 * 2);
+    }
+  }
+
+  private static void runFor(SimulatedFleet fleet, Duration time) throws InterruptedException {
+    for (long tick = 0; tick < time.dividedBy(SimulatedFleet.TICK); tick++) {
+      fleet.step();
     }
   }
 

@@ -1,0 +1,46 @@
+package io.blockring.client.flow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class TimerWheelTest {
+  private final CompletableFuture<Boolean> awaited = new CompletableFuture<>();
+
+  private FutureTask<Boolean> waitFor(Duration limit) {
+    return new FutureTask<>(() -> TimerWheel.await(awaited, limit.toNanos()));
+  }
+
+  @Test
+  void a_wait_does_not_end_before_its_time() throws Exception {
+    long start = System.nanoTime();
+    FutureTask<Boolean> wait = waitFor(Duration.ofMillis(200));
+    Thread.startVirtualThread(wait);
+
+    assertThat(wait.get()).isFalse();
+    assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(200_000_000);
+  }
+
+  @Test
+  void a_failure_of_the_future_ends_the_wait() throws Exception {
+    FutureTask<Boolean> wait = waitFor(Duration.ofHours(1));
+    Thread.startVirtualThread(wait);
+    TimerWheel.after(Duration.ofMillis(1), () -> awaited.cancel(false));
+
+    assertThat(wait.get()).isTrue();
+  }
+
+  @Test
+  void an_interrupt_ends_the_wait() {
+    FutureTask<Boolean> wait = waitFor(Duration.ofHours(1));
+    Thread.startVirtualThread(wait).interrupt();
+
+    assertThatThrownBy(wait::get).hasCauseInstanceOf(InterruptedException.class);
+  }
+}
