@@ -42,7 +42,7 @@
 
     <!-- Run-time libraries -->
     <aws-sdk.version>2.56.0</aws-sdk.version>
-    <azure-blob.version>12.37.2</azure-blob.version>
+    <azure-storage.version>12.36.2</azure-storage.version>
     <azure-identity.version>1.19.0</azure-identity.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <caffeine.version>3.3.1</caffeine.version>
@@ -151,8 +151,8 @@
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
       <dependency>
         <groupId>com.azure</groupId>
-        <artifactId>azure-storage-blob</artifactId>
-        <version>${azure-blob.version}</version>
+        <artifactId>azure-storage-common</artifactId>
+        <version>${azure-storage.version}</version>
         <!-- Both of Azure's libraries send through origin.remote.Http. Their own client would add 24 MB. -->
         <exclusions><exclusion><groupId>com.azure</groupId><artifactId>azure-core-http-netty</artifactId></exclusion></exclusions>
       </dependency>

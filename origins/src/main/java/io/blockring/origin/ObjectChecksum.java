@@ -7,6 +7,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Locale;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
@@ -26,12 +27,12 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
 
   /** The algorithms that object stores have, the best for us first. */
   public enum Algorithm {
-    CRC32C(() -> new Crc(new CRC32C(), Integer.BYTES)),
-    CRC32(() -> new Crc(new CRC32(), Integer.BYTES)),
-    CRC64NVME(() -> new Crc(new Crc64Nvme(), Long.BYTES)),
-    SHA1(() -> new Hash(Digest.algorithm("SHA-1"))),
-    SHA256(() -> new Hash(Digest.algorithm("SHA-256"))),
-    MD5(() -> new Hash(Digest.algorithm("MD5")));
+    CRC32C(() -> crc(new CRC32C(), Integer.BYTES)),
+    CRC32(() -> crc(new CRC32(), Integer.BYTES)),
+    CRC64NVME(() -> crc(new Crc64Nvme(), Long.BYTES)),
+    SHA1(() -> hash("SHA-1")),
+    SHA256(() -> hash("SHA-256")),
+    MD5(() -> hash("MD5"));
 
     private final Supplier<Sum> sum;
 
@@ -51,38 +52,27 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
   }
 
   /** A checksum that is being computed, by one thread. */
-  public interface Sum {
+  public record Sum(Consumer<ByteBuffer> sink, Supplier<byte[]> result) {
     /** Takes the buffer's remaining bytes. */
-    void add(ByteBuffer bytes);
+    public void add(ByteBuffer bytes) {
+      sink.accept(bytes);
+    }
 
     /** Returns the checksum of all added bytes, as in {@link ObjectChecksum#value}. */
-    String value();
-  }
-
-  private record Crc(Checksum checksum, int bytes) implements Sum {
-    @Override
-    public void add(ByteBuffer more) {
-      checksum.update(more);
-    }
-
-    @Override
     public String value() {
-      byte[] all = ByteBuffer.allocate(Long.BYTES).putLong(checksum.getValue()).array();
-      byte[] last = Arrays.copyOfRange(all, Long.BYTES - bytes, Long.BYTES);
-      return Base64.getEncoder().encodeToString(last);
+      return Base64.getEncoder().encodeToString(result.get());
     }
   }
 
-  private record Hash(MessageDigest digest) implements Sum {
-    @Override
-    public void add(ByteBuffer more) {
-      digest.update(more);
-    }
+  private static Sum crc(Checksum crc, int bytes) {
+    Supplier<byte[]> all = () -> ByteBuffer.allocate(Long.BYTES).putLong(crc.getValue()).array();
+    return new Sum(
+        crc::update, () -> Arrays.copyOfRange(all.get(), Long.BYTES - bytes, Long.BYTES));
+  }
 
-    @Override
-    public String value() {
-      return Base64.getEncoder().encodeToString(digest.digest());
-    }
+  private static Sum hash(String algorithm) {
+    MessageDigest digest = Digest.algorithm(algorithm);
+    return new Sum(digest::update, digest::digest);
   }
 
   /**

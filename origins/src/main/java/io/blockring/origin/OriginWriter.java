@@ -1,7 +1,10 @@
 package io.blockring.origin;
 
+import io.blockring.client.names.Digest;
 import io.blockring.client.read.OriginException;
+import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -12,13 +15,17 @@ import org.jspecify.annotations.Nullable;
  * quotes. Safe for many threads.
  *
  * <p>{@code expectedEtag} is a call's condition. It is the ETag that the key must have, or empty if
- * the key must not exist. A condition that fails is an {@link OriginException} of kind CHANGED. An
- * upload that the origin no longer has is one of kind NOT_FOUND. After UNAVAILABLE, the write may
- * have happened, unless the cause is a {@link java.net.ConnectException}.
+ * the key must not exist. Null demands nothing, and an empty write id is not stored. A condition
+ * that fails is an {@link OriginException} of kind CHANGED. An upload that the origin no longer has
+ * is one of kind NOT_FOUND. After UNAVAILABLE, the write may have happened, unless the cause is a
+ * {@link java.net.ConnectException}.
  */
 public interface OriginWriter {
   /** The user metadata in which an object names the appends that it contains. */
   String RECEIPTS = "x-amz-meta-blockring-appends";
+
+  /** The user metadata in which an object keeps the id of its write. */
+  String WRITE_ID = "x-amz-meta-blockring-write";
 
   /** The requests that can have a condition. */
   enum Operation {
@@ -56,7 +63,13 @@ public interface OriginWriter {
    * @param checksum a CRC32C or an MD5. The store refuses bytes that differ from it, which is a
    *     failure of kind THROTTLED: nothing has happened, and a repetition may succeed
    */
-  record Bytes(InputStream stream, long length, @Nullable ObjectChecksum checksum) {}
+  record Bytes(InputStream stream, long length, @Nullable ObjectChecksum checksum) {
+    public static Bytes withMd5(byte[] bytes) {
+      String md5 = Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(bytes));
+      var checksum = new ObjectChecksum(ObjectChecksum.Algorithm.MD5, md5);
+      return new Bytes(new ByteArrayInputStream(bytes), bytes.length, checksum);
+    }
+  }
 
   /** Returns a writer that reports each sign of progress during a long copy or completion. */
   OriginWriter reporting(Runnable onProgress);
@@ -85,7 +98,11 @@ public interface OriginWriter {
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
   Stored put(
-      String key, String writeId, Map<String, String> headers, String expectedEtag, Bytes bytes)
+      String key,
+      String writeId,
+      Map<String, String> headers,
+      @Nullable String expectedEtag,
+      Bytes bytes)
       throws OriginException;
 
   /**
@@ -115,7 +132,7 @@ public interface OriginWriter {
   Stored complete(
       Upload upload,
       List<String> partEtags,
-      String expectedEtag,
+      @Nullable String expectedEtag,
       String writeId,
       Map<String, String> headers)
       throws OriginException;
@@ -126,11 +143,7 @@ public interface OriginWriter {
   /** Returns the open uploads of one key, or the first 1,000. */
   List<Upload> uploads(String key) throws OriginException;
 
-  /**
-   * Deletes an object.
-   *
-   * @param expectedEtag null for no condition
-   */
+  /** Deletes an object. */
   void delete(String key, @Nullable String expectedEtag) throws OriginException;
 
   /** Returns the present object of a key; null when there is none. */

@@ -1,9 +1,10 @@
 package io.blockring.origin.azure;
 
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.cloud.CloudProvider;
-import io.blockring.origin.cloud.CloudStore;
+import io.blockring.origin.remote.BucketOrigin;
 
 /** Provides {@code az://}. The bucket of its locations is {@code account/container}. */
 public final class AzureProvider extends CloudProvider {
@@ -33,8 +34,8 @@ public final class AzureProvider extends CloudProvider {
   }
 
   @Override
-  protected CloudStore connect(OriginSettings settings) {
-    return new AzureStore(settings);
+  public BucketOrigin open(OriginSettings settings, OriginCounters counters) {
+    return new AzureOrigin(settings, counters);
   }
 
   @Override

@@ -9,6 +9,8 @@ import com.azure.core.http.HttpRequest;
 import com.azure.core.http.HttpResponse;
 import com.azure.core.util.BinaryData;
 import com.azure.core.util.Context;
+import io.blockring.origin.Origin;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.ResponseHead;
@@ -25,9 +27,6 @@ import reactor.core.publisher.Mono;
  * Sends the requests of Azure's libraries through an origin's connections, on the caller's thread.
  */
 record AzureTransport(Http http) implements HttpClient {
-  /** A listing of 1,000 names may have 8 KiB of metadata for each. */
-  private static final int MAX_DOCUMENT_BYTES = 16 << 20;
-
   @Override
   public Mono<HttpResponse> send(HttpRequest request) {
     return Mono.fromCallable(() -> sendSync(request, Context.NONE));
@@ -46,9 +45,13 @@ record AzureTransport(Http http) implements HttpClient {
     }
     try {
       URI uri = URI.create(request.getUrl().toString());
+      String method = request.getHttpMethod().name();
+      var headers = request.getHeaders().toMap();
       return new Answer(
           request,
-          http.send(request.getHttpMethod().name(), uri, request.getHeaders().toMap(), content));
+          method.equals("PUT") || method.equals("DELETE")
+              ? http.send(method, uri, headers, content, Origin.WRITE_TIMEOUT)
+              : http.send(method, uri, headers, content));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -79,7 +82,7 @@ record AzureTransport(Http http) implements HttpClient {
     byte[] bytes() {
       try {
         if (body == null) {
-          body = download.readAll(MAX_DOCUMENT_BYTES);
+          body = download.readAll(Element.MAX_BYTES);
         }
         return body;
       } catch (IOException e) {

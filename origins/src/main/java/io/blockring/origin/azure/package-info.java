@@ -1,4 +1,4 @@
-/** Provides {@code az://}: Azure Blob Storage, through Microsoft's SDK and its credentials. */
+/** Provides {@code az://}: Azure Blob Storage, through its REST API and Microsoft's credentials. */
 @NullMarked
 package io.blockring.origin.azure;
 

@@ -1,93 +1,174 @@
 package io.blockring.origin.cloud;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Identity;
-import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.ObjectChecksum;
-import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
-import io.blockring.origin.cloud.CloudStore.Description;
+import io.blockring.origin.OriginWriter.Bytes;
+import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.remote.BucketOrigin;
 import io.blockring.origin.remote.Download;
-import io.blockring.origin.remote.NameSource;
-import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link CloudStore} as an origin. A version's identity is its ETag, which listings show too. */
-final class CloudOrigin extends BucketOrigin {
+/**
+ * A bucket in which a version's identity is its ETag, which listings show too. A subclass makes the
+ * requests, and sends each once. A call throws a {@link StoreRefusal} for an answer that is no
+ * success, and a {@link io.blockring.origin.remote.CredentialsFailure} without credentials. Safe
+ * for many threads.
+ *
+ * <p>Keys are relative to the volume. An object's headers have the names that S3 gives them, such
+ * as {@code x-amz-meta-x}. A <i>tag</i> is the store's own name of a version, without quotes. As a
+ * condition, an empty tag demands that the key does not exist, and null demands nothing.
+ */
+public abstract class CloudOrigin extends BucketOrigin {
+  /** The prefix of user metadata everywhere outside a store. */
+  protected static final String USER = "x-amz-meta-";
+
+  /** All stores keep these headers of an object, besides its user metadata. */
+  public static final List<String> STANDARD =
+      List.of(
+          "cache-control",
+          "content-disposition",
+          "content-encoding",
+          "content-language",
+          "content-type");
+
   private static final Pattern ETAG = Pattern.compile("\"(\\w{1,64})-1\"");
 
-  /** Azure takes a backslash for a slash. */
-  private static final Pattern TRAVERSAL = Pattern.compile("(^|[/\\\\])\\.\\.([/\\\\]|$)");
+  private final boolean hasIdentities;
 
-  private final CloudProvider provider;
-  private final OriginSettings settings;
-  private final CloudStore store;
+  protected CloudOrigin(OriginSettings settings, OriginCounters counters) {
+    super(settings, counters, false);
+    this.hasIdentities = settings.identityMode() != IdentityMode.NONE;
+  }
 
-  @GuardedBy("this")
-  private @Nullable CloudStore writes;
+  /** Returns whether the store verifies the CRC32C of a write. */
+  protected boolean checksCrc() {
+    return false;
+  }
 
-  CloudOrigin(CloudProvider provider, OriginSettings settings, OriginCounters counters) {
-    CloudStore store = provider.connect(settings);
-    OriginCalls calls = new OriginCalls(settings, counters, store);
-    super(calls, new Names(settings, store, calls), settings.options().flag("unorderedListing"));
-    this.provider = provider;
-    this.settings = settings;
-    this.store = store;
+  /**
+   * What the headers of a HEAD or GET say.
+   *
+   * @param size of the whole object; null when the answer to a range does not say it
+   */
+  public record Description(
+      String tag,
+      @Nullable Long size,
+      @Nullable ObjectChecksum checksum,
+      Map<String, String> headers) {}
+
+  /**
+   * Returns the ETag that readers see for a tag. It looks like that of an upload in parts, because
+   * some S3 clients take any other ETag for an MD5.
+   */
+  protected static String etag(String tag) {
+    return "\"" + tag + "-1\"";
+  }
+
+  /**
+   * Asks for the stored bytes of an object, without any decoding.
+   *
+   * @param range the value of the header Range; empty for a HEAD request
+   */
+  protected abstract Download<ResponseHead> get(String key, String range, @Nullable String tag)
+      throws IOException;
+
+  protected abstract Description describe(ResponseHead head);
+
+  /**
+   * Returns one batch of names.
+   *
+   * @param delimiter empty for none
+   * @param first the first name that the batch may have; empty for all
+   * @param cursor empty for the first batch
+   */
+  protected abstract Batch namesFrom(
+      String folder, String delimiter, String first, String cursor, int maxKeys) throws IOException;
+
+  /** Stores an object, and returns its tag. */
+  protected abstract String put(
+      String key, Map<String, String> headers, @Nullable String tag, Bytes bytes)
+      throws IOException;
+
+  /**
+   * Stores a part that no reader sees, and returns its name.
+   *
+   * @param part 32 hex digits that no other part has, so that two writers' parts never mix
+   */
+  protected abstract String putPart(Upload upload, String part, Bytes bytes) throws IOException;
+
+  /** Joins parts to the object, and returns its tag. A missing part is NOT_FOUND. */
+  protected abstract String complete(
+      Upload upload, List<String> parts, Map<String, String> headers, @Nullable String tag)
+      throws IOException;
+
+  /** Deletes an upload's parts, unless the store does that by itself. */
+  protected void abort(Upload upload) throws IOException {}
+
+  /** Returns the uploads of a key that have parts to delete. */
+  protected List<Upload> uploads(String key) throws IOException {
+    return List.of();
+  }
+
+  protected abstract void delete(String key, @Nullable String tag) throws IOException;
+
+  /** Returns what a writer has said about an object, by S3's names. */
+  protected static Map<String, String> forReaders(
+      ResponseHead head, String userPrefix, UnaryOperator<String> spelling) {
+    Map<String, String> headers = head.headers(STANDARD::contains);
+    for (String name : head.headers().keySet()) {
+      if (name.startsWith(userPrefix)) {
+        headers.put(USER + spelling.apply(name.substring(userPrefix.length())), head.header(name));
+      }
+    }
+    return headers;
+  }
+
+  /** Returns a parameter that continues a query; nothing for an empty value. */
+  protected static String parameter(String name, String value) {
+    return value.isEmpty() ? "" : "&" + name + "=" + Http.encode(value);
   }
 
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
     ResponseHead head = askHead(key, deadlineNanos);
-    return metadata(head, Objects.requireNonNull(store.describe(head).size()));
+    return metadata(head, Objects.requireNonNull(describe(head).size()));
   }
 
   private ResponseHead askHead(String key, long deadlineNanos) throws OriginException {
-    return ask("HEAD", key, deadlineNanos, () -> head(store, key));
+    return ask("HEAD", key, deadlineNanos, () -> sendHead(key));
   }
 
-  static ResponseHead head(CloudStore store, String key) throws IOException {
-    Download<ResponseHead> answer = store.get(key, "", null);
+  ResponseHead sendHead(String key) throws IOException {
+    Download<ResponseHead> answer = get(key, "", null);
     answer.readAll(0);
-    if (store.describe(answer.head()).size() == null) {
+    if (describe(answer.head()).size() == null) {
       throw StoreRefusal.foreign(answer.head());
     }
     return answer.head();
   }
 
   @Override
-  public Body getRange(
-      String key, Identity identity, long size, long offset, int length, long deadlineNanos)
-      throws OriginException {
-    Origin.requireRange(key, size, offset, length);
-    Range whole = new Range(what("GET", key), offset, length);
-    String tag = tag(identity.value());
-    OriginCalls.RangeRequest get =
-        range ->
-            store.get(key, range.header(), tag).checked(head -> check(head, range, identity, size));
-    return calls.getRange(whole, true, deadlineNanos, get);
-  }
-
-  private RangeCheck.Expected check(ResponseHead head, Range range, Identity identity, long size)
+  protected RangeCheck.Expected check(ResponseHead head, Range range, Identity identity, long size)
       throws OriginException {
     ObjectMetadata metadata = metadata(head, size);
     RangeCheck check = head.rangeCheck(range);
@@ -96,15 +177,9 @@ final class CloudOrigin extends BucketOrigin {
   }
 
   @Override
-  protected @Nullable Download<ResponseHead> current(String key, Range range) throws IOException {
-    try {
-      return store.get(key, range.header(), null);
-    } catch (StoreRefusal e) {
-      if (e.status() == StoreRefusal.RANGE_NOT_SATISFIABLE) {
-        return null;
-      }
-      throw e;
-    }
+  protected Download<ResponseHead> get(String key, Range range, @Nullable Identity identity)
+      throws IOException, OriginException {
+    return get(key, range.header(), identity == null ? null : tag(identity.value()));
   }
 
   /**
@@ -122,11 +197,11 @@ final class CloudOrigin extends BucketOrigin {
 
   @Override
   protected ObjectMetadata metadata(ResponseHead head, long size) {
-    Description object = store.describe(head);
-    String etag = CloudStore.etag(object.tag());
-    Identity identity = settings.identityMode() == IdentityMode.NONE ? null : Identity.ofEtag(etag);
+    Description object = describe(head);
+    String etag = etag(object.tag());
+    Identity identity = hasIdentities ? Identity.ofEtag(etag) : null;
     Map<String, String> headers = new HashMap<>(object.headers());
-    headers.remove(CloudWriter.WRITE_ID);
+    headers.remove(OriginWriter.WRITE_ID);
     headers.remove(OriginWriter.RECEIPTS);
     return new ObjectMetadata(identity, size, head.epochMillis("last-modified"), etag, headers);
   }
@@ -134,77 +209,37 @@ final class CloudOrigin extends BucketOrigin {
   @Override
   public @Nullable ObjectChecksum checksum(String key, Identity identity, long deadlineNanos)
       throws OriginException {
-    Description object = store.describe(askHead(key, deadlineNanos));
-    return identity.value().equals(CloudStore.etag(object.tag())) ? object.checksum() : null;
-  }
-
-  /** Writes have a client of their own, because their answers may take minutes. */
-  @Override
-  public synchronized OriginWriter writer() {
-    if (writes == null) {
-      OriginLimits usual = settings.limits();
-      OriginLimits limits =
-          usual.withTimeouts(usual.connectTimeout(), usual.firstByteTimeout(), WRITE_TIMEOUT);
-      writes = provider.connect(settings.withLimits(limits));
-    }
-    return new CloudWriter(this, writes, () -> {});
-  }
-
-  CloudStore store() {
-    return store;
+    Description object = describe(askHead(key, deadlineNanos));
+    return identity.value().equals(etag(object.tag())) ? object.checksum() : null;
   }
 
   @Override
-  protected String what(String method, String key) throws OriginException {
-    return inside(key, method + " " + settings.location() + key);
+  public OriginWriter writer() {
+    return new CloudWriter(this, () -> {});
   }
 
-  /** Refuses a key that a server on the way could resolve to another folder. */
-  private static String inside(String key, String what) throws OriginException {
-    if (TRAVERSAL.matcher(key).find()) {
-      throw OriginException.ofCaller(
-          Kind.DENIED, what + ": a key must not have the part '..'", Duration.ZERO, null);
-    }
-    return what;
+  /** The failure of a copy's upload has its route from the writer already. */
+  @Override
+  public OriginException withRoute(OriginException e) {
+    OriginException routed = super.withRoute(e);
+    return routed.equals(e) || String.valueOf(e.getMessage()).contains(route()) ? e : routed;
   }
 
   @Override
-  public synchronized void close() {
-    store.close();
-    if (writes != null) {
-      writes.close();
-    }
+  public String what(String method, String key) throws OriginException {
+    inside(key.replace('\\', '/')); // Azure takes a backslash for a slash.
+    return super.what(method, key);
   }
 
   /** Both stores begin a listing at a name, not after it. */
-  private record Names(OriginSettings settings, CloudStore store, OriginCalls calls)
-      implements NameSource {
-    @Override
-    public String what(Query query) {
-      return "LIST " + settings.location() + query.prefix();
+  @Override
+  protected Batch names(Query query, String delimiter, String cursor, int maxKeys)
+      throws IOException {
+    String first = query.startAfter();
+    if (query.isStartFolded()) {
+      int last = first.length() - 1;
+      first = first.substring(0, last) + (char) (first.charAt(last) + 1);
     }
-
-    @Override
-    public Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos)
-        throws OriginException {
-      String delimiter = query.delimiter().equals(ListPage.ANY_NAME) ? "" : query.delimiter();
-      Callable<Batch> send =
-          () -> store.list(query.prefix(), delimiter, first(query), cursor, maxKeys);
-      var question = new OriginCalls.Question(inside(query.prefix(), what(query)), false);
-      Batch batch = calls.ask(question, deadlineNanos, send);
-      // The empty name is the object that marks the volume's own prefix as a folder.
-      return new Batch(
-          batch.entries().stream().filter(entry -> !entry.name().isEmpty()).toList(),
-          batch.nextCursor());
-    }
-
-    private static String first(Query query) {
-      String start = query.startAfter();
-      if (!query.isStartFolded()) {
-        return start;
-      }
-      int last = start.length() - 1;
-      return start.substring(0, last) + (char) (start.charAt(last) + 1);
-    }
+    return namesFrom(query.prefix(), delimiter, first, cursor, maxKeys);
   }
 }

@@ -2,33 +2,30 @@ package io.blockring.origin.cloud;
 
 import io.blockring.origin.Copies;
 import io.blockring.origin.IdentityMode;
-import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginProvider;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.remote.BucketCopies;
+import io.blockring.origin.remote.BucketOrigin;
 import io.blockring.origin.remote.CopyMark;
 import java.util.List;
 
-/** The provider of a {@link CloudStore}. */
+/** The provider of a kind of bucket, which takes writes and holds copies. */
 public abstract class CloudProvider implements OriginProvider {
-  /** Opens connections without sending a request. */
-  protected abstract CloudStore connect(OriginSettings settings);
-
   @Override
-  public final Origin open(OriginSettings settings, OriginCounters counters) {
-    return new CloudOrigin(this, settings, counters);
-  }
+  public abstract BucketOrigin open(OriginSettings settings, OriginCounters counters);
 
   @Override
   public final Copies openCopies(
       OriginSettings settings, OriginSettings source, OriginCounters counters) {
-    return new CloudCopies(
-        new CloudOrigin(this, settings.withLimits(settings.limits().unhedged()), counters),
+    return new BucketCopies(
+        open(settings.withLimits(settings.limits().unhedged()), counters),
         CopyMark.ofSource(source.location(), source.endpoint()));
   }
 
+  /** Refuses the settings that only S3 has. */
   @Override
-  public final void check(OriginSettings settings) {
+  public void check(OriginSettings settings) {
     if (settings.identityMode() == IdentityMode.VERSION_ID) {
       throw new IllegalArgumentException(
           "identity: version-id has no meaning for "

@@ -2,11 +2,8 @@ package io.blockring.origin.cloud;
 
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginWriter;
-import io.blockring.origin.cloud.CloudStore.Payload;
 import io.blockring.origin.remote.Download;
-import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
 import java.io.FilterInputStream;
@@ -19,14 +16,11 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** Writes to a {@link CloudStore}. The store learns of an upload only by its parts. */
-record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
-    implements OriginWriter {
-
-  static final String WRITE_ID = "x-amz-meta-blockring-write";
+/** Writes to a {@link CloudOrigin}. The store learns of an upload only by its parts. */
+record CloudWriter(CloudOrigin store, Runnable onProgress) implements OriginWriter {
 
   /** Returns 32 hex digits for an upload or a part. */
-  static String newId() {
+  private static String newId() {
     return UUID.randomUUID().toString().replace("-", "");
   }
 
@@ -42,17 +36,21 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
 
   @Override
   public Map<String, String> properties(String key) throws OriginException {
-    CloudStore.Description object = describe(key);
+    CloudOrigin.Description object = describe(key);
     return object == null ? Map.of() : object.headers();
   }
 
   @Override
   public Stored put(
-      String key, String writeId, Map<String, String> headers, String expectedEtag, Bytes bytes)
+      String key,
+      String writeId,
+      Map<String, String> headers,
+      @Nullable String expectedEtag,
+      Bytes bytes)
       throws OriginException {
     String expected = condition(expectedEtag);
-    Callable<String> put = () -> store.put(key, withId(headers, writeId), expected, payload(bytes));
-    return new Stored(CloudStore.etag(send("PUT", key, true, put)), "", writeId, "");
+    Callable<String> put = () -> store.put(key, withId(headers, writeId), expected, bytes);
+    return new Stored(CloudOrigin.etag(send("PUT", key, true, put)), "", writeId, "");
   }
 
   @Override
@@ -63,15 +61,8 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
   @Override
   public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
     requireIds(List.of(upload.id()));
-    String part = newId();
-    return send(
-        "PUT part " + number + " of",
-        upload.key(),
-        false,
-        () -> {
-          store.putPart(upload, part, payload(bytes));
-          return "\"" + part + "\"";
-        });
+    Callable<String> put = () -> store.putPart(upload, newId(), bytes);
+    return "\"" + send("PUT part " + number + " of", upload.key(), false, put) + "\"";
   }
 
   /** The bytes pass this node: Google copies no range, and Azure only from a signed address. */
@@ -88,7 +79,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
           || !source.head().header("content-range").startsWith(range.replace('=', ' ') + "/")) {
         throw new OriginException(
             Kind.CHANGED,
-            origin.what("GET", sourceKey) + ": the answer is not " + range + " of " + sourceEtag);
+            store.what("GET", sourceKey) + ": the answer is not " + range + " of " + sourceEtag);
       }
       return putPart(upload, number, new Bytes(reported(source.stream()), length, null));
     }
@@ -98,7 +89,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
   public Stored complete(
       Upload upload,
       List<String> partEtags,
-      String expectedEtag,
+      @Nullable String expectedEtag,
       String writeId,
       Map<String, String> headers)
       throws OriginException {
@@ -109,7 +100,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
     String expected = condition(expectedEtag);
     String tag =
         send("COMPLETE", upload.key(), false, () -> store.complete(upload, parts, all, expected));
-    return new Stored(CloudStore.etag(tag), "", writeId, "");
+    return new Stored(CloudOrigin.etag(tag), "", writeId, "");
   }
 
   @Override
@@ -132,7 +123,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
 
   @Override
   public void delete(String key, @Nullable String expectedEtag) throws OriginException {
-    String expected = expectedEtag == null ? null : condition(expectedEtag);
+    String expected = condition(expectedEtag);
     ifExists(
         "DELETE",
         key,
@@ -144,23 +135,25 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
 
   @Override
   public @Nullable Stored current(String key) throws OriginException {
-    CloudStore.Description object = describe(key);
+    CloudOrigin.Description object = describe(key);
     return object == null
         ? null
         : new Stored(
-            CloudStore.etag(object.tag()),
+            CloudOrigin.etag(object.tag()),
             "",
             object.headers().getOrDefault(WRITE_ID, ""),
             object.headers().getOrDefault(RECEIPTS, ""));
   }
 
-  private CloudStore.@Nullable Description describe(String key) throws OriginException {
-    return ifExists("HEAD", key, () -> store.describe(CloudOrigin.head(store, key)));
+  private CloudOrigin.@Nullable Description describe(String key) throws OriginException {
+    return ifExists("HEAD", key, () -> store.describe(store.sendHead(key)));
   }
 
   private static Map<String, String> withId(Map<String, String> headers, String writeId) {
     Map<String, String> all = new HashMap<>(headers);
-    all.put(WRITE_ID, writeId);
+    if (!writeId.isEmpty()) {
+      all.put(WRITE_ID, writeId);
+    }
     return all;
   }
 
@@ -174,21 +167,13 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
     return conditional.operation() != Operation.COPY;
   }
 
-  private static String condition(String expectedEtag) throws OriginException {
-    return expectedEtag.isEmpty() ? "" : CloudOrigin.tag(expectedEtag);
-  }
-
-  private static Payload payload(Bytes bytes) {
-    ObjectChecksum sum = bytes.checksum();
-    String value = sum == null ? "" : sum.value();
-    boolean isMd5 = sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5;
-    return new Payload(
-        new Http.Content(bytes.stream(), bytes.length()), isMd5 ? value : "", isMd5 ? "" : value);
+  private static @Nullable String condition(@Nullable String etag) throws OriginException {
+    return etag == null || etag.isEmpty() ? etag : CloudOrigin.tag(etag);
   }
 
   @Override
   public OriginWriter reporting(Runnable listener) {
-    return new CloudWriter(origin, store, listener);
+    return new CloudWriter(store, listener);
   }
 
   private InputStream reported(InputStream bytes) {
@@ -225,7 +210,7 @@ record CloudWriter(CloudOrigin origin, CloudStore store, Runnable onProgress)
 
   private <A> A send(String method, String key, boolean isPinned, Callable<A> request)
       throws OriginException {
-    Question question = new Question(origin.what(method, key), isPinned);
+    Question question = new Question(store.what(method, key), isPinned);
     try {
       return request.call();
     } catch (Exception e) {

@@ -1,7 +1,7 @@
 /**
- * What the object stores of Azure and Google share. A provider makes the requests of a {@link
- * CloudStore}, and gets an origin, a writer and a home for copies from here. Both stores give each
- * write a tag of its own, and honour conditions.
+ * What the providers of object stores share. Azure and Google give each write a tag of its own, and
+ * honour conditions. So they make only the requests of a {@link CloudOrigin}, and get a writer from
+ * here.
  */
 @NullMarked
 package io.blockring.origin.cloud;

@@ -6,6 +6,7 @@ import com.google.api.client.http.HttpResponseException;
 import com.google.api.client.http.HttpTransport;
 import com.google.api.client.http.LowLevelHttpRequest;
 import com.google.api.client.http.LowLevelHttpResponse;
+import com.google.api.client.testing.http.MockLowLevelHttpResponse;
 import com.google.auth.oauth2.GoogleCredentials;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.origin.OriginLimits;
@@ -18,7 +19,6 @@ import io.blockring.origin.remote.ResponseHead;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -145,73 +145,21 @@ final class GcsCredentials {
             headers.put("Content-Type", getContentType());
           }
           try (Http http = new Http(network, OriginLimits.DEFAULT)) {
-            Download<ResponseHead> answer = http.send(method, URI.create(url), headers, content);
-            return new Answer(answer.head(), answer.readAll(MAX_ANSWER_BYTES));
+            return inMemory(http.send(method, URI.create(url), headers, content));
           }
         }
       };
     }
   }
 
-  private static final class Answer extends LowLevelHttpResponse {
-    private final ResponseHead head;
-    private final List<String> names;
-    private final byte[] body;
-
-    Answer(ResponseHead head, byte[] body) {
-      this.head = head;
-      this.names = List.copyOf(head.headers().keySet());
-      this.body = body;
-    }
-
-    @Override
-    public InputStream getContent() {
-      return new ByteArrayInputStream(body);
-    }
-
-    @Override
-    public @Nullable String getContentEncoding() {
-      return head.headers().get("content-encoding");
-    }
-
-    @Override
-    public long getContentLength() {
-      return body.length;
-    }
-
-    @Override
-    public @Nullable String getContentType() {
-      return head.headers().get("content-type");
-    }
-
-    @Override
-    public String getStatusLine() {
-      return "HTTP/1.1 " + head.status();
-    }
-
-    @Override
-    public int getStatusCode() {
-      return head.status();
-    }
-
-    @Override
-    public String getReasonPhrase() {
-      return "";
-    }
-
-    @Override
-    public int getHeaderCount() {
-      return names.size();
-    }
-
-    @Override
-    public String getHeaderName(int index) {
-      return names.get(index);
-    }
-
-    @Override
-    public String getHeaderValue(int index) {
-      return head.header(names.get(index));
-    }
+  /** In spite of its name, the library's class only holds the values of an answer. */
+  private static LowLevelHttpResponse inMemory(Download<ResponseHead> answer) throws IOException {
+    Map<String, String> headers = answer.head().headers();
+    var response = new MockLowLevelHttpResponse().setStatusCode(answer.head().status());
+    headers.forEach(response::addHeader);
+    return response
+        .setContentType(headers.get("content-type"))
+        .setContentEncoding(headers.get("content-encoding"))
+        .setContent(answer.readAll(MAX_ANSWER_BYTES));
   }
 }

@@ -1,9 +1,10 @@
 package io.blockring.origin.gcs;
 
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.cloud.CloudProvider;
-import io.blockring.origin.cloud.CloudStore;
+import io.blockring.origin.remote.BucketOrigin;
 
 /** Provides {@code gs://}. */
 public final class GcsProvider extends CloudProvider {
@@ -24,8 +25,8 @@ public final class GcsProvider extends CloudProvider {
   }
 
   @Override
-  protected CloudStore connect(OriginSettings settings) {
-    return new GcsStore(settings);
+  public BucketOrigin open(OriginSettings settings, OriginCounters counters) {
+    return new GcsOrigin(settings, counters);
   }
 
   @Override

@@ -1,30 +1,31 @@
 package io.blockring.origin.remote;
 
-import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
-import java.io.IOException;
+import io.blockring.origin.OriginWriter;
+import io.blockring.origin.OriginWriter.Bytes;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** The copies in a bucket. Each kind of bucket adds the single requests of its uploads. */
-public abstract class BucketCopies<B extends BucketOrigin> implements Copies {
+/** The copies in a bucket. Its writer sends them, and its {@link OriginCalls} repeat a request. */
+public final class BucketCopies implements Copies {
+  private final BucketOrigin bucket;
+  private final OriginWriter writer;
+  private final CopyMark mark;
 
-  protected final B bucket;
-  protected final CopyMark mark;
-
-  protected BucketCopies(B bucket, CopyMark mark) {
+  public BucketCopies(BucketOrigin bucket, CopyMark mark) {
     this.bucket = bucket;
+    this.writer = bucket.writer();
     this.mark = mark;
   }
 
@@ -81,16 +82,13 @@ public abstract class BucketCopies<B extends BucketOrigin> implements Copies {
     bucket.close();
   }
 
-  /** Stores an object, and returns its tag. The store verifies the MD5, which is in Base64. */
-  protected abstract String store(String key, Map<String, String> headers, byte[] bytes, String md5)
-      throws IOException, OriginException;
-
   @Override
   public void put(String key, ObjectMetadata source, ByteBuffer buffer, long deadlineNanos)
       throws OriginException {
     Map<String, String> headers = mark.write(source);
     byte[] bytes = copy(buffer);
-    bucket.ask("PUT copy", key, deadlineNanos, () -> store(key, headers, bytes, md5(bytes)));
+    Callable<?> put = () -> writer.put(key, "", headers, null, Bytes.withMd5(bytes));
+    bucket.ask("PUT copy", BucketOrigin.inside(key), deadlineNanos, put);
   }
 
   /** A late attempt must not see the caller's next bytes. */
@@ -100,40 +98,36 @@ public abstract class BucketCopies<B extends BucketOrigin> implements Copies {
     return bytes;
   }
 
-  private static String md5(byte[] bytes) {
-    return Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(bytes));
+  @Override
+  public Upload begin(String key, ObjectMetadata source, long deadlineNanos)
+      throws OriginException {
+    return new Parts(BucketOrigin.inside(key), mark.write(source), deadlineNanos);
   }
 
-  /** An upload that has begun. */
-  protected abstract class Parts implements Upload {
-    private final String key;
-    private final Duration abortTimeout;
+  private final class Parts implements Upload {
+    private final Map<String, String> headers;
+    private final OriginWriter.Upload upload;
     private final List<String> parts = new ArrayList<>();
     private boolean isComplete;
 
-    protected Parts(String key, Duration abortTimeout) {
-      this.abortTimeout = abortTimeout;
-      this.key = key;
+    Parts(String key, Map<String, String> headers, long deadlineNanos) throws OriginException {
+      this.headers = headers;
+      this.upload =
+          bucket.ask("POST copy", key, deadlineNanos, () -> writer.begin(key, "", headers, false));
     }
-
-    /** Stores a part, and returns its name for {@link #join}. */
-    protected abstract String send(int number, byte[] bytes, String md5) throws IOException;
-
-    protected abstract Object join(List<String> parts) throws IOException;
-
-    protected abstract Object abort() throws IOException;
 
     @Override
     public void part(ByteBuffer buffer, long deadlineNanos) throws OriginException {
       byte[] bytes = copy(buffer);
       int number = parts.size() + 1;
-      String method = "PUT part " + number + " of copy";
-      parts.add(bucket.ask(method, key, deadlineNanos, () -> send(number, bytes, md5(bytes))));
+      Callable<String> put = () -> writer.putPart(upload, number, Bytes.withMd5(bytes));
+      parts.add(bucket.ask("PUT part " + number + " of copy", upload.key(), deadlineNanos, put));
     }
 
     @Override
     public void complete(long deadlineNanos) throws OriginException {
-      bucket.ask("COMPLETE copy", key, deadlineNanos, () -> join(parts));
+      Callable<?> join = () -> writer.complete(upload, parts, null, "", headers);
+      bucket.ask("COMPLETE copy", upload.key(), deadlineNanos, join);
       isComplete = true;
     }
 
@@ -141,12 +135,19 @@ public abstract class BucketCopies<B extends BucketOrigin> implements Copies {
     public void close() {
       try {
         if (!isComplete) {
-          long deadlineNanos = System.nanoTime() + abortTimeout.toNanos();
-          bucket.ask("DELETE the parts of copy", key, deadlineNanos, this::abort);
+          // A store that learns of an upload only by its parts may delete them one by one.
+          long end =
+              System.nanoTime() + TimeUnit.SECONDS.toNanos(writer.takesHeadersLast() ? 60 : 5);
+          bucket.ask("DELETE the parts of copy", upload.key(), end, this::abort);
         }
       } catch (OriginException e) {
         LoggerFactory.getLogger(getClass()).debug("the parts stay for a lifecycle rule", e);
       }
+    }
+
+    private Object abort() throws OriginException {
+      writer.abort(upload);
+      return upload;
     }
   }
 }

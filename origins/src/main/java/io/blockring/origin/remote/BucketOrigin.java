@@ -1,30 +1,123 @@
 package io.blockring.origin.remote;
 
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.OriginWriter;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** What the origins over buckets share: listings, and the reads of whatever version is current. */
-public abstract class BucketOrigin implements Origin {
-  protected final OriginCalls calls;
+/** What S3, Azure and Google share: listings, refusals, and the reads of the current version. */
+public abstract class BucketOrigin implements Origin, OriginCalls.Errors {
+  /**
+   * What a caller lists.
+   *
+   * @param startAfter empty, or the name after which the caller wants names
+   */
+  public record Query(String prefix, String delimiter, String startAfter) {
+    /** Returns the same query from another name on. */
+    public Query after(String name) {
+      return new Query(prefix, delimiter, name);
+    }
+
+    /** Returns whether the start is a common prefix, so the page begins after everything in it. */
+    public boolean isStartFolded() {
+      int at = startAfter.indexOf(delimiter, prefix.length());
+      return !delimiter.isEmpty()
+          && startAfter.startsWith(prefix)
+          && at >= 0
+          && at == startAfter.length() - delimiter.length();
+    }
+
+    boolean wantsAnyName() {
+      return delimiter.equals(ListPage.ANY_NAME) && startAfter.isEmpty();
+    }
+
+    boolean isAfterStart(String name) {
+      return KeyOrder.UTF_8.compare(name, startAfter) > 0;
+    }
+  }
+
+  /**
+   * One answer of the store. Objects and common prefixes each keep the store's order.
+   *
+   * @param entries a list that may be changed
+   * @param nextCursor where the next batch begins; null after the last batch
+   */
+  public record Batch(List<ListPage.Entry> entries, @Nullable String nextCursor) {
+    public Batch {
+      // The empty name is the object that marks the volume's own prefix as a folder.
+      entries.removeIf(entry -> entry.name().isEmpty());
+    }
+  }
+
+  /** The part of the bucket's keys that the volume's keys lack. */
+  public final String prefix;
+
+  public final OriginCalls calls;
+  private final String address;
   private final SortedListings listings;
 
-  protected BucketOrigin(OriginCalls calls, NameSource names, boolean isUnordered) {
-    this.calls = calls;
-    this.listings = new SortedListings(names, isUnordered, SortedListings.WINDOW_NAMES);
+  @SuppressWarnings("this-escape") // Both parts call back only during a request.
+  protected BucketOrigin(OriginSettings settings, OriginCounters counters, boolean hasNoOrder) {
+    boolean isUnordered = hasNoOrder || settings.options().flag("unorderedListing");
+    this.prefix = settings.location().prefix();
+    this.address = settings.location().toString();
+    this.calls = new OriginCalls(settings, counters, this);
+    this.listings = new SortedListings(this, isUnordered, SortedListings.WINDOW_NAMES);
   }
 
   /** Returns the method and the address of a request, for messages. It may refuse the key. */
-  protected abstract String what(String method, String key) throws OriginException;
+  public String what(String method, String key) throws OriginException {
+    return method + " " + address + key;
+  }
 
-  /** Makes one GET. Returns null if the current version has no byte in the range. */
-  protected abstract @Nullable Download<ResponseHead> current(String key, Range range)
+  /**
+   * Refuses a key, a prefix or a version id with a segment {@code ..}. Stores on file systems
+   * resolve that segment, so a reader could leave its paths, the volume and the bucket.
+   */
+  public static String inside(String name) throws OriginException {
+    if (ObjectName.hasParentSegment(name)) {
+      String why = "'" + name + "' has a segment '..', which some stores resolve to another key";
+      throw OriginException.ofCaller(Kind.DENIED, why, Duration.ZERO, null);
+    }
+    return name;
+  }
+
+  @Override
+  public OriginException translate(OriginCalls.Question question, Throwable thrown) {
+    return StoreRefusal.translate(question, thrown);
+  }
+
+  /** Makes one GET; of the current version if there is no identity. */
+  protected abstract Download<ResponseHead> get(
+      String key, Range range, @Nullable Identity identity) throws IOException, OriginException;
+
+  /** Passes the answer to a GET only if it has this range of this version. */
+  protected abstract RangeCheck.Expected check(
+      ResponseHead head, Range range, Identity identity, long size) throws OriginException;
+
+  /**
+   * Makes one request for names, in the store's order.
+   *
+   * @param delimiter the one to send; empty for none
+   * @param cursor empty for the first batch, else the {@link Batch#nextCursor} of the one before
+   */
+  protected abstract Batch names(Query query, String delimiter, String cursor, int maxKeys)
       throws IOException, OriginException;
+
+  @Override
+  public abstract OriginWriter writer();
 
   protected abstract ObjectMetadata metadata(ResponseHead head, long size);
 
@@ -57,23 +150,46 @@ public abstract class BucketOrigin implements Origin {
   }
 
   @Override
+  public Body getRange(
+      String key, Identity identity, long size, long offset, int length, long deadlineNanos)
+      throws OriginException {
+    Origin.requireRange(key, size, offset, length);
+    Range whole = new Range(what("GET", key), offset, length);
+    OriginCalls.RangeRequest get =
+        range -> get(key, range, identity).checked(head -> check(head, range, identity, size));
+    return calls.getRange(whole, true, deadlineNanos, get);
+  }
+
+  @Override
   public boolean listsTreesCheaply() {
     return listings.canSeek();
   }
 
   @Override
   public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
+      String folder, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {
     Origin.requirePositive("maxKeys", maxKeys);
-    var query = new NameSource.Query(prefix, delimiter, startAfter == null ? "" : startAfter);
+    var query = new Query(folder, delimiter, startAfter == null ? "" : startAfter);
     return listings.page(query, maxKeys, deadlineNanos);
+  }
+
+  Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos) throws OriginException {
+    String delimiter = query.delimiter().equals(ListPage.ANY_NAME) ? "" : query.delimiter();
+    return ask(
+        "LIST", query.prefix(), deadlineNanos, () -> names(query, delimiter, cursor, maxKeys));
   }
 
   OriginCalls.RangeRequest request(String key, Download.HeadCheck<ResponseHead> check) {
     return range -> {
-      Download<ResponseHead> answer = current(key, range);
-      return answer == null ? null : answer.checked(check);
+      try {
+        return get(key, range, null).checked(check);
+      } catch (StoreRefusal e) {
+        if (e.status() == StoreRefusal.RANGE_NOT_SATISFIABLE) {
+          return null;
+        }
+        throw e;
+      }
     };
   }
 }

@@ -5,8 +5,8 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.origin.remote.NameSource.Batch;
-import io.blockring.origin.remote.NameSource.Query;
+import io.blockring.origin.remote.BucketOrigin.Batch;
+import io.blockring.origin.remote.BucketOrigin.Query;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ public final class SortedListings {
   private static final int MAX_PARKED = 256;
   private static final Duration MAX_PARKED_TIME = Duration.ofMinutes(1);
 
-  private final NameSource source;
+  private final BucketOrigin source;
   private final boolean isKnownUnordered;
   private final int windowNames;
   private final Semaphore longScans = new Semaphore(MAX_WINDOWS, true);
@@ -62,7 +62,7 @@ public final class SortedListings {
   /**
    * @param isKnownUnordered if false, the store's order is trusted until an answer contradicts it
    */
-  public SortedListings(NameSource source, boolean isKnownUnordered, int windowNames) {
+  public SortedListings(BucketOrigin source, boolean isKnownUnordered, int windowNames) {
     this.source = source;
     this.isKnownUnordered = isKnownUnordered;
     this.isUnordered = isKnownUnordered;
@@ -84,7 +84,7 @@ public final class SortedListings {
       isUnordered = true;
       log.warn(
           "{}: not in key order; this node sorts listings from now on. Set unorderedListing",
-          source.what(query));
+          source.what("LIST", query.prefix()));
     }
     Scan scan = take(query);
     try {
@@ -158,8 +158,8 @@ public final class SortedListings {
     return next;
   }
 
-  private OriginException broken(Query query, String detail) {
-    return new OriginException(Kind.BROKEN, source.what(query) + ": " + detail);
+  private OriginException broken(Query query, String detail) throws OriginException {
+    return new OriginException(Kind.BROKEN, source.what("LIST", query.prefix()) + ": " + detail);
   }
 
   private synchronized Scan take(Query query) {
@@ -229,10 +229,10 @@ public final class SortedListings {
       }
     }
 
-    private OriginException unfinished() {
+    private OriginException unfinished() throws OriginException {
       String why =
           "%s: the bucket has no key order, and %d names are sorted so far: ask again"
-              .formatted(source.what(query), seen);
+              .formatted(source.what("LIST", query.prefix()), seen);
       return OriginException.ofCaller(Kind.THROTTLED, why, Duration.ofSeconds(1), null);
     }
 

@@ -3,11 +3,10 @@ package io.blockring.origin.remote;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** An answer that is no success. It is unchecked, so that it can pass through an SDK. */
-public final class StoreRefusal extends RuntimeException {
+/** An answer of any store that is no success. It is unchecked, so that it can leave a lambda. */
+public class StoreRefusal extends RuntimeException {
   public static final int RANGE_NOT_SATISFIABLE = 416;
   public static final String FOREIGN =
       " (this is not the store's own answer: check the endpoint, and any proxy on the way)";
@@ -15,16 +14,14 @@ public final class StoreRefusal extends RuntimeException {
   private static final long serialVersionUID = 1L;
   private static final int MAX_TEXT_LENGTH = 300;
 
-  private final int status;
+  public final transient ResponseHead head;
   private final Kind kind;
-  private final Duration retryAfter;
   private final boolean isOfCredentials;
 
-  private StoreRefusal(ResponseHead head, String text, Kind kind, boolean isOfCredentials) {
+  protected StoreRefusal(ResponseHead head, String text, Kind kind, boolean isOfCredentials) {
     super((head.status() + " " + shortened(text)).strip());
-    this.status = head.status();
+    this.head = head;
     this.kind = kind;
-    this.retryAfter = head.retryAfter();
     this.isOfCredentials = isOfCredentials;
   }
 
@@ -35,16 +32,18 @@ public final class StoreRefusal extends RuntimeException {
 
   /** Returns the store's own refusal, which means what its status usually means. */
   public static StoreRefusal of(ResponseHead head, String text) {
-    Kind kind =
-        switch (head.status()) {
-          case 401, 403 -> Kind.DENIED;
-          case 404 -> Kind.NOT_FOUND;
-          case 408 -> Kind.UNAVAILABLE;
-          case 412, RANGE_NOT_SATISFIABLE -> Kind.CHANGED;
-          case 429, 503 -> Kind.THROTTLED;
-          default -> head.status() >= 500 ? Kind.UNAVAILABLE : Kind.BROKEN;
-        };
-    return new StoreRefusal(head, text, kind, head.status() == 401);
+    return new StoreRefusal(head, text, usualKind(head), head.status() == 401);
+  }
+
+  protected static Kind usualKind(ResponseHead head) {
+    return switch (head.status()) {
+      case 401, 403 -> Kind.DENIED;
+      case 404 -> Kind.NOT_FOUND;
+      case 408 -> Kind.UNAVAILABLE;
+      case 412, RANGE_NOT_SATISFIABLE -> Kind.CHANGED;
+      case 429, 503 -> Kind.THROTTLED;
+      default -> head.status() >= 500 ? Kind.UNAVAILABLE : Kind.BROKEN;
+    };
   }
 
   /** Returns the refusal of credentials that are wrong or have expired. */
@@ -63,18 +62,27 @@ public final class StoreRefusal extends RuntimeException {
   }
 
   public int status() {
-    return status;
+    return head.status();
+  }
+
+  protected Kind meaning(OriginCalls.Question question) {
+    return question.meaning(kind);
+  }
+
+  /** Returns what the user can do about it, if the message does not say that yet. */
+  protected String hint(OriginCalls.Question question) {
+    return "";
   }
 
   /** Turns what a request to a store throws into what a caller can act on. */
   public static OriginException translate(OriginCalls.Question question, Throwable thrown) {
     StoreRefusal refusal = find(StoreRefusal.class, thrown);
     if (refusal != null) {
-      String message = question.what() + ": " + refusal.getMessage();
+      String message = question.what() + ": " + refusal.getMessage() + refusal.hint(question);
       return refusal.isOfCredentials
           ? OriginException.ofCredentials(message, refusal)
           : new OriginException(
-              question.meaning(refusal.kind), message, refusal.retryAfter, refusal);
+              refusal.meaning(question), message, refusal.head.retryAfter(), refusal);
     }
     CredentialsFailure credentials = find(CredentialsFailure.class, thrown);
     if (credentials != null) {

@@ -6,6 +6,7 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * What S3 clients can ask a bucket besides bytes and current names. Each call is one request, with
  * the connections, limits and credentials of the origin.
  */
-public final class BucketDetails {
+public record BucketDetails(S3Origin origin) {
   private static final int MAX_DOCUMENT_BYTES = 1 << 20;
   private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-.*");
   private static final Set<String> REJECTIONS =
@@ -86,16 +87,6 @@ public final class BucketDetails {
     }
   }
 
-  private final S3Listing listing;
-  private final S3Answers answers;
-  private final String volumePrefix;
-
-  BucketDetails(S3Listing listing) {
-    this.listing = listing;
-    this.answers = listing.answers();
-    this.volumePrefix = listing.volumePrefix();
-  }
-
   /**
    * Where a part lies in the version with this ETag.
    *
@@ -110,7 +101,7 @@ public final class BucketDetails {
         ask(
             new Question(what, true),
             deadlineNanos,
-            () -> answers.head(volumePrefix + key, query, Map.of("if-match", etag)));
+            () -> origin.answers.head(origin.prefix + key, query, Map.of("if-match", etag)));
     if (!S3Identities.etag(head).equals(etag)) {
       throw new OriginException(
           Kind.CHANGED, what + ": the ETag is " + head.header("etag") + ", not " + etag);
@@ -126,7 +117,7 @@ public final class BucketDetails {
   public Map<String, String> checksums(String key, String etag, long deadlineNanos)
       throws OriginException, Rejection {
     Callable<ResponseHead> send =
-        () -> answers.head(volumePrefix + key, Map.of(), S3Origin.WITH_CHECKSUMS);
+        () -> origin.answers.head(origin.prefix + key, Map.of(), S3Origin.WITH_CHECKSUMS);
     ResponseHead head = ask(question("HEAD", key), deadlineNanos, send);
     return S3Identities.etag(head).equals(etag)
         ? head.headers(name -> name.startsWith("x-amz-checksum-"))
@@ -136,7 +127,7 @@ public final class BucketDetails {
   /** The owner of the first object under a prefix. */
   public Owner owner(String prefix, long deadlineNanos) throws OriginException, Rejection {
     Map<String, String> more = Map.of("list-type", "2", "fetch-owner", "true");
-    Callable<S3Answers.Page> send = () -> answers.list(volumePrefix + prefix, "", 1, more);
+    Callable<S3Answers.Page> send = () -> origin.answers.list(origin.prefix + prefix, "", 1, more);
     return ownerOf(ask(question("LIST", prefix), deadlineNanos, send).root().first("Contents"));
   }
 
@@ -168,8 +159,8 @@ public final class BucketDetails {
       throws OriginException, Rejection {
     Map<String, String> more = new HashMap<>(Map.of("versions", ""));
     // Without a marker this skips the object that marks the volume's own prefix as a folder.
-    if (!after.key().isEmpty() || (prefix.isEmpty() && !volumePrefix.isEmpty())) {
-      more.put("key-marker", volumePrefix + after.key());
+    if (!after.key().isEmpty() || (prefix.isEmpty() && !origin.prefix.isEmpty())) {
+      more.put("key-marker", origin.prefix + after.key());
       if (!after.versionId().isEmpty()) {
         more.put("version-id-marker", after.versionId());
       }
@@ -178,7 +169,9 @@ public final class BucketDetails {
     return ask(
         question,
         deadlineNanos,
-        () -> versions(question, answers.list(volumePrefix + prefix, delimiter, maxKeys, more)));
+        () ->
+            versions(
+                question, origin.answers.list(origin.prefix + prefix, delimiter, maxKeys, more)));
   }
 
   private VersionPage versions(Question question, S3Answers.Page page) throws OriginException {
@@ -186,7 +179,7 @@ public final class BucketDetails {
     for (Element one : page.root().children()) {
       boolean isDeleteMarker = one.name().equals("DeleteMarker");
       if (isDeleteMarker || one.name().equals("Version")) {
-        var entry = S3Listing.entry(relative(page.name(one, "Key")), one, one.text("StorageClass"));
+        var entry = S3Origin.entry(relative(page.name(one, "Key")), one, one.text("StorageClass"));
         boolean isLatest = Boolean.parseBoolean(one.text("IsLatest"));
         versions.add(
             new ListedVersion(
@@ -212,7 +205,7 @@ public final class BucketDetails {
   }
 
   private String relative(String key) throws OriginException {
-    return listing.relative(key, volumePrefix);
+    return origin.relative(key, origin.prefix);
   }
 
   private static Owner ownerOf(Element object) {
@@ -228,8 +221,8 @@ public final class BucketDetails {
       throws OriginException, Rejection {
     Map<String, String> query =
         versionId == null ? Map.of(kind, "") : Map.of(kind, "", "versionId", versionId);
-    String target = kind.equals("versioning") ? "" : volumePrefix + key;
-    Callable<Document> send = () -> document(answers.send("GET", target, query, headers));
+    String target = kind.equals("versioning") ? "" : origin.prefix + key;
+    Callable<Document> send = () -> document(origin.answers.send("GET", target, query, headers));
     return ask(question("GET", key + "?" + kind), deadlineNanos, send);
   }
 
@@ -249,14 +242,14 @@ public final class BucketDetails {
   }
 
   /** Returns a question about whatever version is current. */
-  private Question question(String method, String target) {
-    return new Question(method + " s3://" + listing.bucket() + "/" + volumePrefix + target, false);
+  private Question question(String method, String target) throws OriginException {
+    return new Question(origin.what(method, target), false);
   }
 
   private <A> A ask(Question question, long deadlineNanos, Callable<A> send)
       throws OriginException, Rejection {
     try {
-      return listing.calls().ask(question, deadlineNanos, send);
+      return origin.calls.ask(question, deadlineNanos, send);
     } catch (OriginException e) {
       if (e.getCause() instanceof S3Refusal refusal) {
         String code = refusal.status() == 501 ? "NotImplemented" : refusal.code;

@@ -1,16 +1,17 @@
 package io.blockring.origin.s3;
 
-import io.blockring.client.names.ObjectName;
+import static io.blockring.origin.remote.BucketOrigin.inside;
+
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginCounters;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -27,26 +28,11 @@ import org.jspecify.annotations.Nullable;
  * show it as one more request, an abandoned one.
  */
 record S3Answers(S3Connection connection, OriginCounters counters) {
-  /** A page of 1,000 long names, each with its encoding, stays far below this. */
-  static final int MAX_DOCUMENT_BYTES = 16 << 20;
-
   private static final Set<String> LISTING_FIELDS =
       Set.of("IsTruncated", "KeyCount", "Name", "Contents", "CommonPrefixes", "Version");
 
   /** A store without key order may list other names with the same beginning before the key. */
   private static final int CONFIRMING_NAMES = 32;
-
-  /**
-   * Refuses a key, a prefix or a version id with a segment {@code ..}. Stores on file systems
-   * resolve that segment, so a reader could leave its paths, the volume and the bucket.
-   */
-  static String inside(String name) throws OriginException {
-    if (ObjectName.hasParentSegment(name)) {
-      String why = "'" + name + "' has a segment '..', which some stores resolve to another key";
-      throw OriginException.ofCaller(Kind.DENIED, why, Duration.ZERO, null);
-    }
-    return name;
-  }
 
   /** Sends a read of any port, and throws its refusal. See {@link S3Connection#send}. */
   Download<ResponseHead> send(
@@ -57,7 +43,7 @@ record S3Answers(S3Connection connection, OriginCounters counters) {
     inside(query.getOrDefault("versionId", ""));
     Download<ResponseHead> answer = connection.send(method, inside(key), query, headers, null);
     if (answer.head().status() >= 300) {
-      throw S3Refusal.of(answer.head(), Element.parse(answer.readAll(MAX_DOCUMENT_BYTES)));
+      throw new S3Refusal(answer.head(), Element.parse(answer.readAll(Element.MAX_BYTES)));
     }
     return answer;
   }
@@ -205,7 +191,7 @@ record S3Answers(S3Connection connection, OriginCounters counters) {
       query.put("delimiter", delimiter);
     }
     try (Download<ResponseHead> answer = send("GET", "", query, Map.of())) {
-      Element root = Element.parse(answer.readAll(MAX_DOCUMENT_BYTES));
+      Element root = Element.parse(answer.readAll(Element.MAX_BYTES));
       if (root.children().stream().noneMatch(field -> LISTING_FIELDS.contains(field.name()))) {
         throw foreign(answer.head(), "without a listing");
       }

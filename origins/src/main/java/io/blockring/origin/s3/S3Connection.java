@@ -19,15 +19,12 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.awscore.endpoint.AwsClientEndpointProvider;
 import software.amazon.awssdk.awscore.endpoint.DualstackEnabledProvider;
 import software.amazon.awssdk.awscore.endpoint.FipsEnabledProvider;
 import software.amazon.awssdk.awscore.endpoints.AwsEndpointAttribute;
 import software.amazon.awssdk.awscore.endpoints.authscheme.SigV4AuthScheme;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.SdkSystemSetting;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.retry.ClockSkew;
 import software.amazon.awssdk.endpoints.Endpoint;
@@ -40,15 +37,14 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
-import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.endpoints.S3EndpointParams;
 import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
-import software.amazon.awssdk.utils.SdkAutoCloseable;
+import software.amazon.awssdk.utils.IoUtils;
 import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
- * The way to one bucket. The SDK finds the endpoint and the credentials, signs, and makes the rare
- * calls; its client does one request and nothing on its own. Safe for many threads.
+ * The way to one bucket. The SDK finds the endpoint and the credentials, and signs. Safe for many
+ * threads.
  */
 final class S3Connection implements AutoCloseable {
   private static final String HASH_OF_NOTHING =
@@ -60,13 +56,13 @@ final class S3Connection implements AutoCloseable {
         SdkSystemSetting.SYNC_HTTP_SERVICE_IMPL.property(), SdkTransport.Service.class.getName());
   }
 
-  final S3Client sdk;
   final Storage storage;
 
   /** See {@link io.blockring.origin.remote.OriginCalls.Errors#route}. */
   final String route;
 
   private final Http http;
+  private final AwsCredentialsProvider base;
   private final AwsCredentialsProvider credentials;
   private final SigV4AuthScheme scope;
 
@@ -82,38 +78,19 @@ final class S3Connection implements AutoCloseable {
     String profile = settings.credentials().text("profile");
     HostNetwork network = HostNetwork.of(settings, caBundle(profile));
     this.http = new Http(network, settings.limits());
-    AwsCredentialsProvider base = S3Credentials.of(settings.credentials());
+    this.base = S3Credentials.of(settings.credentials());
     String role = settings.credentials().text("roleArn");
     this.credentials =
         role.isEmpty() ? base : S3Credentials.assuming(role, base, region, new SdkTransport(http));
-    var overrides = ClientOverrideConfiguration.builder();
-    overrides.defaultProfileName(profile.isEmpty() ? null : profile);
-    overrides.retryStrategy(AwsRetryStrategy.doNotRetry());
-    if (settings.options().flag("requesterPays")) {
-      overrides.putHeader("x-amz-request-payer", "requester");
-    }
-    this.sdk =
-        S3Client.builder()
-            .httpClient(new SdkTransport(http))
-            .region(region)
-            .credentialsProvider(credentials)
-            .endpointOverride(
-                settings.endpoint().isEmpty() ? null : URI.create(settings.endpoint()))
-            .forcePathStyle(settings.options().flag("pathStyle"))
-            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .overrideConfiguration(overrides.build())
-            .build();
-    Endpoint endpoint = endpoint(sdk, settings, profileName(profile));
+    Endpoint endpoint = endpoint(settings, region, profileName(profile));
     // Outposts name SigV4a before SigV4.
     this.scope = (SigV4AuthScheme) endpoint.attribute(AwsEndpointAttribute.AUTH_SCHEMES).getLast();
     URI url = URI.create(endpoint.endpointUrl().toUri().toString().replaceFirst("/$", ""));
-    this.bucket =
-        SdkHttpRequest.builder()
-            .method(SdkHttpMethod.GET)
-            .uri(url)
-            .headers(overrides.headers())
-            .build();
+    var request = SdkHttpRequest.builder().method(SdkHttpMethod.GET).uri(url);
+    if (settings.options().flag("requesterPays")) {
+      request.putHeader("x-amz-request-payer", "requester");
+    }
+    this.bucket = request.build();
     boolean isAnonymous = settings.credentials().flag("anonymous");
     this.route = network.route(url, isAnonymous ? "nowhere (anonymous)" : credentials.toString());
   }
@@ -192,15 +169,24 @@ final class S3Connection implements AutoCloseable {
     return theirs != 0 && ClockSkew.isClockSkewed(ours.instant(), Instant.ofEpochMilli(theirs));
   }
 
-  private static Endpoint endpoint(S3Client sdk, OriginSettings settings, String profile) {
-    var client = sdk.serviceClientConfiguration();
+  private static Endpoint endpoint(OriginSettings settings, Region region, String profile) {
+    var override =
+        AwsClientEndpointProvider.builder()
+            .serviceEndpointOverrideEnvironmentVariable("AWS_ENDPOINT_URL_S3")
+            .serviceEndpointOverrideSystemProperty("aws.endpointUrlS3")
+            .serviceProfileProperty("s3")
+            .profileName(profile);
+    String url =
+        settings.endpoint().isEmpty()
+            ? override.resolveFromOverrides().map(URI::toString).orElse(null)
+            : settings.endpoint();
     var fips = FipsEnabledProvider.builder().profileFile(ProfileFile::defaultProfileFile);
     var dual = DualstackEnabledProvider.builder().profileFile(ProfileFile::defaultProfileFile);
     var where =
         S3EndpointParams.builder()
             .bucket(settings.location().bucket())
-            .region(client.region())
-            .endpoint(client.endpointOverride().map(URI::toString).orElse(null))
+            .region(region)
+            .endpoint(url)
             .disableS3ExpressSessionAuth(true)
             .useFips(fips.profileName(profile).build().isFipsEnabled().orElse(false))
             .useDualStack(dual.profileName(profile).build().isDualstackEnabled().orElse(false))
@@ -257,10 +243,9 @@ final class S3Connection implements AutoCloseable {
 
   @Override
   public void close() {
-    sdk.close();
-    if (credentials instanceof SdkAutoCloseable closeable) {
-      closeable.close();
-    }
+
+    IoUtils.closeIfCloseable(credentials, null);
+    IoUtils.closeIfCloseable(base, null);
     http.close();
   }
 }

@@ -1,6 +1,5 @@
 package io.blockring.origin.s3;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.remote.CredentialsFailure;
 import io.blockring.origin.remote.HostNetwork;
@@ -11,7 +10,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -25,6 +23,7 @@ import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider;
+import software.amazon.awssdk.utils.Lazy;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
@@ -41,15 +40,12 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
 
   private final String source;
   private final boolean isLocal;
-  private final Supplier<AwsCredentialsProvider> factory;
-
-  @GuardedBy("this")
-  private @Nullable AwsCredentialsProvider provider;
+  private final Lazy<AwsCredentialsProvider> provider;
 
   private S3Credentials(String source, boolean isLocal, Supplier<AwsCredentialsProvider> factory) {
     this.source = source;
     this.isLocal = isLocal;
-    this.factory = factory;
+    this.provider = new Lazy<>(factory);
   }
 
   /** Returns the first source that the keys of {@code credentials.yaml} name. */
@@ -82,17 +78,19 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
         () -> DefaultCredentialsProvider.builder().build());
   }
 
-  /** Assumes a role with the base credentials, and renews it before it expires. */
+  /** Assumes a role, and renews it before it expires. The caller closes the base and the client. */
   static AwsCredentialsProvider assuming(
       String roleArn, AwsCredentialsProvider base, Region region, SdkHttpClient http) {
-    return new S3Credentials(
-        "role " + roleArn, false, () -> new AssumedRole(roleArn, base, region, http));
+    var sts = StsClient.builder().region(region).credentialsProvider(base).httpClient(http);
+    var role = StsAssumeRoleCredentialsProvider.builder();
+    role.refreshRequest(request -> request.roleArn(roleArn).roleSessionName("blockring"));
+    return new S3Credentials("role " + roleArn, false, () -> role.stsClient(sts.build()).build());
   }
 
   @Override
   public AwsCredentials resolveCredentials() {
     try {
-      return provider().resolveCredentials();
+      return provider.getValue().resolveCredentials();
     } catch (CredentialsFailure e) {
       throw e;
     } catch (RuntimeException e) {
@@ -108,17 +106,10 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     }
   }
 
-  private synchronized AwsCredentialsProvider provider() {
-    if (provider == null) {
-      provider = factory.get();
-    }
-    return provider;
-  }
-
   @Override
-  public synchronized void close() {
-    if (provider instanceof SdkAutoCloseable closeable) {
-      closeable.close();
+  public void close() {
+    if (provider.hasValue()) {
+      provider.close();
     }
   }
 
@@ -131,32 +122,6 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     return token.isEmpty()
         ? AwsBasicCredentials.create(access, secret)
         : AwsSessionCredentials.create(access, secret, token);
-  }
-
-  /** The SDK's role provider together with the STS client that it does not close by itself. */
-  private static final class AssumedRole implements AwsCredentialsProvider, SdkAutoCloseable {
-    private final StsClient sts;
-    private final StsAssumeRoleCredentialsProvider role;
-
-    AssumedRole(String roleArn, AwsCredentialsProvider base, Region region, SdkHttpClient http) {
-      sts = StsClient.builder().region(region).credentialsProvider(base).httpClient(http).build();
-      role =
-          StsAssumeRoleCredentialsProvider.builder()
-              .stsClient(sts)
-              .refreshRequest(r -> r.roleArn(roleArn).roleSessionName("blockring"))
-              .build();
-    }
-
-    @Override
-    public AwsCredentials resolveCredentials() {
-      return role.resolveCredentials();
-    }
-
-    @Override
-    public void close() {
-      role.close();
-      sts.close();
-    }
   }
 
   /** Returns the keys of a file whose lines are the id, the secret and perhaps a session token. */

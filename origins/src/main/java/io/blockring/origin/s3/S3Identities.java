@@ -4,6 +4,7 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginWriter;
+import io.blockring.origin.cloud.CloudOrigin;
 import io.blockring.origin.remote.ResponseHead;
 import java.util.Map;
 import java.util.Set;
@@ -14,14 +15,9 @@ import org.jspecify.annotations.Nullable;
 record S3Identities(IdentityMode mode) {
   private static final Pattern WRITE_ID = Pattern.compile("[0-9a-f]{16}");
 
-  /** Headers that describe an object and hold for any range of it, besides user metadata. */
+  /** Only S3 has these headers that describe an object and hold for any range of it. */
   private static final Set<String> OBJECT_HEADERS =
       Set.of(
-          "cache-control",
-          "content-disposition",
-          "content-encoding",
-          "content-language",
-          "content-type",
           "expires",
           "x-amz-expiration",
           "x-amz-missing-meta",
@@ -50,14 +46,15 @@ record S3Identities(IdentityMode mode) {
 
   /** Returns the id that a node gave to the object's write; empty when there is none. */
   String writeId(ResponseHead response) {
-    String id = response.header(S3Relay.WRITE_ID);
+    String id = response.header(OriginWriter.WRITE_ID);
     return mode == IdentityMode.AUTO && WRITE_ID.matcher(id).matches() ? id : "";
   }
 
   private static boolean isObjectHeader(String name) {
-    return OBJECT_HEADERS.contains(name)
+    return CloudOrigin.STANDARD.contains(name)
+        || OBJECT_HEADERS.contains(name)
         || (name.startsWith("x-amz-meta-")
-            && !name.equals(S3Relay.WRITE_ID)
+            && !name.equals(OriginWriter.WRITE_ID)
             && !name.equals(OriginWriter.RECEIPTS));
   }
 

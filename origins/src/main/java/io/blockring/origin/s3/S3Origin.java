@@ -1,6 +1,7 @@
 package io.blockring.origin.s3;
 
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
@@ -8,11 +9,10 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
-import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.BucketOrigin;
 import io.blockring.origin.remote.ConfirmedBody;
 import io.blockring.origin.remote.Download;
@@ -23,41 +23,39 @@ import io.blockring.origin.remote.RangeCheck;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
 import java.io.IOException;
+import java.time.Clock;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.utils.DateUtils;
 
 /**
  * A bucket, or the part of it below a prefix. This class makes S3's requests, {@link OriginCalls}
- * sends them, {@link S3Answers} checks who has answered, and {@link S3Errors} says what a refusal
+ * sends them, {@link S3Answers} checks who has answered, and {@link S3Refusal} says what a refusal
  * means.
  */
 public final class S3Origin extends BucketOrigin {
 
   static final Map<String, String> WITH_CHECKSUMS = Map.of("x-amz-checksum-mode", "ENABLED");
 
-  private final String bucket;
-  private final String prefix;
-  private final S3Answers answers;
+  // No key sorts after a prefix followed by this but those that contain it themselves.
+  private static final String LAST_CHARACTER = Character.toString(Character.MAX_CODE_POINT);
+
+  final String bucket;
+  final S3Answers answers;
   private final S3Identities identities;
 
   /** Once anything was found in the bucket, a 404 without a code is about the key. */
   private volatile boolean isBucketKnown;
 
   S3Origin(OriginSettings settings, OriginCounters counters) {
-    OriginLocation place = settings.location();
-    S3Answers answers = new S3Answers(new S3Connection(settings), counters);
-    OriginCalls calls =
-        new OriginCalls(settings, counters, new S3Errors(answers.connection().route));
-    S3Listing listing = new S3Listing(place.bucket(), place.prefix(), calls, answers);
-    boolean isUnordered = settings.options().flag("unorderedListing");
-    super(calls, listing, isUnordered || S3Listing.isDirectoryBucket(place.bucket()));
-    this.bucket = place.bucket();
-    this.prefix = place.prefix();
-    this.answers = answers;
+    super(settings, counters, isDirectoryBucket(settings.location().bucket()));
+    this.bucket = settings.location().bucket();
+    this.answers = new S3Answers(new S3Connection(settings), counters);
     this.identities = new S3Identities(settings.identityMode());
   }
 
@@ -110,30 +108,30 @@ public final class S3Origin extends BucketOrigin {
   public Body getRange(
       String key, Identity identity, long size, long offset, int length, long deadlineNanos)
       throws OriginException {
-    Origin.requireRange(key, size, offset, length);
-    Range whole = new Range(what("GET", key), offset, length);
     if (identity.kind() == Identity.Kind.FILE || identity.isContent()) {
       throw new IllegalArgumentException(identity + " is not of a bucket");
     }
     if (identity.kind() == Identity.Kind.VERSION_ID && identities.mode() == IdentityMode.ETAG) {
       throw new OriginException(
-          Kind.CHANGED, whole + ": a volume with identity: etag does not read " + identity);
+          Kind.CHANGED,
+          what("GET", key) + ": a volume with identity: etag does not read " + identity);
     }
-    OriginCalls.RangeRequest get =
-        range -> pinned(key, range, identity).checked(head -> check(head, range, identity, size));
-    return confirmed(calls.getRange(whole, true, deadlineNanos, get), key, identity, deadlineNanos);
+    Body body = super.getRange(key, identity, size, offset, length, deadlineNanos);
+    return confirmed(body, key, identity, deadlineNanos);
   }
 
-  private Download<ResponseHead> pinned(String key, Range range, Identity identity)
+  @Override
+  protected Download<ResponseHead> get(String key, Range range, @Nullable Identity identity)
       throws IOException, OriginException {
     Map<String, String> headers = new HashMap<>(Map.of("range", range.header()));
+    if (identity != null && identity.kind() == Identity.Kind.VERSION_ID) {
+      return byVersion(key, headers, identity.value());
+    }
     // If-Match takes no weak ETag; the answer is compared instead.
-    if (identity.kind() == Identity.Kind.ETAG || identity.kind() == Identity.Kind.WRITE) {
+    if (identity != null && identity.kind() != Identity.Kind.WEAK) {
       headers.put("if-match", etagOf(identity));
     }
-    return identity.kind() == Identity.Kind.VERSION_ID
-        ? byVersion(key, headers, identity.value())
-        : answers.get(prefix + key, Map.of(), headers);
+    return answers.get(prefix + key, Map.of(), headers);
   }
 
   /**
@@ -159,7 +157,8 @@ public final class S3Origin extends BucketOrigin {
     return answers.get(prefix + key, Map.of("versionId", id), headers);
   }
 
-  private RangeCheck.Expected check(ResponseHead head, Range range, Identity identity, long size)
+  @Override
+  protected RangeCheck.Expected check(ResponseHead head, Range range, Identity identity, long size)
       throws OriginException {
     RangeCheck check = head.rangeCheck(range);
     switch (identity.kind()) {
@@ -211,13 +210,68 @@ public final class S3Origin extends BucketOrigin {
     return Objects.requireNonNullElse(head.number("content-length"), -1L);
   }
 
+  /**
+   * Buckets of S3 Express have no order, no start-after, and only prefixes that end with a slash.
+   */
+  private static boolean isDirectoryBucket(String bucket) {
+    return bucket.endsWith("--x-s3");
+  }
+
   @Override
-  public ListPage list(
-      String folder, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    ListPage page = super.list(folder, delimiter, startAfter, maxKeys, deadlineNanos);
+  protected Batch names(Query query, String delimiter, String cursor, int maxKeys)
+      throws IOException, OriginException {
+    String folder = query.prefix();
+    String start = query.startAfter();
+    Map<String, String> more = new HashMap<>(Map.of("list-type", "2"));
+    if (!cursor.isEmpty()) {
+      more.put("continuation-token", cursor);
+    } else if (!start.isEmpty() && KeyOrder.UTF_8.compare(start, folder) >= 0) {
+      // Older versions of MinIO list nothing after a name that sorts before the prefix.
+      more.put("start-after", prefix + start + (query.isStartFolded() ? LAST_CHARACTER : ""));
+    }
+    String asked =
+        prefix
+            + (isDirectoryBucket(bucket)
+                ? folder.substring(0, folder.lastIndexOf('/') + 1)
+                : folder);
+    S3Answers.Page page = answers.list(asked, delimiter, maxKeys, more);
+    List<ListPage.Entry> entries = new ArrayList<>();
+    for (Element object : page.root().all("Contents")) {
+      String storageClass = object.text("StorageClass");
+      entries.add(
+          entry(
+              relative(page.name(object, "Key"), asked),
+              object,
+              storageClass.equals("STANDARD") ? "" : storageClass));
+    }
+    for (Element folded : page.root().all("CommonPrefixes")) {
+      entries.add(new ListPage.Entry(relative(page.name(folded, "Prefix"), asked), true, 0, "", 0));
+    }
+    entries.removeIf(entry -> !entry.name().startsWith(folder));
     isBucketKnown = true;
-    return page;
+    return new Batch(
+        entries, page.isTruncated() ? page.root().text("NextContinuationToken") : null);
+  }
+
+  /** Returns a listed key without the volume's prefix. */
+  String relative(String key, String asked) throws OriginException {
+    if (!key.startsWith(asked)) {
+      throw new OriginException(
+          Kind.BROKEN, "LIST s3://%s: '%s' does not start with '%s'".formatted(bucket, key, asked));
+    }
+    return key.substring(prefix.length());
+  }
+
+  static ListPage.Entry entry(String name, Element object, String storageClass) {
+    String size = object.text("Size");
+    String time = object.text("LastModified");
+    return new ListPage.Entry(
+        name,
+        false,
+        size.isEmpty() ? 0 : Long.parseLong(size),
+        S3Identities.quoted(object.text("ETag")),
+        time.isEmpty() ? 0 : DateUtils.parseIso8601Date(time).toEpochMilli(),
+        storageClass);
   }
 
   @Override
@@ -256,13 +310,9 @@ public final class S3Origin extends BucketOrigin {
     return null;
   }
 
-  S3Client client() {
-    return answers.connection().sdk;
-  }
-
   /** Returns what S3 clients can ask the bucket besides bytes and current names. */
   public BucketDetails details() {
-    return new BucketDetails(new S3Listing(bucket, prefix, calls, answers));
+    return new BucketDetails(this);
   }
 
   /** Returns the relay for clients' writes. */
@@ -286,20 +336,18 @@ public final class S3Origin extends BucketOrigin {
   }
 
   @Override
-  protected @Nullable Download<ResponseHead> current(String key, Range range)
-      throws IOException, OriginException {
-    try {
-      return answers.get(prefix + key, Map.of(), Map.of("range", range.header()));
-    } catch (S3Refusal e) {
-      if (e.status() == StoreRefusal.RANGE_NOT_SATISFIABLE) {
-        return null;
-      }
-      throw e;
-    }
+  public String route() {
+    return answers.connection().route;
   }
 
+  /**
+   * A refusal cures a wrong clock, because later requests are signed with the bucket's time. The
+   * refusal of a HEAD has no code, so only its date can show this.
+   */
   @Override
-  protected String what(String method, String key) {
-    return method + " s3://" + bucket + "/" + prefix + key;
+  public boolean isCured(OriginException e) {
+    return e.kind() == Kind.DENIED
+        && e.getCause() instanceof S3Refusal refusal
+        && S3Connection.isSkewed(refusal.head, Clock.systemUTC());
   }
 }

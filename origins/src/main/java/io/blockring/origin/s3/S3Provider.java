@@ -1,17 +1,16 @@
 package io.blockring.origin.s3;
 
-import io.blockring.origin.Copies;
-import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginOptions;
-import io.blockring.origin.OriginProvider;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.cloud.CloudProvider;
+import io.blockring.origin.remote.BucketOrigin;
 import io.blockring.origin.remote.Http;
 import java.util.Set;
 
 /** Provides {@code s3://}: Amazon S3 and the stores that speak its protocol. */
-public final class S3Provider implements OriginProvider {
+public final class S3Provider extends CloudProvider {
   @Override
   public String urlForm() {
     return "s3://bucket/prefix";
@@ -32,7 +31,7 @@ public final class S3Provider implements OriginProvider {
   }
 
   @Override
-  public Origin open(OriginSettings settings, OriginCounters counters) {
+  public BucketOrigin open(OriginSettings settings, OriginCounters counters) {
     return new S3Origin(settings, counters);
   }
 
@@ -70,22 +69,6 @@ public final class S3Provider implements OriginProvider {
   @Override
   public String storeName() {
     return "Amazon S3";
-  }
-
-  @Override
-  public boolean takesWrites() {
-    return true;
-  }
-
-  @Override
-  public boolean holdsCopies() {
-    return true;
-  }
-
-  @Override
-  public Copies openCopies(
-      OriginSettings settings, OriginSettings source, OriginCounters counters) {
-    return new S3Copies(settings, source, counters);
   }
 
   @Override

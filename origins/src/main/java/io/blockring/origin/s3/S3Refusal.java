@@ -1,35 +1,116 @@
 package io.blockring.origin.s3;
 
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.cloud.Element;
+import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
-import java.io.IOException;
+import io.blockring.origin.remote.StoreRefusal;
+import java.util.Set;
 
-/** An answer that is no success. {@link S3Errors} says what it means. */
-final class S3Refusal extends IOException {
+/** A refusal whose meaning depends on S3's error code, and on who may have sent it. */
+final class S3Refusal extends StoreRefusal {
   private static final long serialVersionUID = 1L;
-
-  final transient ResponseHead head;
+  private static final Set<String> NO_KEY = Set.of("", "NoSuchKey", "NoSuchVersion", "NotFound");
+  private static final Set<String> THROTTLING =
+      Set.of(
+          "SlowDown",
+          "SlowDownRead",
+          "ServiceUnavailable",
+          "Throttling",
+          "ThrottlingException",
+          "RequestLimitExceeded",
+          "BandwidthLimitExceeded",
+          "TooManyRequests");
+  private static final Set<String> DENIALS =
+      Set.of(
+          "AccessDenied",
+          "AllAccessDisabled",
+          "AuthorizationHeaderMalformed",
+          "RequestTimeTooSkewed");
+  private static final Set<String> BAD_CREDENTIALS =
+      Set.of(
+          "ExpiredToken",
+          "InvalidAccessKeyId",
+          "InvalidSecurity",
+          "InvalidToken",
+          "InvalidTokenId",
+          "SignatureDoesNotMatch",
+          "TokenRefreshRequired");
 
   /** The code in the error document; empty if there is no such document. */
   final String code;
 
-  S3Refusal(ResponseHead head, String code, String message) {
-    super(message);
-    this.head = head;
-    this.code = code;
-  }
-
-  static S3Refusal of(ResponseHead head, Element document) {
+  S3Refusal(ResponseHead head, Element document) {
     Element error = document.text("Code").isEmpty() ? document.first("Error") : document;
-    return new S3Refusal(head, error.text("Code"), error.text("Message"));
-  }
-
-  int status() {
-    return head.status();
+    String code = error.text("Code");
+    String message = error.text("Message").isBlank() ? "" : ": " + error.text("Message");
+    String text = (code.isEmpty() ? "without an S3 error code" : code) + message;
+    boolean isOfKeys = head.status() == 401 || BAD_CREDENTIALS.contains(code);
+    super(head, text, usualKind(head), isOfKeys && !isDoubtful(head, code));
+    this.code = code;
   }
 
   /** Returns whether this would say something about a key, but may be a proxy's answer. */
   boolean isDoubtful() {
+    return isDoubtful(head, code);
+  }
+
+  private static boolean isDoubtful(ResponseHead head, String code) {
     boolean isMarked = S3Answers.hasRequestId(head) && !S3Answers.isHtml(head);
-    return status() < 500 && status() != 429 && code.isEmpty() && !isMarked;
+    return head.status() < 500 && head.status() != 429 && code.isEmpty() && !isMarked;
+  }
+
+  @Override
+  protected Kind meaning(Question question) {
+    if (THROTTLING.contains(code)) {
+      return Kind.THROTTLED;
+    }
+    if (DENIALS.contains(code)) {
+      return Kind.DENIED;
+    }
+    return switch (code) {
+      case "InvalidObjectState" -> Kind.ARCHIVED;
+      case "KeyTooLongError" -> Kind.NOT_FOUND;
+      case "NoSuchBucket" -> Kind.NO_BUCKET;
+      case "RequestTimeout" -> Kind.UNAVAILABLE;
+      default -> isDoubtful() ? Kind.UNAVAILABLE : meaningOfStatus(question);
+    };
+  }
+
+  private Kind meaningOfStatus(Question question) {
+    return switch (status()) {
+      // Redirects are not followed: the bucket is not at this endpoint.
+      case 301, 307, 308 -> Kind.NO_BUCKET;
+      // A request without a body is refused without a code: HEAD with an expired token gives this.
+      case 400 -> code.isEmpty() ? Kind.DENIED : Kind.BROKEN;
+      // If something else is missing, there is no reason to believe that the key is gone.
+      case 404 -> NO_KEY.contains(code) ? super.meaning(question) : Kind.UNAVAILABLE;
+      case 405, 412, 416 -> question.isPinned() ? Kind.CHANGED : Kind.BROKEN;
+      default -> kind();
+    };
+  }
+
+  @Override
+  protected String hint(Question question) {
+    if (isDoubtful()) {
+      return FOREIGN;
+    }
+    if (meaningOfStatus(question) == Kind.NO_BUCKET || code.startsWith("AuthorizationHeader")) {
+      String bucketRegion = head.header("x-amz-bucket-region");
+      return bucketRegion.isEmpty()
+          ? " (the bucket is not at this endpoint or in this region)"
+          : " (the bucket is in region " + bucketRegion + ": set region to it)";
+    }
+    return switch (code) {
+      case "AccessDenied" ->
+          question.what().matches("(?s)(PUT|POST) .*")
+              ? " (a bucket's policy may demand the settings encryption, kmsKey or storageClass)"
+              : " (a missing key looks like this too where s3:ListBucket is not allowed;"
+                  + " a requester-pays bucket needs the setting requesterPays)";
+      case "NoSuchKey" -> question.isPinned() ? " (the key was deleted)" : "";
+      case "InvalidObjectState" -> " (the object is archived: restore it in the bucket)";
+      case "RequestTimeTooSkewed" -> " (this machine's clock and the bucket's differ too much)";
+      default -> "";
+    };
   }
 }

@@ -28,9 +28,6 @@ public final class S3Relay {
   /** The header that has the SHA-256 of the body, or names its framing. */
   public static final String PAYLOAD_HASH = "x-amz-content-sha256";
 
-  /** The user metadata in which an object keeps the id of its write: see {@link #newWriteId}. */
-  public static final String WRITE_ID = "x-amz-meta-blockring-write";
-
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private static final int MAX_ANSWER_BYTES = 4 << 20;

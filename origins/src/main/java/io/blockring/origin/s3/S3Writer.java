@@ -1,20 +1,19 @@
 package io.blockring.origin.s3;
 
 import io.blockring.client.names.Crcs;
-import io.blockring.client.names.Digest;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginWriter;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
+import io.blockring.origin.remote.StoreRefusal;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,26 +49,28 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
   @Override
   public Stored put(
-      String key, String writeId, Map<String, String> headers, String expectedEtag, Bytes bytes)
+      String key,
+      String writeId,
+      Map<String, String> headers,
+      @Nullable String expectedEtag,
+      Bytes bytes)
       throws OriginException {
-    Call call =
-        new Call("PUT", key)
-            .headers(headers)
-            .header(S3Relay.WRITE_ID, writeId)
-            .expect(expectedEtag);
-    return call.send(bytes).stored();
+    Call call = new Call("PUT", key).headers(headers, writeId).expect(expectedEtag).send(bytes);
+    // A store without ETags can still hold copies.
+    return expectedEtag == null
+        ? call.stored(call.answered.getOrDefault("etag", ""))
+        : call.stored();
   }
 
   @Override
   public Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs)
       throws OriginException {
-    Call call = new Call("POST", key).query("uploads", "").headers(headers);
+    Call call = new Call("POST", key).query("uploads", "").headers(headers, writeId);
     if (hasCrcs) {
       call.header("x-amz-checksum-algorithm", "CRC32C")
           .header("x-amz-checksum-type", "FULL_OBJECT");
     }
-    return new Upload(
-        key, call.header(S3Relay.WRITE_ID, writeId).send().required("UploadId"), hasCrcs);
+    return new Upload(key, call.send().required("UploadId"), hasCrcs);
   }
 
   @Override
@@ -106,7 +107,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
   public Stored complete(
       Upload upload,
       List<String> partEtags,
-      String expectedEtag,
+      @Nullable String expectedEtag,
       String writeId,
       Map<String, String> headers)
       throws OriginException {
@@ -148,8 +149,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
   @Override
   public void delete(String key, @Nullable String expectedEtag) throws OriginException {
-    Call call = new Call("DELETE", key).mayMiss();
-    (expectedEtag == null ? call : call.expect(expectedEtag)).send();
+    new Call("DELETE", key).mayMiss().expect(expectedEtag).send();
   }
 
   @Override
@@ -182,14 +182,14 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
   @Override
   public boolean honours(Conditional conditional, String probeKey) throws OriginException {
     String failing = conditional.namesEtag() ? NO_OBJECTS_ETAG : "";
-    new Call("PUT", probeKey).send("probe");
+    new Call("PUT", probeKey).send(probe());
     try {
       switch (conditional.operation()) {
         case PUT_WITH_CRC, PARTS_WITH_CRC -> {
           return checksCrc(probeKey, conditional.operation() == Operation.PARTS_WITH_CRC);
         }
         case PUT ->
-            new Call("PUT", probeKey).expect(failing).header("connection", "close").send("probe");
+            new Call("PUT", probeKey).expect(failing).header("connection", "close").send(probe());
         case DELETE -> delete(probeKey, failing);
         case COMPLETE -> completeProbe(probeKey, failing);
         case COPY ->
@@ -210,15 +210,18 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
     }
   }
 
+  /** Object Lock demands a checksum of probes too. */
+  private static Bytes probe() {
+    return Bytes.withMd5("probe".getBytes(StandardCharsets.UTF_8));
+  }
+
   private void completeProbe(String key, String failing) throws OriginException {
-    Upload upload =
-        new Upload(key, new Call("POST", key).query("uploads", "").send().required("UploadId"));
+    Upload upload = begin(key, "", Map.of(), false);
     try {
-      String etag = part(upload, 1).send("probe").stored().etag();
+      String etag = putPart(upload, 1, probe());
       complete(upload, List.of(etag), failing, "", Map.of());
     } finally {
-      abort(upload);
-      abortEarlierProbes(key);
+      abortWithEarlierProbes(upload);
     }
   }
 
@@ -238,8 +241,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
               bytes -> complete(upload, List.of(putPart(upload, 1, bytes)), etag, id, Map.of()),
               true);
     } finally {
-      abort(upload);
-      abortEarlierProbes(key);
+      abortWithEarlierProbes(upload);
     }
   }
 
@@ -269,8 +271,9 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
   }
 
   /** A probe that lost an answer, or whose node died, has left its upload open. */
-  private void abortEarlierProbes(String key) throws OriginException {
-    Matcher series = PROBE_SERIES.matcher(key);
+  private void abortWithEarlierProbes(Upload own) throws OriginException {
+    abort(own);
+    Matcher series = PROBE_SERIES.matcher(own.key());
     try {
       for (Upload upload : series.matches() ? uploadsFrom(series.group(1)) : List.<Upload>of()) {
         abort(upload);
@@ -285,7 +288,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
   private void deleteProbe(String key) {
     try {
-      new Call("DELETE", key).mayMiss().send();
+      delete(key, null);
     } catch (OriginException e) {
       System.getLogger(S3Writer.class.getName())
           .log(System.Logger.Level.WARNING, "a probe stays in the bucket: " + e.getMessage());
@@ -321,9 +324,9 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
       return this;
     }
 
-    Call headers(Map<String, String> more) {
+    Call headers(Map<String, String> more, String writeId) {
       headers.putAll(more);
-      return this;
+      return writeId.isEmpty() ? this : header(WRITE_ID, writeId);
     }
 
     /** A store that ignores the source of a copy stores an empty part, and sends no document. */
@@ -334,7 +337,10 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
       return this;
     }
 
-    Call expect(String etag) {
+    Call expect(@Nullable String etag) {
+      if (etag == null) {
+        return this;
+      }
       return etag.isEmpty() ? header("if-none-match", "*") : header("if-match", etag);
     }
 
@@ -350,13 +356,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
     Call send(String body) throws OriginException {
       byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-      if (method.equals("PUT")
-          && bytes.length > 0) { // Object Lock demands a checksum of probes too.
-        header(
-            "content-md5",
-            Base64.getEncoder().encodeToString(Digest.algorithm("MD5").digest(bytes)));
-      }
-      return send(new ByteArrayInputStream(bytes), bytes.length);
+      return send(new Bytes(new ByteArrayInputStream(bytes), bytes.length, null));
     }
 
     Call send(Bytes bytes) throws OriginException {
@@ -365,12 +365,9 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
         boolean isMd5 = sum.algorithm() == ObjectChecksum.Algorithm.MD5;
         header(isMd5 ? "content-md5" : sum.algorithm().header(), sum.value());
       }
-      return send(bytes.stream(), bytes.length());
-    }
-
-    Call send(InputStream bytes, long length) throws OriginException {
       try {
-        var request = new S3Relay.Request(method, key, query, headers, bytes, length);
+        var request =
+            new S3Relay.Request(method, key, query, headers, bytes.stream(), bytes.length());
         S3Relay.Response response = relay.send(request, _ -> onProgress.run());
         status = response.status();
         answered = response.headers();
@@ -392,7 +389,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
     }
 
     private OriginException refusal() {
-      S3Refusal refusal = S3Refusal.of(new ResponseHead(status, answered), document);
+      S3Refusal refusal = new S3Refusal(new ResponseHead(status, answered), document);
       String code = refusal.code;
       String text = this + ": " + status + " " + code;
       if (status == PRECONDITION_FAILED || code.equals("PreconditionFailed")) {
@@ -412,7 +409,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
         // The bucket has met another write of the key, or has failed after it sent its status.
         return new OriginException(Kind.UNAVAILABLE, text);
       }
-      return new S3Errors("").translate(new Question(toString(), true), refusal);
+      return StoreRefusal.translate(new Question(toString(), true), refusal);
     }
 
     String required(String element) throws OriginException {
@@ -430,7 +427,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
       return new Stored(
           S3Identities.quoted(etag),
           answered.getOrDefault("x-amz-version-id", ""),
-          answered.getOrDefault(S3Relay.WRITE_ID, ""),
+          answered.getOrDefault(WRITE_ID, ""),
           answered.getOrDefault(RECEIPTS, ""));
     }
 

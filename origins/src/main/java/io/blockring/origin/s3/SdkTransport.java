@@ -1,6 +1,7 @@
 package io.blockring.origin.s3;
 
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import java.io.ByteArrayInputStream;
@@ -51,7 +52,7 @@ public record SdkTransport(Http http) implements SdkHttpClient {
         SdkHttpResponse.Builder response =
             SdkHttpResponse.builder().statusCode(answer.head().status());
         answer.head().headers().forEach(response::putHeader);
-        InputStream body = new ByteArrayInputStream(answer.readAll(S3Answers.MAX_DOCUMENT_BYTES));
+        InputStream body = new ByteArrayInputStream(answer.readAll(Element.MAX_BYTES));
         return HttpExecuteResponse.builder()
             .response(response.build())
             .responseBody(body.available() == 0 ? null : AbortableInputStream.create(body))

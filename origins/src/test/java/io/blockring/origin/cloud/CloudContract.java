@@ -18,7 +18,6 @@ import io.blockring.origin.OriginWriter;
 import io.blockring.origin.OriginWriter.Stored;
 import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.Origins;
-import io.blockring.origin.remote.NameSource;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -176,18 +175,28 @@ public abstract class CloudContract extends OriginContract {
       put(key, new byte[1]);
     }
     List<String> found = new ArrayList<>();
-    try (CloudStore store =
-        ((CloudProvider) settings().location().provider()).connect(settings())) {
+    try (CloudOrigin store = (CloudOrigin) Origins.open(settings())) {
       for (String delimiter : List.of("", "/")) {
         found.clear();
         for (String cursor = ""; cursor != null; ) {
-          NameSource.Batch batch = store.list("many/", delimiter, "many/105", cursor, 20);
+          CloudOrigin.Batch batch = store.namesFrom("many/", delimiter, "many/105", cursor, 20);
           batch.entries().forEach(entry -> found.add(entry.name()));
           cursor = batch.nextCursor();
         }
         assertThat(found).isEqualTo(keys.subList(5, 70));
       }
     }
+  }
+
+  @Test
+  void a_write_without_a_condition_replaces_and_keeps_its_headers() throws Exception {
+    var headers =
+        Map.of("content-type", "text/csv", "cache-control", "no-cache", "x-amz-meta-a", "b");
+    put("kept", new byte[1]);
+    origin.writer().put("kept", "", headers, null, OriginWriter.Bytes.withMd5(new byte[2]));
+    assertThat(origin.writer().properties("kept"))
+        .containsAllEntriesOf(headers)
+        .doesNotContainKey(OriginWriter.WRITE_ID);
   }
 
   @Test

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Http;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

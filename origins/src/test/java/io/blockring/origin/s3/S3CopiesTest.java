@@ -66,6 +66,9 @@ class S3CopiesTest extends ScriptedBucketTests {
         upload.complete(in(60_000));
       }
       copies.begin("key", WANTED, in(60_000)).close();
+      assertFails(Kind.DENIED, () -> copies.begin("../key", WANTED, in(60_000)));
+      assertFails(
+          Kind.DENIED, () -> copies.put("../key", WANTED, ByteBuffer.wrap(OBJECT), in(60_000)));
     }
     var requests = bucket.requests();
     assertThat(requests)
@@ -73,7 +76,9 @@ class S3CopiesTest extends ScriptedBucketTests {
         .containsExactly("PUT", "POST", "PUT", "POST", "POST", "DELETE");
     assertThat(requests.get(0).headers())
         .containsAllEntriesOf(MARK.write(WANTED))
-        .containsKey("content-md5");
+        .containsKey("content-md5")
+        .doesNotContainKeys("if-none-match", "x-amz-meta-blockring-write");
+    assertThat(requests.get(3).headers()).doesNotContainKey("if-none-match");
     assertThat(requests.get(1).headers()).containsAllEntriesOf(MARK.write(WANTED));
     assertThat(requests.get(2).headers()).containsKey("content-md5");
   }

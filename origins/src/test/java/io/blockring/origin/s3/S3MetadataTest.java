@@ -11,6 +11,7 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginWriter;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -198,7 +199,7 @@ class S3MetadataTest extends ScriptedBucketTests {
   @Test
   void a_range_of_another_write_with_the_same_etag_is_refused() throws Exception {
     Map<String, String> headers = headers(0, 5000, 5000);
-    headers.put(S3Relay.WRITE_ID, "a".repeat(16));
+    headers.put(OriginWriter.WRITE_ID, "a".repeat(16));
     bucket.then(answer(206, headers, slice(0, 5000)));
 
     Identity own = Identity.ofWrite("a".repeat(16), ETAG);

@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
-import io.blockring.origin.remote.NameSource;
-import io.blockring.origin.remote.OriginCalls;
+import io.blockring.origin.OriginSettings;
 import io.blockring.origin.remote.SortedListings;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.ArrayList;
@@ -19,7 +18,6 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,19 +33,14 @@ class SortedListingsTest extends ScriptedBucketTests {
 
   private final List<Map<String, String>> requests = new CopyOnWriteArrayList<>();
   private SortedListings listings;
-  private S3Connection connection;
+
   private volatile int failingRequest;
 
   @BeforeEach
   void connect() {
     bucket.then((request, out) -> respond(request).write(request, out));
-    connection = new S3Connection(settings());
-    listings = new SortedListings(source("bucket"), false, 100);
-  }
 
-  @AfterEach
-  void disconnect() {
-    connection.close();
+    listings = new SortedListings(source("bucket"), false, 100);
   }
 
   private ScriptedBucket.Reply respond(ScriptedBucket.Request request) {
@@ -81,13 +74,16 @@ class SortedListingsTest extends ScriptedBucketTests {
 
   private ListPage page(String prefix, String delimiter, String after, int most)
       throws OriginException {
-    var query = new NameSource.Query(prefix, delimiter, after);
+    var query = new S3Origin.Query(prefix, delimiter, after);
     return listings.page(query, most, ScriptedBucketTests.in(60_000));
   }
 
-  private NameSource source(String name) {
-    OriginCalls calls = new OriginCalls(settings(), counters, new S3Errors(""));
-    return new S3Listing(name, "", calls, new S3Answers(connection, counters));
+  private S3Origin source(String name) {
+    origin.close();
+    OriginSettings settings = OriginSettings.at("s3://" + name).withEndpoint(bucket.endpoint());
+    origin =
+        new S3Origin(settings.withCredentials(keys("id", "secret")).withLimits(PATIENT), counters);
+    return (S3Origin) origin;
   }
 
   private List<String> all(String prefix, String delimiter, int most) throws OriginException {

@@ -127,7 +127,7 @@ final class Write {
             || (operation == WriteOperation.PUT_OBJECT && !keepsMetadata);
     boolean hasId = setsMetadata && volume.settings().identity() == IdentityMode.AUTO;
     this.writeId = hasId ? S3Relay.newWriteId() : "";
-    headers.compute(S3Relay.WRITE_ID, (_, _) -> hasId ? writeId : null);
+    headers.compute(OriginWriter.WRITE_ID, (_, _) -> hasId ? writeId : null);
   }
 
   /** Returns the headers with the body's checksums. Those of a completion describe the object. */

@@ -1,6 +1,6 @@
 package io.blockring.node.serve.wrong;
 
-import com.azure.storage.blob.BlobContainerClient;
+import com.azure.storage.common.StorageSharedKeyCredential;
 import com.google.auth.oauth2.GoogleCredentials;
 import com.hazelcast.core.HazelcastInstance;
 import io.blockring.demo.SampleFiles;
@@ -18,7 +18,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 public record PortWithEveryLibrary(
     HazelcastInstance members,
     S3Client bucket,
-    BlobContainerClient container,
+    StorageSharedKeyCredential container,
     Mono<String> promise,
     GoogleCredentials credentials,
     Status status,

@@ -1,6 +1,7 @@
-package io.blockring.origin.s3;
+package io.blockring.origin.cloud;
 
 import java.io.StringReader;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,18 +10,22 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
 
 /**
- * An element of an S3 document. The SDK's own reader was the largest cost of keeping names fresh.
+ * An element of a store's document. The AWS SDK's own reader was the largest cost of keeping names
+ * fresh.
  *
  * @param text without that of the children
  */
-record Element(String name, String text, List<Element> children) {
+public record Element(String name, String text, List<Element> children) {
   /** Stands for a missing element, and for a body that is no XML. */
-  static final Element NONE = new Element("", "", List.of());
+  public static final Element NONE = new Element("", "", List.of());
+
+  /** A listing of 1,000 long names may have 8 KiB of metadata for each. */
+  public static final int MAX_BYTES = 16 << 20;
 
   private static final int MAX_DEPTH = 16;
 
   /** Returns the root of a whole document, or {@link #NONE}. Blanks may come before it. */
-  static Element parse(byte[] document) {
+  public static Element parse(byte[] document) {
     // Given bytes that are not UTF-8, the parser would write to stderr.
     String text = new String(document, StandardCharsets.UTF_8);
     text = text.substring(text.startsWith("\uFEFF") ? 1 : 0).stripLeading();
@@ -42,6 +47,8 @@ record Element(String name, String text, List<Element> children) {
     if (depth > MAX_DEPTH) {
       throw new XMLStreamException("the document is too deep");
     }
+    // Azure encodes a name whose characters XML cannot hold.
+    boolean isEncoded = "true".equals(xml.getAttributeValue(null, "Encoded"));
     StringBuilder text = new StringBuilder();
     List<Element> children = new ArrayList<>();
     while (xml.next() != XMLStreamReader.END_ELEMENT) {
@@ -51,14 +58,18 @@ record Element(String name, String text, List<Element> children) {
         text.append(xml.getTextCharacters(), xml.getTextStart(), xml.getTextLength());
       }
     }
-    return new Element(xml.getLocalName(), text.toString(), children);
+    String all =
+        isEncoded
+            ? URLDecoder.decode(text.toString().replace("+", "%2B"), StandardCharsets.UTF_8)
+            : text.toString();
+    return new Element(xml.getLocalName(), all, children);
   }
 
-  List<Element> all(String child) {
+  public List<Element> all(String child) {
     return children.stream().filter(one -> one.name.equals(child)).toList();
   }
 
-  Element first(String child) {
+  public Element first(String child) {
     for (Element one : children) {
       if (one.name.equals(child)) {
         return one;
@@ -68,7 +79,7 @@ record Element(String name, String text, List<Element> children) {
   }
 
   /** Returns the text of a child; empty when there is none. */
-  String text(String child) {
+  public String text(String child) {
     return first(child).text;
   }
 }

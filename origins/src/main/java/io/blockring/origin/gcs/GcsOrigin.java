@@ -5,10 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.names.Digest;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ObjectChecksum;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.cloud.CloudStore;
-import io.blockring.origin.cloud.ObjectHeaders;
+import io.blockring.origin.OriginWriter.Bytes;
+import io.blockring.origin.OriginWriter.Upload;
+import io.blockring.origin.cloud.CloudOrigin;
+import io.blockring.origin.cloud.Element;
+import io.blockring.origin.remote.CredentialsFailure;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
@@ -17,45 +25,42 @@ import io.blockring.origin.remote.StoreRefusal;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.SequenceInputStream;
 import java.net.URI;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP requests of one bucket, with the bucket's own names. Reads use the XML API, because only
- * that sends an object's metadata with its bytes. All else uses the JSON API, because only there
- * can a large upload have a condition. Conditions are those of {@link CloudStore}.
+ * A bucket of Google Cloud Storage. A tag is a generation. A part is an object below {@code
+ * .blockring-uploads/} in the volume, which readers and listings do not see.
+ *
+ * <p>Reads use the XML API, because only that sends an object's metadata with its bytes. All else
+ * uses the JSON API, because only there can a large upload have a condition.
  */
-final class GcsApi implements AutoCloseable {
+final class GcsOrigin extends CloudOrigin {
+  private static final Logger log = LoggerFactory.getLogger(GcsOrigin.class);
+  private static final String PARTS = ".blockring-uploads/";
+  private static final int MAX_SOURCES = 32;
+  private static final int CONCURRENT_REQUESTS = 16;
+  private static final int MAX_BATCH_KEYS = 1000;
+  private static final Pattern CRC32C = Pattern.compile("crc32c=([\\w+/=]+)");
+
   private static final JsonMapper JSON = new JsonMapper();
-  private static final int MAX_DOCUMENT_BYTES = 8 << 20;
   private static final String LISTED =
       "kind,nextPageToken,prefixes,items(name,size,generation,updated)";
-  private static final Pattern XML_ERROR =
-      Pattern.compile(
-          "<Code>(\\w+)</Code>(?:<Message>([^<]*))?(?:.*<Details>([^<]*))?", Pattern.DOTALL);
-  private static final Map<String, String> FIELDS =
-      Map.of(
-          "cache-control",
-          "cacheControl",
-          "content-disposition",
-          "contentDisposition",
-          "content-encoding",
-          "contentEncoding",
-          "content-language",
-          "contentLanguage",
-          "content-type",
-          "contentType");
 
   private final String bucket;
   private final String endpoint;
@@ -66,7 +71,8 @@ final class GcsApi implements AutoCloseable {
   /** Once anything was found in the bucket, Google's own 404 is about the key. */
   private volatile boolean isBucketKnown;
 
-  GcsApi(OriginSettings settings) {
+  GcsOrigin(OriginSettings settings, OriginCounters counters) {
+    super(settings, counters);
     String emulator =
         settings.endpoint().isEmpty() ? HostNetwork.variable("STORAGE_EMULATOR_HOST") : "";
     String file = settings.credentials().text("file");
@@ -93,14 +99,16 @@ final class GcsApi implements AutoCloseable {
     this.credentials = isAnonymous ? null : new GcsCredentials(file, network);
   }
 
-  String route() {
+  @Override
+  public String route() {
     return network.route(
         URI.create(endpoint), credentials == null ? "nowhere (anonymous)" : credentials.source());
   }
 
-  /** See {@link CloudStore#get}. */
-  Download<ResponseHead> get(String name, String range, @Nullable String generation)
+  @Override
+  public Download<ResponseHead> get(String key, String range, @Nullable String generation)
       throws IOException {
+    String name = name(key, Kind.NOT_FOUND);
     // Without this header, Google unpacks an object that is stored with gzip, and ignores the
     // range.
     Map<String, String> headers = new HashMap<>(Map.of("Accept-Encoding", "gzip"));
@@ -118,7 +126,7 @@ final class GcsApi implements AutoCloseable {
             null);
     ResponseHead head = answer.head();
     if (head.status() >= 300) {
-      throw refusal(name, head, new String(answer.readAll(MAX_DOCUMENT_BYTES), UTF_8));
+      throw refusal(name, head, Element.parse(answer.readAll(Element.MAX_BYTES)));
     }
     String stored = head.header("x-goog-stored-content-encoding").replace("identity", "");
     boolean isRecoded =
@@ -133,14 +141,12 @@ final class GcsApi implements AutoCloseable {
   }
 
   /** The refusal of a HEAD has no document, so it could be a proxy's, or be about the bucket. */
-  private StoreRefusal refusal(String name, ResponseHead head, String body) throws IOException {
-    Matcher error = XML_ERROR.matcher(body);
-    if (error.find()) {
+  private StoreRefusal refusal(String name, ResponseHead head, Element error) throws IOException {
+    String code = error.text("Code");
+    if (!code.isEmpty()) {
       String text =
-          error.group(1)
-              + " "
-              + Objects.toString(error.group(3), Objects.toString(error.group(2), ""));
-      return switch (error.group(1)) {
+          code + " " + error.text(error.text("Details").isEmpty() ? "Message" : "Details");
+      return switch (code) {
         case "NoSuchBucket" -> new StoreRefusal(head, text, Kind.NO_BUCKET);
         case "InvalidObjectName" -> new StoreRefusal(head, text, Kind.NOT_FOUND);
         default -> StoreRefusal.of(head, text);
@@ -157,7 +163,7 @@ final class GcsApi implements AutoCloseable {
     }
     try {
       boolean exists =
-          list(name, "", "", "", 1).path("items").path(0).path("name").asText().equals(name);
+          page(name, "", "", "", 1).path("items").path(0).path("name").asText().equals(name);
       return exists && !isGoogles ? StoreRefusal.foreign(head) : StoreRefusal.of(head, "");
     } catch (StoreRefusal e) {
       // A denial shows that the bucket exists.
@@ -166,25 +172,167 @@ final class GcsApi implements AutoCloseable {
     }
   }
 
-  /** See {@link CloudStore#list}. */
-  JsonNode list(String prefix, String delimiter, String first, String cursor, int maxKeys)
+  @Override
+  public boolean checksCrc() {
+    return true;
+  }
+
+  @Override
+  public Description describe(ResponseHead head) {
+    Map<String, String> headers = forReaders(head, "x-goog-meta-", name -> name);
+    Long stored = head.number("x-goog-stored-content-length");
+    Matcher crc = CRC32C.matcher(head.header("x-goog-hash"));
+    return new Description(
+        head.header("x-goog-generation"),
+        stored == null ? head.number("content-length") : stored,
+        crc.find() ? new ObjectChecksum(ObjectChecksum.Algorithm.CRC32C, crc.group(1)) : null,
+        headers);
+  }
+
+  @Override
+  public Batch namesFrom(String folder, String delimiter, String first, String cursor, int maxKeys)
       throws IOException {
-    StringBuilder query = new StringBuilder("?prettyPrint=false&maxResults=" + maxKeys);
-    new TreeMap<>(
-            Map.of(
-                "prefix",
-                prefix,
-                "delimiter",
-                delimiter,
-                "startOffset",
-                first,
-                "pageToken",
-                cursor,
-                "fields",
-                LISTED))
-        .forEach(
-            (name, value) ->
-                query.append(value.isEmpty() ? "" : "&" + name + "=" + Http.encode(value)));
+    JsonNode page =
+        page(prefix + folder, delimiter, first.isEmpty() ? "" : prefix + first, cursor, maxKeys);
+    List<ListPage.Entry> entries = new ArrayList<>();
+    for (JsonNode item : page.path("items")) {
+      // A header has whole seconds, and both times must agree.
+      long modified = Instant.parse(item.path("updated").asText()).getEpochSecond() * 1000;
+      String etag = etag(item.path("generation").asText());
+      entries.add(
+          new ListPage.Entry(
+              key(item.path("name")), false, item.path("size").asLong(), etag, modified));
+    }
+    page.path("prefixes")
+        .forEach(name -> entries.add(new ListPage.Entry(key(name), true, 0, "", 0)));
+    entries.removeIf(entry -> isPart(entry.name()));
+    return new Batch(entries, page.path("nextPageToken").textValue());
+  }
+
+  private String key(JsonNode name) {
+    return name.asText().substring(prefix.length());
+  }
+
+  /** Another volume of the same bucket may have its parts in a folder of this one. */
+  private static boolean isPart(String key) {
+    return ("/" + key).contains("/" + PARTS);
+  }
+
+  /** Returns a key's name in the bucket. Nobody gets at the parts of an upload this way. */
+  private String name(String key, Kind refusal) {
+    if (isPart(key)) {
+      throw new StoreRefusal(
+          new ResponseHead(404, Map.of()), PARTS + " is kept for uploads", refusal);
+    }
+    return prefix + key;
+  }
+
+  @Override
+  public String put(String key, Map<String, String> headers, @Nullable String tag, Bytes bytes)
+      throws IOException {
+    return insert(name(key, Kind.DENIED), headers, tag, bytes);
+  }
+
+  @Override
+  public String putPart(Upload upload, String part, Bytes bytes) throws IOException {
+    insert(folder(upload) + part, Map.of(), null, bytes);
+    return part;
+  }
+
+  /** One request joins only 32 objects, so more parts are joined in rounds. */
+  @Override
+  public String complete(
+      Upload upload, List<String> parts, Map<String, String> headers, @Nullable String tag)
+      throws IOException {
+    String name = name(upload.key(), Kind.DENIED);
+    List<String> sources = parts.stream().map(part -> folder(upload) + part).toList();
+    while (sources.size() > MAX_SOURCES) {
+      sources =
+          concurrently(
+              sources.stream().gather(Gatherers.windowFixed(MAX_SOURCES)).toList(),
+              some -> {
+                String joined = folder(upload) + UUID.randomUUID();
+                compose(joined, some, Map.of(), null);
+                return joined;
+              });
+    }
+    String generation = compose(name, sources, headers, tag);
+    try {
+      abort(upload);
+    } catch (IOException | StoreRefusal | CredentialsFailure e) {
+      log.warn("{} is stored, but its parts stay in {}: {}", name, folder(upload), e.getMessage());
+    }
+    return generation;
+  }
+
+  @Override
+  public void abort(Upload upload) throws IOException {
+    String cursor = "";
+    while (cursor != null) {
+      JsonNode page = page(folder(upload), "", "", cursor, MAX_BATCH_KEYS);
+      concurrently(
+          page.path("items").valueStream().map(item -> item.path("name").asText()).toList(),
+          name -> remove(name, null));
+      cursor = page.path("nextPageToken").textValue();
+    }
+  }
+
+  private String remove(String name, @Nullable String generation) throws IOException {
+    String path = objects() + "/" + Http.encode(name) + condition(generation);
+    try {
+      json("DELETE", path, "", null, Kind.NOT_FOUND);
+    } catch (StoreRefusal e) {
+      if (e.kind() != Kind.NOT_FOUND) {
+        throw e;
+      }
+    }
+    return name;
+  }
+
+  @Override
+  public List<Upload> uploads(String key) throws IOException {
+    String folder = folder(key);
+    return page(folder, "/", "", "", MAX_BATCH_KEYS)
+        .path("prefixes")
+        .valueStream()
+        .map(name -> new Upload(key, name.asText().substring(folder.length()).replace("/", "")))
+        .toList();
+  }
+
+  private String folder(String key) {
+    return prefix + PARTS + Digest.of("upload", key) + "/";
+  }
+
+  private String folder(Upload upload) {
+    return folder(upload.key()) + upload.id() + "/";
+  }
+
+  @Override
+  public void delete(String key, @Nullable String tag) throws IOException {
+    remove(name(key, Kind.DENIED), tag);
+  }
+
+  private static <T> List<String> concurrently(
+      List<T> items, BoundedThreads.Mapping<T, String, IOException> request) throws IOException {
+    try {
+      return BoundedThreads.map(CONCURRENT_REQUESTS, items, request);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    }
+  }
+
+  /** Lists with the bucket's own names. */
+  private JsonNode page(String folder, String delimiter, String first, String cursor, int maxKeys)
+      throws IOException {
+    String query =
+        "?prettyPrint=false&maxResults="
+            + maxKeys
+            + parameter("prefix", folder)
+            + parameter("delimiter", delimiter)
+            + parameter("startOffset", first)
+            + parameter("pageToken", cursor)
+            + parameter("fields", LISTED);
     JsonNode page = json("GET", objects() + query, "", null, Kind.NO_BUCKET);
     if (!page.path("kind").asText().equals("storage#objects")) {
       throw StoreRefusal.foreign(new ResponseHead(200, Map.of()));
@@ -194,18 +342,14 @@ final class GcsApi implements AutoCloseable {
   }
 
   /** Stores an object in one request, and returns its generation. */
-  String insert(
-      String name,
-      Map<String, String> headers,
-      @Nullable String generation,
-      CloudStore.Payload bytes)
+  private String insert(
+      String name, Map<String, String> headers, @Nullable String generation, Bytes bytes)
       throws IOException {
     ObjectNode resource = resource(headers).put("name", name);
-    if (!bytes.md5().isEmpty()) {
-      resource.put("md5Hash", bytes.md5());
-    }
-    if (!bytes.crc32c().isEmpty()) {
-      resource.put("crc32c", bytes.crc32c());
+    ObjectChecksum sum = bytes.checksum();
+    if (sum != null) {
+      resource.put(
+          sum.algorithm() == ObjectChecksum.Algorithm.MD5 ? "md5Hash" : "crc32c", sum.value());
     }
     String boundary = UUID.randomUUID().toString();
     byte[] before =
@@ -221,21 +365,18 @@ final class GcsApi implements AutoCloseable {
             .getBytes(UTF_8);
     byte[] after = ("\r\n--" + boundary + "--\r\n").getBytes(UTF_8);
     List<InputStream> pieces =
-        List.of(
-            new ByteArrayInputStream(before),
-            bytes.content().bytes(),
-            new ByteArrayInputStream(after));
+        List.of(new ByteArrayInputStream(before), bytes.stream(), new ByteArrayInputStream(after));
     Http.Content body =
         new Http.Content(
             new SequenceInputStream(Collections.enumeration(pieces)),
-            before.length + bytes.content().length() + after.length);
+            before.length + bytes.length() + after.length);
     String path = "/upload" + objects() + condition(generation) + "&uploadType=multipart";
     return generation(
         json("POST", path, "multipart/related; boundary=" + boundary, body, Kind.NO_BUCKET));
   }
 
   /** Joins at most 32 objects to a new one, and returns its generation. */
-  String compose(
+  private String compose(
       String name, List<String> sources, Map<String, String> headers, @Nullable String generation)
       throws IOException {
     ObjectNode request = JSON.createObjectNode().set("destination", resource(headers));
@@ -249,15 +390,6 @@ final class GcsApi implements AutoCloseable {
             "application/json",
             Http.Content.of(JSON.writeValueAsBytes(request)),
             Kind.NOT_FOUND));
-  }
-
-  void delete(String name, @Nullable String generation) throws IOException {
-    json(
-        "DELETE",
-        objects() + "/" + Http.encode(name) + condition(generation),
-        "",
-        null,
-        Kind.NOT_FOUND);
   }
 
   private String objects() {
@@ -279,10 +411,18 @@ final class GcsApi implements AutoCloseable {
   }
 
   private static ObjectNode resource(Map<String, String> headers) {
-    ObjectHeaders given = ObjectHeaders.of(headers, ObjectHeaders.S3_PREFIX);
     ObjectNode resource = JSON.createObjectNode().put("contentType", "application/octet-stream");
-    given.standard().forEach((name, value) -> resource.put(FIELDS.get(name), value));
-    given.user().forEach(resource.putObject("metadata")::put);
+    ObjectNode user = resource.putObject("metadata");
+    headers.forEach(
+        (name, value) -> {
+          if (STANDARD.contains(name)) { // The field of content-type is contentType.
+            int dash = name.indexOf('-');
+            char capital = Character.toUpperCase(name.charAt(dash + 1));
+            resource.put(name.substring(0, dash) + capital + name.substring(dash + 2), value);
+          } else if (name.startsWith(USER)) {
+            user.put(name.substring(USER.length()), value);
+          }
+        });
     return resource;
   }
 
@@ -295,7 +435,7 @@ final class GcsApi implements AutoCloseable {
     Download<ResponseHead> answer =
         send(method, path, type.isEmpty() ? Map.of() : Map.of("Content-Type", type), content);
     ResponseHead head = answer.head();
-    byte[] body = answer.readAll(MAX_DOCUMENT_BYTES);
+    byte[] body = answer.readAll(Element.MAX_BYTES);
     JsonNode document =
         head.header("content-type").startsWith("application/json")
             ? JSON.readTree(body)
@@ -323,7 +463,10 @@ final class GcsApi implements AutoCloseable {
     if (credentials != null) {
       all.putAll(credentials.headers(uri));
     }
-    Download<ResponseHead> answer = http.send(method, uri, all, content);
+    Download<ResponseHead> answer =
+        method.equals("GET") || method.equals("HEAD")
+            ? http.send(method, uri, all, null)
+            : http.send(method, uri, all, content, WRITE_TIMEOUT);
     if (credentials != null && answer.head().status() == 401) {
       credentials.refused();
     }

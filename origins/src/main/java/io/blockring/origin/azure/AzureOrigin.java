@@ -1,0 +1,303 @@
+package io.blockring.origin.azure;
+
+import com.azure.core.http.HttpHeaderName;
+import com.azure.core.http.HttpMethod;
+import com.azure.core.http.HttpPipelineBuilder;
+import com.azure.core.http.HttpRequest;
+import com.azure.core.http.policy.AddDatePolicy;
+import com.azure.core.util.BinaryData;
+import com.azure.core.util.Context;
+import com.azure.core.util.DateTimeRfc1123;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ObjectChecksum;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.OriginWriter.Bytes;
+import io.blockring.origin.OriginWriter.Upload;
+import io.blockring.origin.cloud.CloudOrigin;
+import io.blockring.origin.cloud.Element;
+import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.HostNetwork;
+import io.blockring.origin.remote.Http;
+import io.blockring.origin.remote.ResponseHead;
+import io.blockring.origin.remote.StoreRefusal;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A container of Azure Blob Storage. A tag is Azure's ETag, and a part is an uncommitted block,
+ * which Azure deletes at the blob's next commit, or after a week. Microsoft's libraries only date
+ * and sign the requests.
+ */
+final class AzureOrigin extends CloudOrigin {
+  /** This is the first version whose listings can begin at a name. */
+  private static final String VERSION = "2026-02-06";
+
+  /** An account with a hierarchical namespace shows its directories as blobs with this mark. */
+  private static final String IS_FOLDER = "hdi_isfolder";
+
+  /** S3 clients know an object that has to be restored by this storage class. */
+  private static final String ARCHIVED = "GLACIER";
+
+  private final String usualEndpoint;
+  private final String givenEndpoint;
+  private final HostNetwork network;
+  private final AzureTransport transport;
+  private final AzureCredentials credentials;
+  private final String container;
+  private volatile String lastEndpoint;
+
+  AzureOrigin(OriginSettings settings, OriginCounters counters) {
+    super(settings, counters);
+    String[] names = settings.location().bucket().split("/");
+    this.usualEndpoint = "https://" + names[0] + ".blob.core.windows.net";
+    this.givenEndpoint =
+        settings.endpoint().isEmpty()
+            ? endpointVariable(names[0])
+            : settings.endpoint().replaceFirst("/$", "")
+                + (settings.options().flag("pathStyle") ? "/" + names[0] : "");
+    this.lastEndpoint = givenEndpoint.isEmpty() ? usualEndpoint : givenEndpoint;
+    this.network = HostNetwork.of(settings, "");
+    this.transport = new AzureTransport(new Http(network, settings.limits()));
+    this.credentials = AzureCredentials.of(names[0], settings.credentials(), transport);
+    this.container = names[1];
+  }
+
+  private static String endpointVariable(String account) {
+    String endpoint = HostNetwork.variable("AZURE_STORAGE_SERVICE_ENDPOINT");
+    return List.of("", account).contains(HostNetwork.variable("AZURE_STORAGE_ACCOUNT"))
+        ? endpoint
+        : "";
+  }
+
+  @Override
+  public String route() {
+    return network.route(URI.create(lastEndpoint), credentials.source());
+  }
+
+  @Override
+  public Download<ResponseHead> get(String key, String range, @Nullable String tag) {
+    Map<String, String> headers = condition(tag);
+    if (!range.isEmpty()) {
+      headers.put("range", range);
+    }
+    HttpMethod method = range.isEmpty() ? HttpMethod.HEAD : HttpMethod.GET;
+    Download<ResponseHead> answer = send(method, blob(key), headers, null).download();
+    if (answer.head().header("x-ms-meta-" + IS_FOLDER).equalsIgnoreCase("true")) {
+      answer.close();
+      throw new StoreRefusal(answer.head(), "(this is a directory)", Kind.NOT_FOUND);
+    }
+    return answer;
+  }
+
+  @Override
+  public Description describe(ResponseHead head) {
+    var headers =
+        forReaders(
+            head,
+            "x-ms-meta-",
+            name -> name.startsWith("blockring_") ? name.replace('_', '-') : name);
+    if (head.header("x-ms-access-tier").equals("Archive")) {
+      headers.put("x-amz-storage-class", ARCHIVED);
+    }
+    String md5 = head.header("content-md5");
+    return new Description(
+        tag(head.header("etag")),
+        head.number("content-length"),
+        md5.isEmpty() ? null : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, md5),
+        headers);
+  }
+
+  @Override
+  public Batch namesFrom(
+      String folder, String delimiter, String first, String cursor, int maxKeys) {
+    String query =
+        "?restype=container&comp=list&include=metadata&maxresults="
+            + maxKeys
+            + parameter("prefix", prefix + folder)
+            + parameter("delimiter", delimiter)
+            + parameter("startFrom", first.isEmpty() ? "" : prefix + first)
+            + parameter("marker", cursor);
+    AzureTransport.Answer answer = send(HttpMethod.GET, query, Map.of(), null);
+    Element page = Element.parse(answer.bytes());
+    if (!page.name().equals("EnumerationResults")) {
+      throw StoreRefusal.foreign(answer.download().head());
+    }
+    List<ListPage.Entry> entries = new ArrayList<>();
+    for (Element item : page.first("Blobs").children()) {
+      String name = item.text("Name").substring(prefix.length());
+      if (item.name().equals("BlobPrefix")) {
+        entries.add(new ListPage.Entry(name, true, 0, "", 0));
+      } else if (!item.first("Metadata").text(IS_FOLDER).equalsIgnoreCase("true")) {
+        entries.add(entry(name, item.first("Properties")));
+      }
+    }
+    return new Batch(entries, page.text("NextMarker").isEmpty() ? null : page.text("NextMarker"));
+  }
+
+  private static ListPage.Entry entry(String name, Element blob) {
+    return new ListPage.Entry(
+        name,
+        false,
+        Long.parseLong(blob.text("Content-Length")),
+        etag(tag(blob.text("Etag"))),
+        new DateTimeRfc1123(blob.text("Last-Modified")).getDateTime().toInstant().toEpochMilli(),
+        blob.text("AccessTier").equals("Archive") ? ARCHIVED : "");
+  }
+
+  @Override
+  public String put(String key, Map<String, String> headers, @Nullable String tag, Bytes bytes) {
+    Map<String, String> all = forAzure(headers, tag);
+    all.put("x-ms-blob-type", "BlockBlob");
+    return upload(blob(key), all, bytes);
+  }
+
+  /** Hex digits are valid Base64, which a block's id has to be. */
+  @Override
+  public String putPart(Upload upload, String part, Bytes bytes) {
+    upload(blob(upload.key()) + "?comp=block&blockid=" + part, new HashMap<>(), bytes);
+    return part;
+  }
+
+  @Override
+  public String complete(
+      Upload upload, List<String> parts, Map<String, String> headers, @Nullable String tag) {
+    StringBuilder xml = new StringBuilder("<?xml version=\"1.0\" encoding=\"utf-8\"?><BlockList>");
+    parts.forEach(part -> xml.append("<Latest>").append(part).append("</Latest>"));
+    Bytes list = Bytes.withMd5((xml + "</BlockList>").getBytes(StandardCharsets.UTF_8));
+    Map<String, String> all = forAzure(headers, tag);
+    all.put("content-type", "application/xml");
+    return upload(blob(upload.key()) + "?comp=blocklist", all, list);
+  }
+
+  /** Returns the blob's new tag; empty for a block. */
+  private String upload(String target, Map<String, String> headers, Bytes bytes) {
+    ObjectChecksum sum = bytes.checksum();
+    if (sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5) {
+      headers.put("content-md5", sum.value());
+    }
+    AzureTransport.Answer answer = send(HttpMethod.PUT, target, headers, bytes);
+    answer.bytes();
+    return tag(answer.download().head().header("etag"));
+  }
+
+  @Override
+  public void delete(String key, @Nullable String tag) {
+    send(HttpMethod.DELETE, blob(key), condition(tag), null).bytes();
+  }
+
+  @Override
+  public void close() {
+    transport.http().close();
+  }
+
+  private String blob(String key) {
+    if (key.contains("\\")) {
+      throw new StoreRefusal(
+          new ResponseHead(400, Map.of()),
+          "(Azure takes a backslash for a slash, so the name would lead to another file)",
+          Kind.DENIED);
+    }
+    return "/" + Http.encode(prefix + key);
+  }
+
+  /** A name of Azure's metadata must be an identifier of C#. */
+  private static Map<String, String> forAzure(Map<String, String> headers, @Nullable String tag) {
+    Map<String, String> all = condition(tag);
+    headers.forEach(
+        (name, value) -> {
+          if (STANDARD.contains(name)) {
+            all.put("x-ms-blob-" + name, value);
+          } else if (name.startsWith(USER)) {
+            all.put("x-ms-meta-" + name.substring(USER.length()).replaceAll("\\W", "_"), value);
+          }
+        });
+    return all;
+  }
+
+  private static Map<String, String> condition(@Nullable String tag) {
+    Map<String, String> headers = new HashMap<>();
+    if (tag != null) {
+      headers.put(
+          tag.isEmpty() ? "if-none-match" : "if-match", tag.isEmpty() ? "*" : '"' + tag + '"');
+    }
+    return headers;
+  }
+
+  /** An ETag has quotes in a header, and none in a listing. */
+  private static String tag(String etag) {
+    return etag.replace("\"", "");
+  }
+
+  private static StoreRefusal refusal(ResponseHead head) {
+    String code = head.header("x-ms-error-code");
+    return switch (code) {
+      case "ContainerNotFound", "ContainerBeingDeleted" ->
+          new StoreRefusal(head, code, Kind.NO_BUCKET);
+      case "BlobArchived", "BlobBeingRehydrated" ->
+          new StoreRefusal(head, code + " (rehydrate the blob in its container)", Kind.ARCHIVED);
+      case "BlobAlreadyExists" -> new StoreRefusal(head, code, Kind.CHANGED);
+      case "Md5Mismatch" -> new StoreRefusal(head, code, Kind.THROTTLED);
+      case "InvalidBlockList" -> new StoreRefusal(head, code, Kind.NOT_FOUND);
+      // A private container does not admit to a stranger that it exists.
+      case "AuthenticationFailed", "ResourceNotFound", "PublicAccessNotPermitted" ->
+          StoreRefusal.ofCredentials(head, code);
+      case "AuthorizationFailure" ->
+          StoreRefusal.ofCredentials(head, code + " (check the key, and the account's firewall)");
+      case "InvalidBlobOrBlock" ->
+          StoreRefusal.of(
+              head,
+              code
+                  + " (another tool has left an unfinished upload of this name: write a small file over it, or wait a week)");
+      case "LeaseIdMissing", "BlobImmutableDueToPolicy", "SnapshotsPresent" ->
+          new StoreRefusal(head, code, Kind.DENIED);
+      case "AuthorizationPermissionMismatch" ->
+          StoreRefusal.of(
+              head,
+              code
+                  + " (reading needs the role Storage Blob Data Reader, writing Storage Blob Data Contributor)");
+      default -> StoreRefusal.of(head, code);
+    };
+  }
+
+  /** Sends a request to the account's real address, with its current credentials. */
+  private AzureTransport.Answer send(
+      HttpMethod method, String target, Map<String, String> headers, @Nullable Bytes body) {
+    AzureCredentials.Access access = credentials.access().get();
+    String endpoint =
+        Stream.of(givenEndpoint, access.endpoint(), usualEndpoint)
+            .filter(one -> !one.isEmpty())
+            .findFirst()
+            .orElseThrow()
+            .replaceFirst("/$", "");
+    lastEndpoint = endpoint;
+    HttpRequest request = new HttpRequest(method, endpoint + "/" + container + target);
+    headers.forEach((name, value) -> request.setHeader(HttpHeaderName.fromString(name), value));
+    request.setHeader(HttpHeaderName.fromString("x-ms-version"), VERSION);
+    request.setHeader(HttpHeaderName.CONTENT_LENGTH, "0"); // The SDK signs wrongly without it.
+    if (body != null) {
+      request.setBody(BinaryData.fromStream(body.stream(), body.length()));
+    }
+    AzureTransport.Answer answer =
+        (AzureTransport.Answer)
+            new HttpPipelineBuilder()
+                .httpClient(transport)
+                .policies(new AddDatePolicy(), access.signer())
+                .build()
+                .sendSync(request, Context.NONE);
+    ResponseHead head = answer.download().head();
+    boolean isAzures = head.headers().containsKey("x-ms-request-id");
+    if (!isAzures || head.status() >= 300) {
+      answer.bytes(); // This keeps the connection.
+      throw isAzures ? refusal(head) : StoreRefusal.foreign(head);
+    }
+    return answer;
+  }
+}
