@@ -244,8 +244,8 @@ final class S3Connection implements AutoCloseable {
   @Override
   public void close() {
 
-    IoUtils.closeIfCloseable(credentials, null);
-    IoUtils.closeIfCloseable(base, null);
+    IoUtils.closeIfCloseableV2(credentials, null);
+    IoUtils.closeIfCloseableV2(base, null);
     http.close();
   }
 }
