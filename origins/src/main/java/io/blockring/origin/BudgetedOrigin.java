@@ -15,26 +15,12 @@ import org.jspecify.annotations.Nullable;
  * An origin within a budget: every body waits for a grant of its bytes. Metadata and listings cost
  * nothing and are never refused.
  */
-public final class BudgetedOrigin implements Origin {
-  private final Origin origin;
-  private final OriginBudget budget;
-  private final Supplier<TrafficClass> trafficClass;
-  private final Permits.Holder holder;
-
+public record BudgetedOrigin(
+    Origin origin, OriginBudget budget, Supplier<TrafficClass> trafficClass, Permits.Holder holder)
+    implements Origin {
   /** Creates an origin whose requests count as readers' requests. */
   public BudgetedOrigin(Origin origin, OriginBudget budget) {
     this(origin, budget, () -> TrafficClass.READ, Permits.Holder.SELF);
-  }
-
-  private BudgetedOrigin(
-      Origin origin,
-      OriginBudget budget,
-      Supplier<TrafficClass> trafficClass,
-      Permits.Holder holder) {
-    this.holder = holder;
-    this.origin = origin;
-    this.budget = budget;
-    this.trafficClass = trafficClass;
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.blockring.client.units.ByteSize;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -64,12 +65,13 @@ public final class OriginBudget {
   private final IntSupplier concurrentRequests;
   private final LongSupplier epochMillis;
   private final TokenBucket seconds;
+  private final AtomicReference<Day> day = new AtomicReference<>(new Day(0, 0));
   private final LongAdder refused = new LongAdder();
 
   private final ReentrantLock lock = new ReentrantLock(true);
   private final Condition change = lock.newCondition();
   // The lock guards all fields below.
-  private Day day = new Day(0, 0);
+
   private int othersInFlight;
 
   /** The read that has this permit starts next, so holders take turns. */
@@ -105,14 +107,7 @@ public final class OriginBudget {
 
   /** Goes on with a day that began before a restart; another day's count is dropped. */
   public void restore(Day before) {
-    lock.lock();
-    try {
-      if (before.epochDay() == today().epochDay() && before.bytes() > day.bytes()) {
-        day = before;
-      }
-    } finally {
-      lock.unlock();
-    }
+    count(before.epochDay(), Math.max(0, before.bytes() - spent().bytes()));
   }
 
   /** Changes the limits, also for requests that are waiting. */
@@ -126,14 +121,10 @@ public final class OriginBudget {
     }
   }
 
-  /** Returns what this node has taken today. */
+  /** Returns what this node has taken today. A clock that is set back starts no new count. */
   public Day spent() {
-    lock.lock();
-    try {
-      return today();
-    } finally {
-      lock.unlock();
-    }
+    long now = Math.floorDiv(epochMillis.getAsLong(), DAY_MILLIS);
+    return day.updateAndGet(last -> now > last.epochDay() ? new Day(now, 0) : last);
   }
 
   /** This node's share of the day's bytes; 0 when there is no limit. */
@@ -184,9 +175,13 @@ public final class OriginBudget {
           if (left <= 0) {
             throw tooSlow(grant, pause);
           }
-          await(Math.min(pause, left));
+          change.awaitNanos(Math.min(pause, left));
           become(grant, trafficClass.get());
         }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        String why = "/" + volume + ": interrupted while its budget was full";
+        throw OriginException.ofCaller(Kind.UNAVAILABLE, why, Duration.ZERO, e);
       } finally {
         leave(grant);
         change.signalAll(); // The next reader.
@@ -212,7 +207,7 @@ public final class OriginBudget {
     boolean isReader = grant.trafficClass == TrafficClass.READ;
     long today = bytesPerDay();
     if (limits.bytesPerDay().bytes() > 0
-        && today().bytes() + grant.bytes > (isReader ? today : unreserved(today))) {
+        && spent().bytes() + grant.bytes > (isReader ? today : unreserved(today))) {
       refused.increment();
       throw spentFor(grant, today);
     }
@@ -251,25 +246,18 @@ public final class OriginBudget {
   }
 
   private void begin(Grant grant) {
-    grant.day = today().epochDay();
-    count(grant.bytes);
+    grant.day = spent().epochDay();
+    count(grant.day, grant.bytes);
     seconds.take(grant.bytes);
     if (grant.trafficClass != TrafficClass.READ) {
       othersInFlight++;
     }
   }
 
-  /** Starts a new count at midnight, but not when the clock is set back. */
-  private Day today() {
-    long now = Math.floorDiv(epochMillis.getAsLong(), DAY_MILLIS);
-    if (now > day.epochDay()) {
-      day = new Day(now, 0);
-    }
-    return day;
-  }
-
-  private void count(long bytes) {
-    day = new Day(day.epochDay(), day.bytes() + bytes);
+  /** Adds bytes to a day, unless that is over. */
+  private void count(long epochDay, long bytes) {
+    day.updateAndGet(
+        now -> now.epochDay() == epochDay ? new Day(epochDay, now.bytes() + bytes) : now);
   }
 
   private void enter(Grant grant) {
@@ -289,23 +277,9 @@ public final class OriginBudget {
     }
   }
 
-  @SuppressWarnings("WaitNotInLoop") // The caller has the loop.
-  private void await(long nanos) throws OriginException {
-    try {
-      change.awaitNanos(nanos);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw OriginException.ofCaller(
-          Kind.UNAVAILABLE,
-          "/" + volume + ": interrupted while its budget was full",
-          Duration.ZERO,
-          e);
-    }
-  }
-
   private OriginException spentFor(Grant grant, long today) {
     boolean isReader = grant.trafficClass == TrafficClass.READ;
-    long midnight = (day.epochDay() + 1) * DAY_MILLIS;
+    long midnight = (spent().epochDay() + 1) * DAY_MILLIS;
     // A reader may follow a fill that was begun for somebody else: it should retry soon.
     Duration retryAfter =
         isReader
@@ -370,9 +344,7 @@ public final class OriginBudget {
           return;
         }
         isOver = true;
-        if (day == today().epochDay()) {
-          count(-unused);
-        }
+        count(day, -unused);
         seconds.giveBack(unused);
         if (trafficClass != TrafficClass.READ) {
           othersInFlight--;

@@ -6,7 +6,6 @@ import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -48,14 +47,6 @@ public final class OriginLimiter {
     this.limit = max;
     counters.concurrencyLimit.set(max);
     counters.pool = pool;
-  }
-
-  /** How one request went, as far as the limit cares. */
-  public enum Verdict {
-    SUCCEEDED,
-    THROTTLED,
-    /** Says nothing about load. */
-    NEUTRAL
   }
 
   /**
@@ -111,34 +102,34 @@ public final class OriginLimiter {
         null);
   }
 
-  private synchronized void end(long number, Permits.Permit turn, Verdict verdict) {
-    switch (verdict) {
-      case SUCCEEDED -> {
-        // The limit grows only while at least half of it is used.
-        if (pool.stats().inUse() * 2 >= (int) limit) {
-          limit = Math.min(max, limit + 1 / limit);
-        }
-      }
-      case THROTTLED -> {
-        // Requests that left before the last decrease ran under the old limit.
-        if (number >= firstNumberAfterDecrease) {
-          limit = Math.max(1, limit / 2);
-          firstNumberAfterDecrease = nextNumber;
-        }
-      }
-      case NEUTRAL -> {}
+  private synchronized void end(Permit permit, @Nullable LongAdder outcome, boolean isOverload) {
+    if (permit.hasEnded) {
+      return;
+    }
+    permit.hasEnded = true;
+    if (outcome != null) {
+      outcome.increment();
+    }
+    // Requests that left before the last decrease ran under the old limit.
+    if (isOverload && permit.number >= firstNumberAfterDecrease) {
+      limit = Math.max(1, limit / 2);
+      firstNumberAfterDecrease = nextNumber;
+    }
+    // The limit grows only while at least half of it is used.
+    if (counters.succeeded.equals(outcome) && pool.stats().inUse() * 2 >= (int) limit) {
+      limit = Math.min(max, limit + 1 / limit);
     }
     counters.inFlight.decrement();
     counters.concurrencyLimit.set((int) limit);
     pool.resize((int) limit);
-    turn.close();
+    permit.turn.close();
   }
 
   /** The right to run one request. It ends once; later ends do nothing. */
   public final class Permit {
     private final long number;
     private final Permits.Permit turn;
-    private final AtomicBoolean isReleased = new AtomicBoolean();
+    private boolean hasEnded;
 
     private Permit(long number, Permits.Permit turn) {
       this.turn = turn;
@@ -147,38 +138,29 @@ public final class OriginLimiter {
 
     /** Gives the permit back, and counts the request as answered to its last byte. */
     public void succeeded() {
-      release(Verdict.SUCCEEDED, counters.succeeded);
+      end(this, counters.succeeded, false);
     }
 
     /** Gives the permit back, and counts the request as failed. */
     public void failed(Kind kind) {
-      release(kind == Kind.THROTTLED ? Verdict.THROTTLED : Verdict.NEUTRAL, counters.failed(kind));
+      end(this, counters.failed(kind), kind == Kind.THROTTLED);
     }
 
     /**
      * Gives the permit back for a body that was too slow for its deadline, and lowers the limit.
      */
     public void trickled() {
-      release(Verdict.THROTTLED, counters.failed(Kind.UNAVAILABLE));
+      end(this, counters.failed(Kind.UNAVAILABLE), true);
     }
 
     /** Gives the permit back, and counts the request as one whose answer nobody wanted. */
     public void abandoned() {
-      release(Verdict.NEUTRAL, counters.abandoned);
+      end(this, counters.abandoned, false);
     }
 
     /** Gives the permit back, for a request that is counted elsewhere. */
-    public void release(Verdict verdict) {
-      release(verdict, null);
-    }
-
-    private void release(Verdict verdict, @Nullable LongAdder outcome) {
-      if (isReleased.compareAndSet(false, true)) {
-        if (outcome != null) {
-          outcome.increment();
-        }
-        end(number, turn, verdict);
-      }
+    public void release() {
+      end(this, null, false);
     }
   }
 }

@@ -7,7 +7,6 @@ import io.blockring.client.flow.Permits;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginLimiter.Permit;
-import io.blockring.origin.OriginLimiter.Verdict;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -30,10 +30,10 @@ class OriginLimiterTest {
   void a_throttled_request_halves_the_limit_once_for_all_that_left_with_it() throws Exception {
     OriginLimiter limiter = limiter(16);
     List<Permit> permits = acquire(limiter, 16);
-    permits.forEach(p -> p.release(Verdict.THROTTLED));
+    permits.forEach(p -> p.failed(Kind.THROTTLED));
     assertThat(counters.concurrencyLimit.get()).isEqualTo(8);
 
-    acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
+    acquire(limiter, 1).getFirst().failed(Kind.THROTTLED);
     assertThat(counters.concurrencyLimit.get()).isEqualTo(4);
     assertThat(counters.inFlight.sum()).isZero();
   }
@@ -42,24 +42,24 @@ class OriginLimiterTest {
   void the_limit_never_falls_below_1_and_grows_back_to_the_maximum() throws Exception {
     OriginLimiter limiter = limiter(4);
     for (int i = 0; i < 10; i++) {
-      acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
+      acquire(limiter, 1).getFirst().failed(Kind.THROTTLED);
     }
     assertThat(counters.concurrencyLimit.get()).isEqualTo(1);
 
     for (int rounds = 0; counters.concurrencyLimit.get() < 4; rounds++) {
       assertThat(rounds).isLessThan(50);
-      acquire(limiter, counters.concurrencyLimit.get()).forEach(p -> p.release(Verdict.SUCCEEDED));
+      acquire(limiter, counters.concurrencyLimit.get()).forEach(p -> p.succeeded());
     }
-    acquire(limiter, 4).forEach(p -> p.release(Verdict.SUCCEEDED));
+    acquire(limiter, 4).forEach(p -> p.succeeded());
     assertThat(counters.concurrencyLimit.get()).isEqualTo(4);
   }
 
   @Test
   void each_round_of_good_requests_raises_the_limit_by_one_and_no_more() throws Exception {
     OriginLimiter limiter = limiter(64);
-    acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
+    acquire(limiter, 1).getFirst().failed(Kind.THROTTLED);
     for (int rounds = 1; rounds <= 16; rounds++) {
-      acquire(limiter, counters.concurrencyLimit.get()).forEach(p -> p.release(Verdict.SUCCEEDED));
+      acquire(limiter, counters.concurrencyLimit.get()).forEach(p -> p.succeeded());
       assertThat(counters.concurrencyLimit.get()).isBetween(32 + rounds / 2, 32 + rounds);
     }
   }
@@ -67,17 +67,17 @@ class OriginLimiterTest {
   @Test
   void failures_that_say_nothing_of_load_leave_the_limit_alone() throws Exception {
     OriginLimiter limiter = limiter(16);
-    acquire(limiter, 16).forEach(p -> p.release(Verdict.NEUTRAL));
+    acquire(limiter, 16).forEach(p -> p.release());
     assertThat(counters.concurrencyLimit.get()).isEqualTo(16);
   }
 
   @Test
   void a_limit_that_is_not_used_does_not_grow() throws Exception {
     OriginLimiter limiter = limiter(16);
-    acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
+    acquire(limiter, 1).getFirst().failed(Kind.THROTTLED);
 
     for (int i = 0; i < 1000; i++) {
-      acquire(limiter, 1).getFirst().release(Verdict.SUCCEEDED);
+      acquire(limiter, 1).getFirst().succeeded();
     }
 
     assertThat(counters.concurrencyLimit.get()).isEqualTo(8);
@@ -111,7 +111,7 @@ class OriginLimiterTest {
   @Test
   void one_holder_leaves_requests_to_another_also_under_a_lowered_limit() throws Exception {
     OriginLimiter limiter = limiter(32);
-    acquire(limiter, 1).getFirst().release(Verdict.THROTTLED);
+    acquire(limiter, 1).getFirst().failed(Kind.THROTTLED);
     var greedy = ScopedValue.where(OriginLimiter.HOLDER, new Permits.Holder("a", "10.0.0.9"));
     greedy.call(() -> acquire(limiter, 14));
 
@@ -139,7 +139,7 @@ class OriginLimiterTest {
                     try {
                       Permit permit = limiter.acquire(in(60_000));
                       order.add(number);
-                      permit.release(Verdict.SUCCEEDED);
+                      permit.succeeded();
                     } catch (OriginException e) {
                       throw new AssertionError(e);
                     }
@@ -149,7 +149,7 @@ class OriginLimiterTest {
       }
     }
 
-    first.release(Verdict.SUCCEEDED);
+    first.succeeded();
     for (Thread caller : callers) {
       caller.join();
     }
@@ -177,8 +177,8 @@ class OriginLimiterTest {
     caller.interrupt();
     assertThat(failed.await(60, TimeUnit.SECONDS)).isTrue();
 
-    first.release(Verdict.SUCCEEDED);
-    first.release(Verdict.SUCCEEDED);
+    first.succeeded();
+    first.succeeded();
 
     acquire(limiter, 1);
     assertThat(counters.inFlight.sum()).as("a second release does nothing").isEqualTo(1);
@@ -192,7 +192,10 @@ class OriginLimiterTest {
     Deque<Thread> callers = new ArrayDeque<>();
     AtomicInteger done = new AtomicInteger();
     for (int i = 0; i < 200; i++) {
-      Verdict verdict = Verdict.values()[i % 3];
+      Consumer<Permit> end =
+          List.<Consumer<Permit>>of(
+                  Permit::succeeded, p -> p.failed(Kind.THROTTLED), Permit::release)
+              .get(i % 3);
       callers.add(
           Thread.ofVirtual()
               .start(
@@ -202,7 +205,7 @@ class OriginLimiterTest {
                       most.accumulateAndGet(running.incrementAndGet(), Math::max);
                       Thread.yield();
                       running.decrementAndGet();
-                      permit.release(verdict);
+                      end.accept(permit);
                       done.incrementAndGet();
                     } catch (OriginException e) {
                       throw new AssertionError(e);

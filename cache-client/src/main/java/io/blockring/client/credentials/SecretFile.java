@@ -55,7 +55,7 @@ public final class SecretFile {
   }
 
   /** The text of a file that anyone may read. */
-  static String readPublic(Path file) throws IOException {
+  public static String readPublic(Path file) throws IOException {
     return read(file, false);
   }
 

@@ -12,10 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
-import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,80 +42,61 @@ final class FileListing {
     this.deadlineNanos = deadlineNanos;
   }
 
-  /**
-   * @param key of a file, or of a directory with a slash at its end, so that it sorts like all that
-   *     is below
-   */
-  private record Child(String key, Path path, FileState state) {}
-
   ListPage page() throws IOException, OriginException {
-    Path real = root.real();
-    walk(real, real, "");
+    walk(root.real(), "");
     return page.page();
   }
 
-  private void walk(Path realRoot, Path directory, String directoryKey)
-      throws IOException, OriginException {
+  private void walk(Path directory, String directoryKey) throws IOException, OriginException {
     above.push(directory);
-    for (Child child : children(realRoot, directory, directoryKey)) {
+    for (var child : children(directory, directoryKey).entrySet()) {
       if (!page.mayHoldMore(directoryKey)) {
         break;
       }
-      if (child.state().isRegular()) {
-        FileState file = child.state();
-        page.add(new ListPage.Entry(child.key(), false, file.size(), "", file.modifiedMillis()));
-      } else if (page.mayHoldMore(child.key())) {
-        walk(realRoot, child.path(), child.key());
+      FileState file = child.getValue();
+      if (file.isRegular()) {
+        page.add(new ListPage.Entry(child.getKey(), false, file.size(), "", file.modifiedMillis()));
+      } else if (page.mayHoldMore(child.getKey())) {
+        walk(file.path(), child.getKey());
       }
     }
     above.pop();
   }
 
-  private List<Child> children(Path realRoot, Path directory, String directoryKey)
+  private Map<String, FileState> children(Path directory, String directoryKey)
       throws IOException, OriginException {
-    List<Child> children = new ArrayList<>();
+    Map<String, FileState> children = new TreeMap<>(KeyOrder.UTF_8);
     try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
       for (Path path : stream) {
         if (deadlineNanos - System.nanoTime() <= 0) {
           throw new OriginException(
               Kind.UNAVAILABLE, directory + ": not listed before the deadline");
         }
-        Child child = child(realRoot, path, directoryKey);
-        if (child != null) {
-          children.add(child);
+        String name = String.valueOf(path.getFileName());
+        if (!path.equals(path.resolveSibling(name))) {
+          log.warn("{}: left out of the listing: its name is not in this system's encoding", path);
+        } else if (page.mayMatter(directoryKey + name) && child(path) instanceof FileState child) {
+          children.put(directoryKey + name + (child.isDirectory() ? "/" : ""), child);
         }
       }
     } catch (NoSuchFileException e) {
       if (directoryKey.isEmpty()) {
         throw e;
       }
-      return List.of(); // deleted while the tree was walked
+      return Map.of(); // deleted while the tree was walked
     }
-    children.sort(Comparator.comparing(Child::key, KeyOrder.UTF_8));
     return children;
   }
 
-  private @Nullable Child child(Path realRoot, Path path, String directoryKey) throws IOException {
-    String name = String.valueOf(path.getFileName());
-    if (!path.equals(path.resolveSibling(name))) {
-      log.warn("{}: left out of the listing: its name is not in this system's encoding", path);
-      return null;
-    }
-    String key = directoryKey + name;
-    if (!page.mayMatter(key)) {
-      return null;
-    }
+  private @Nullable FileState child(Path path) throws IOException {
     try {
-      Path real = root.follow(realRoot, above.getFirst(), path.getFileName());
+      Path real = root.follow(above.getLast(), above.getFirst(), path.getFileName());
       if (real == null) {
         return null;
       }
       FileState state = FileState.of(real);
 
-      boolean isLoop = state.isDirectory() && above.contains(real);
-      return isLoop || !(state.isRegular() || state.isDirectory())
-          ? null
-          : new Child(state.isDirectory() ? key + "/" : key, real, state);
+      return state.isRegular() || (state.isDirectory() && !above.contains(real)) ? state : null;
     } catch (NoSuchFileException e) {
       return null; // deleted meanwhile, or a link that leads nowhere
     } catch (FileSystemException e) {

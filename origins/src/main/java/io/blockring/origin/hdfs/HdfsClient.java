@@ -4,6 +4,7 @@ import io.blockring.client.names.Identity;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.remote.FileSystemOrigin;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.URI;
@@ -22,12 +23,14 @@ final class HdfsClient implements Closeable {
    * @param size of a file that is being written: only the bytes that the name node was told of
    */
   record Status(
-      String name, boolean isFile, boolean hasChildren, long id, long size, long modifiedMillis) {
+      String name, boolean isFile, boolean hasChildren, long id, long size, long modifiedMillis)
+      implements FileSystemOrigin.File {
     /**
      * Names bytes that cannot change, even while the file is being written: a writer only appends,
      * an overwrite makes a new id, and a truncation sets the time.
      */
-    Identity identity() {
+    @Override
+    public Identity identity() {
       return new Identity(Identity.Kind.FILE, id + "-" + size + "-" + modifiedMillis);
     }
   }

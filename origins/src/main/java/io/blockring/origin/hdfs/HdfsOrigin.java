@@ -2,12 +2,9 @@ package io.blockring.origin.hdfs;
 
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.origin.IdentityMode;
 import io.blockring.origin.ObjectChecksum;
-import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.TreePage;
@@ -15,42 +12,34 @@ import io.blockring.origin.hdfs.HdfsClient.Batch;
 import io.blockring.origin.hdfs.HdfsClient.Status;
 import io.blockring.origin.remote.ConfirmedBody;
 import io.blockring.origin.remote.Download;
-import io.blockring.origin.remote.FileThreads;
-import io.blockring.origin.remote.OriginCalls;
-import io.blockring.origin.remote.OriginCalls.Question;
+import io.blockring.origin.remote.FileSystemOrigin;
 import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A directory of HDFS as a volume's origin. HDFS has no conditional read, so the name node is asked
  * before and after a read, and no byte is given out before the second answer.
  */
-final class HdfsOrigin implements Origin {
+final class HdfsOrigin extends FileSystemOrigin<Status> {
   private static final int CHUNK_BYTES = 1 << 20;
 
   /** A checksum asks a data node for each block in turn, and has only the time of one request. */
   private static final long MAX_CHECKSUM_BYTES = 8L << 30;
 
-  private final String url;
   private final String root;
-  private final boolean hasIdentities;
   private final HdfsSession session;
-  private final OriginCalls calls;
 
-  HdfsOrigin(OriginSettings settings, OriginCounters counters, Supplier<Hadoop> hadoop) {
-    this.url = settings.location().url();
+  HdfsOrigin(OriginSettings settings, OriginCounters counters, HdfsSession session) {
+    super(settings, counters, session);
     this.root = settings.location().prefix();
-    this.hasIdentities = settings.identityMode() != IdentityMode.NONE;
-    this.session = new HdfsSession(settings, hadoop);
-    this.calls = new OriginCalls(settings, counters, session);
+    this.session = session;
   }
 
   /** Takes a path without its first slash. {@code /.reserved} would lead to any file by its id. */
@@ -61,36 +50,13 @@ final class HdfsOrigin implements Origin {
   }
 
   @Override
-  public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    return metadata(ask("stat", key, deadlineNanos, client -> file(client, key, null)));
-  }
-
-  @Override
-  public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
-    Origin.requirePositive("maxBytes", maxBytes);
-    return read(key, null, 0, maxBytes, deadlineNanos);
-  }
-
-  @Override
-  public Body getRange(
-      String key, Identity identity, long size, long offset, int length, long deadlineNanos)
-      throws OriginException {
-    Origin.requireRange(key, size, offset, length);
-    Body body = read(key, identity, offset, length, deadlineNanos);
-    if (body.metadata().size() != size) {
-      body.close();
-      throw new OriginException(Kind.CHANGED, url + key + " does not have " + size + " bytes");
-    }
-    return body;
-  }
-
-  @Override
   public ListPage list(
       String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException {
     TreePage page = new TreePage(prefix, delimiter, startAfter, maxKeys);
     HdfsListing.Directories directories =
-        (key, after) -> ask("list", key, deadlineNanos, client -> children(client, key, after));
+        (key, after) ->
+            ask("list", key, deadlineNanos, () -> children(session.client(), key, after));
     new HdfsListing(directories, page, prefix, startAfter == null ? "" : startAfter, hasIdentities)
         .walk(prefix.substring(0, prefix.lastIndexOf('/') + 1));
     return page.page();
@@ -99,18 +65,21 @@ final class HdfsOrigin implements Origin {
   @Override
   public @Nullable ObjectChecksum checksum(String key, Identity identity, long deadlineNanos)
       throws OriginException {
-    HdfsSession.Task<Optional<ObjectChecksum>> task =
-        client -> {
-          long size = file(client, key, identity).size();
-          boolean isCheap = size > 0 && size <= MAX_CHECKSUM_BYTES;
-          ObjectChecksum sum = isCheap ? client.checksum("/" + root + key, size) : null;
-          file(client, key, identity);
+    Callable<Optional<ObjectChecksum>> task =
+        () -> {
+          Status file = find(key);
+          boolean isWanted =
+              identity.equals(file.identity())
+                  && file.size() > 0
+                  && file.size() <= MAX_CHECKSUM_BYTES;
+          var sum = isWanted ? session.client().checksum("/" + root + key, file.size()) : null;
+          confirm(key, identity, file.size());
           return Optional.ofNullable(sum);
         };
     try {
       return ask("checksum", key, deadlineNanos, task).orElse(null);
     } catch (OriginException e) {
-      if (e.kind() == Kind.CHANGED) {
+      if (e.kind() == Kind.CHANGED || e.kind() == Kind.NOT_FOUND) {
         return null;
       }
       throw e;
@@ -119,70 +88,52 @@ final class HdfsOrigin implements Origin {
 
   @Override
   public void close() {
+    super.close();
     session.close();
   }
 
-  private <T> T ask(String verb, String key, long deadlineNanos, HdfsSession.Task<T> task)
+  @Override
+  protected Body read(
+      String key,
+      long offset,
+      int length,
+      boolean isPinned,
+      long deadlineNanos,
+      Callable<Status> find)
       throws OriginException {
-    Question question = new Question(verb + " " + url + key, false);
-    return calls.ask(question, deadlineNanos, () -> session.run(task));
-  }
-
-  private Body read(String key, @Nullable Identity wanted, long offset, int max, long deadlineNanos)
-      throws OriginException {
-    Body body =
-        calls.getRange(
-            new Range("read " + url + key, offset, max),
-            wanted != null,
-            deadlineNanos,
-            range -> session.run(client -> open(client, key, file(client, key, wanted), range)));
+    Body body = super.read(key, offset, length, isPinned, deadlineNanos, find);
     // The last chunk brings the confirmation.
     return hasIdentities && body.length() > 0 ? new ConfirmedBody(body, () -> {}) : body;
   }
 
-  private Download<RangeCheck.Expected> open(
-      HdfsClient client, String key, Status file, Range range) throws Exception {
+  @Override
+  protected Download<RangeCheck.Expected> open(String key, Status file, Range range)
+      throws Exception {
     long end = Math.min(file.size(), range.offset() + range.length());
     // The client's stream holds no connection between positional reads.
-    Closeable source = client.open("/" + root + key);
-    FileThreads.ChunkReader reader =
+    Closeable source = session.client().open("/" + root + key);
+    ChunkReader reader =
         (from, buffer, count) -> {
           try {
-            HdfsClient current = session.client();
-            try {
-              current.readFully(source, from, buffer, count);
-            } catch (IOException e) {
-              file(current, key, file.identity()); // An overwrite is the likeliest cause.
-              throw e;
-            }
-            // A body without an identity can be too long to hold back, so each chunk is confirmed.
-            if (from + count == end || !hasIdentities) {
-              file(current, key, file.identity());
-            }
-            return ByteBuffer.wrap(buffer, 0, count);
-          } catch (Exception e) {
-            throw session.withRoute(session.translate(new Question(range.object(), true), e));
+            session.client().readFully(source, from, buffer, count);
+          } catch (IOException e) {
+            confirm(key, file.identity(), file.size()); // An overwrite is the likeliest cause.
+            throw e;
+          }
+          // A body without an identity can be too long to hold back, so each chunk is confirmed.
+          if (from + count == end || !hasIdentities) {
+            confirm(key, file.identity(), file.size());
           }
         };
-    return session.threads.download(metadata(file), range, CHUNK_BYTES, source, reader);
+    return download(file, range, CHUNK_BYTES, source, reader);
   }
 
-  private ObjectMetadata metadata(Status file) {
-    Identity identity = hasIdentities ? file.identity() : null;
-    return new ObjectMetadata(identity, file.size(), file.modifiedMillis(), "", "");
-  }
-
-  /** Returns the file of a key, which must have the wanted identity if there is one. */
-  private Status file(HdfsClient client, String key, @Nullable Identity wanted) throws Exception {
-    Status file = isPath(root + key) ? client.status("/" + root + key) : null;
+  @Override
+  protected Status find(String key) throws Exception {
+    Status file = isPath(root + key) ? session.client().status("/" + root + key) : null;
     if (file == null || !file.isFile()) {
-      requireRoot(client);
-      Kind kind = wanted == null ? Kind.NOT_FOUND : Kind.CHANGED;
-      throw new OriginException(kind, url + key + " is not a file");
-    }
-    if (wanted != null && !wanted.equals(file.identity())) {
-      throw new OriginException(
-          Kind.CHANGED, "%s%s was %s, is %s".formatted(url, key, wanted, file.identity()));
+      requireRoot(session.client());
+      throw new OriginException(Kind.NOT_FOUND, url + key + " is not a file");
     }
     return file;
   }

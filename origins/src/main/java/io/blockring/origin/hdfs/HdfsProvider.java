@@ -40,7 +40,7 @@ public final class HdfsProvider implements OriginProvider {
 
   @Override
   public Origin open(OriginSettings settings, OriginCounters counters) {
-    return new HdfsOrigin(settings, counters, this::hadoop);
+    return new HdfsOrigin(settings, counters, new HdfsSession(settings, this::hadoop));
   }
 
   @Override

@@ -4,7 +4,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.remote.FileThreads;
+import io.blockring.origin.remote.FileSystemOrigin;
 import io.blockring.origin.remote.OriginCalls;
 import io.blockring.origin.remote.OriginCalls.Question;
 import java.net.URI;
@@ -15,22 +15,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
 
-/**
- * One origin's login, the threads that call Hadoop, and the meaning of its failures. The threads
- * are platform threads, because Hadoop may block in native code.
- */
+/** One origin's login, and the meaning of Hadoop's failures. */
 final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
   private static final long MIN_LOGIN_NANOS = Duration.ofSeconds(10).toNanos();
-
-  /** Something to do with the client. */
-  interface Task<T> {
-    T run(HdfsClient client) throws Exception;
-  }
 
   private final Supplier<Hadoop> hadoop;
   private final String url;
   private final OriginLimits limits;
-  final FileThreads threads;
+  private boolean isClosed;
   private CompletableFuture<HdfsClient> login;
   private long loginNanos;
   private volatile String configuration = "not read yet";
@@ -39,7 +31,6 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
     this.hadoop = hadoop;
     this.url = settings.location().url();
     this.limits = settings.limits();
-    this.threads = new FileThreads("hdfs-origin-", limits.maxConcurrentRequests());
     this.login = logIn();
   }
 
@@ -66,23 +57,18 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
   /** Returns the login. A failed or refused one is replaced, but not for every request. */
   private synchronized CompletableFuture<HdfsClient> login(boolean isRefused) {
     boolean isUseless = login.isCompletedExceptionally() || (isRefused && login.isDone());
-    if (isUseless && System.nanoTime() - loginNanos > MIN_LOGIN_NANOS && !threads.isClosed()) {
+    if (isUseless && System.nanoTime() - loginNanos > MIN_LOGIN_NANOS && !isClosed) {
       closeClient();
       login = logIn();
     }
     return login;
   }
 
-  /** Returns the client, for a task that runs on one of the {@link #threads}. */
+  /** Returns the client, for a task that runs on one of the origin's threads. */
   HdfsClient client() throws InterruptedException, ExecutionException {
     HdfsClient ready = login(false).get();
     Thread.currentThread().setContextClassLoader(hadoop.get());
     return ready;
-  }
-
-  /** Runs a task. An interrupt frees the caller at once, and interrupts Hadoop. */
-  <T> T run(Task<T> task) throws Exception {
-    return threads.run(() -> task.run(client()));
   }
 
   /** An expired ticket is cured by a new login, from the keytab or the ticket cache. */
@@ -97,9 +83,7 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
     while (cause instanceof ExecutionException && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    if (cause instanceof OriginException known) {
-      return known;
-    }
+
     String why = cause.getMessage() == null ? cause.toString() : cause.getMessage();
     String message = question.what() + ": " + why.lines().findFirst().orElse("");
     // Hadoop wraps its exceptions in many ways. A remote one has its class only in its text.
@@ -135,12 +119,12 @@ final class HdfsSession implements OriginCalls.Errors, AutoCloseable {
 
   private void closeClient() {
     login.thenAcceptAsync(
-        FileThreads::closeQuietly, Thread.ofPlatform().daemon().name("hdfs-close")::start);
+        FileSystemOrigin::closeQuietly, Thread.ofPlatform().daemon().name("hdfs-close")::start);
   }
 
   @Override
   public synchronized void close() {
-    threads.close();
+    isClosed = true;
     closeClient();
   }
 }

@@ -1,10 +1,10 @@
 package io.blockring.origin.hub;
 
-import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.names.ObjectMetadata;
+import io.blockring.origin.TreePage;
 import java.util.Comparator;
 import java.util.List;
 
@@ -35,16 +35,8 @@ record Tree(List<Entry> files) {
 
   /** Returns the first names of a listing: see {@link io.blockring.origin.Origin#list}. */
   List<Entry> list(String prefix, String delimiter, String startAfter, int maxNames) {
-    return files.stream()
-        .filter(file -> file.name().startsWith(prefix))
-        .map(
-            file -> {
-              int at = delimiter.isEmpty() ? -1 : file.name().indexOf(delimiter, prefix.length());
-              return at < 0 ? file : folder(file.name().substring(0, at + delimiter.length()));
-            })
-        .filter(entry -> Folder.isBefore(startAfter, entry.name()))
-        .distinct()
-        .limit(maxNames)
-        .toList();
+    TreePage page = new TreePage(prefix, delimiter, startAfter, maxNames);
+    files.forEach(page::add);
+    return page.page().entries();
   }
 }

@@ -1,11 +1,8 @@
 package io.blockring.origin.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -17,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeyFile<T> {
   public static final Duration INTERVAL = Duration.ofSeconds(10);
-  private static final int MAX_FILE_BYTES = 16 * 1024;
 
   /** Turns the file's text into credentials. It runs only when the text has changed. */
   public interface Parser<T> {
@@ -55,7 +51,10 @@ public final class KeyFile<T> {
       return credentials;
     }
     try {
-      String found = read();
+      String found = SecretFile.readPublic(file).strip();
+      if (found.isEmpty()) {
+        throw new IOException("is empty");
+      }
       if (credentials == null || !found.equals(text)) {
         credentials = parser.parse(found);
         text = found;
@@ -63,25 +62,8 @@ public final class KeyFile<T> {
       readAtNanos = now;
       return credentials;
     } catch (IOException e) {
-      String why =
-          switch (e) {
-            case NoSuchFileException _ -> "does not exist";
-            case AccessDeniedException _ -> "may not be read by this user";
-            default -> String.valueOf(e.getMessage());
-          };
+      String why = String.valueOf(e.getMessage()).replace(file + " ", "");
       throw new CredentialsFailure("key file " + file + " " + why, true, e);
-    }
-  }
-
-  private String read() throws IOException {
-    try (var in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
-      String value = new String(bytes, StandardCharsets.UTF_8).strip();
-      if (value.isEmpty() || bytes.length > MAX_FILE_BYTES) {
-        throw new IOException(
-            value.isEmpty() ? "is empty" : "is longer than " + MAX_FILE_BYTES + " bytes");
-      }
-      return value;
     }
   }
 }

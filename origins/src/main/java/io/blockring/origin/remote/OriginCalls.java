@@ -12,7 +12,6 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimiter;
 import io.blockring.origin.OriginLimiter.Permit;
-import io.blockring.origin.OriginLimiter.Verdict;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OwnCluster;
@@ -104,7 +103,7 @@ public final class OriginCalls {
   private final OriginLimiter limiter;
   private final OriginLimits limits;
   private final OriginCounters counters;
-  private final Errors errors;
+  final Errors errors;
 
   private final LongSupplier clock;
   private final Retry.Sleeper sleeper;
@@ -490,24 +489,15 @@ public final class OriginCalls {
         discard.accept(answer);
       } catch (Throwable thrown) {
         if (!first.isDone()) {
-          refused(translate(thrown), permit);
+          refused(translate(question, thrown), permit);
           return;
         }
       }
       if (first.isCompletedExceptionally()) {
-        permit.release(Verdict.NEUTRAL); // giveUp has counted this request.
+        permit.release(); // giveUp has counted this request.
       } else {
         permit.abandoned();
       }
-    }
-
-    private OriginException translate(Throwable thrown) {
-      OwnCluster loop = OwnCluster.behind(thrown);
-      if (loop != null) {
-        return new OriginException(
-            Kind.NO_BUCKET, question.what() + ": " + loop.getMessage(), loop);
-      }
-      return thrown instanceof OriginException known ? known : errors.translate(question, thrown);
     }
 
     private void refused(OriginException refusal, Permit permit) {
@@ -518,7 +508,15 @@ public final class OriginCalls {
     }
   }
 
-  private static boolean mayHelpToAskAgain(Kind kind) {
+  OriginException translate(Question question, Throwable thrown) {
+    OwnCluster loop = OwnCluster.behind(thrown);
+    if (loop != null) {
+      return new OriginException(Kind.NO_BUCKET, question.what() + ": " + loop.getMessage(), loop);
+    }
+    return thrown instanceof OriginException known ? known : errors.translate(question, thrown);
+  }
+
+  static boolean mayHelpToAskAgain(Kind kind) {
     return kind == Kind.UNAVAILABLE || kind == Kind.THROTTLED;
   }
 

@@ -34,7 +34,10 @@ class HdfsProviderTest {
     Map<String, String> environment = Map.of("HADOOP_HOME", home.toString());
     OriginSettings settings = OriginSettings.at("hdfs://nn/a");
     try (Origin origin =
-        new HdfsOrigin(settings, new OriginCounters(), () -> Hadoop.find(environment))) {
+        new HdfsOrigin(
+            settings,
+            new OriginCounters(),
+            new HdfsSession(settings, () -> Hadoop.find(environment)))) {
       assertThatThrownBy(() -> origin.head("key", System.nanoTime() + 60_000_000_000L))
           .isInstanceOf(OriginException.class)
           .hasMessageContaining("needs a Hadoop client on this host: set HADOOP_HOME")

@@ -3,7 +3,10 @@ package io.blockring.origin.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.Identity;
+import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.Origins;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -14,8 +17,17 @@ import org.junit.jupiter.api.Timeout;
 
 /** A disk that hangs, and ignores interrupts. */
 @Timeout(20)
-class FileThreadsTest {
-  private final FileThreads threads = new FileThreads("disk-", 1);
+class FileSystemOriginTest {
+  private record Found(Identity identity, long size, long modifiedMillis)
+      implements FileSystemOrigin.File {}
+
+  @SuppressWarnings("unchecked") // These tests do not let the origin find a file.
+  private final FileSystemOrigin<Found> threads =
+      (FileSystemOrigin<Found>)
+          Origins.open(
+              OriginSettings.at("file:///disk")
+                  .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(1)));
+
   private final Semaphore disk = new Semaphore(0);
   private final CountDownLatch reading = new CountDownLatch(1);
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -68,14 +80,13 @@ class FileThreadsTest {
   }
 
   private Download<?> open() {
-    FileThreads.ChunkReader reader =
+    FileSystemOrigin.ChunkReader reader =
         (_, buffer, _) -> {
           reading.countDown();
           disk.acquireUninterruptibly();
           buffer[0] = 1;
-          return ByteBuffer.wrap(buffer);
         };
-    ObjectMetadata file = new ObjectMetadata(null, 1, 0, "", "");
+    Found file = new Found(new Identity(Identity.Kind.FILE, "1"), 1, 0);
     return threads.download(file, new Range("file", 0, 1), 1, closed::countDown, reader);
   }
 }
