@@ -38,11 +38,13 @@ public record Document(int status, String json, String nextQuery, long epochMill
     return new Document(200, parts[1], parts[0], entry.lastModifiedEpochMillis());
   }
 
-  void keep(OriginContext.Members members, Question.Relay asked) {
+  /** Gives this document to the metadata cache, and returns it. */
+  Document keep(OriginContext.Members members, Question.Relay asked) {
     String text = nextQuery + "\n" + json;
     if (status == 200 && text.getBytes(StandardCharsets.UTF_8).length <= MAX_KEPT_BYTES) {
       members.keep(shelf(asked), List.of(new ListPage.Entry("text", false, 0, text, epochMillis)));
     }
+    return this;
   }
 
   private static Digest shelf(Question.Relay asked) {

@@ -59,7 +59,7 @@ record HubApi(HubClient client, AllowList allowed) {
    *     it
    */
   Access visibility(
-      Repository repository, String token, BiConsumer<String, Document> latest, long deadlineNanos)
+      Repository repository, String token, BiConsumer<String, Reply> latest, long deadlineNanos)
       throws OriginException {
     Reply reply = client.get(client.uri(repository.api()), token, deadlineNanos);
     if (reply.head().status() != 200) {
@@ -78,7 +78,7 @@ record HubApi(HubClient client, AllowList allowed) {
     }
     client.witness(repository);
     if (info.sha() != null && Repository.isCommit(info.sha())) {
-      latest.accept(info.sha(), document(reply));
+      latest.accept(info.sha(), reply);
     }
     return info.gated() == null || info.gated().equals(false) ? Access.PUBLIC : Access.GATED;
   }
@@ -109,7 +109,7 @@ record HubApi(HubClient client, AllowList allowed) {
       Repository repository,
       String ref,
       String token,
-      BiConsumer<String, Document> described,
+      BiConsumer<String, Reply> described,
       long deadlineNanos)
       throws OriginException {
     URI uri = client.uri(repository.api() + "/revision/" + Http.encode(ref));
@@ -121,7 +121,7 @@ record HubApi(HubClient client, AllowList allowed) {
     if (commit == null || !Repository.isCommit(commit)) {
       throw new OriginException(Kind.BROKEN, reply.what() + ": the answer names no commit");
     }
-    described.accept(commit, document(reply));
+    described.accept(commit, reply);
     return commit;
   }
 
@@ -152,7 +152,7 @@ record HubApi(HubClient client, AllowList allowed) {
     return document;
   }
 
-  private static Document document(Reply reply) throws OriginException {
+  static Document document(Reply reply) throws OriginException {
     JsonNode json =
         reply.head().status() == 200
             ? reply.as(JsonNode.class)

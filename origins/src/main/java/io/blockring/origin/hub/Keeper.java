@@ -206,15 +206,18 @@ final class Keeper {
     return cached(verdicts, new Reader(repository, token), check, deadlineNanos);
   }
 
-  /** Keeps the description that came with a commit, so that its reader needs no request for it. */
-  private BiConsumer<String, Document> described(
+  /**
+   * Keeps the description that came with a commit, so that its reader needs no request for it. Only
+   * a reader of the description waits for that.
+   */
+  private BiConsumer<String, HubClient.Reply> described(
       Repository repository, String ref, String readerToken) {
-    return (commit, description) -> {
+    return (commit, reply) -> {
       if (ref.equals("main")) {
         latest.put(repository, commit);
       }
-      description.keep(
-          members, new Question.Relay(repository.folder(), "/revision/" + commit, "", readerToken));
+      var asked = new Question.Relay(repository.folder(), "/revision/" + commit, "", readerToken);
+      var _ = start(asked, _ -> HubApi.document(reply).keep(members, asked));
     };
   }
 
@@ -280,12 +283,11 @@ final class Keeper {
       }
       Load<Document> load =
           until -> {
-            Document document = Document.known(members, asked, until);
-            if (document == null || !document.isFresh(asked)) {
-              document = hub.relay(repository.api() + asked.target(), asked.form(), token, until);
-              document.keep(members, asked);
-            }
-            return document;
+            Document known = Document.known(members, asked, until);
+            return known != null && known.isFresh(asked)
+                ? known
+                : hub.relay(repository.api() + asked.target(), asked.form(), token, until)
+                    .keep(members, asked);
           };
       return once(asked, load, deadlineNanos);
     }
@@ -300,9 +302,7 @@ final class Keeper {
       String guess = ref.equals("main") ? latest.getIfPresent(repository) : null;
       if (guess != null) {
         // The reader asks for the tree next, and meets any failure then.
-        Thread.ofVirtual()
-            .name("hub-load")
-            .start(new FutureTask<>(() -> first(repository.snapshot(guess))));
+        var _ = start(shelf(guess), until -> load(guess, first(repository.snapshot(guess)), until));
       }
       var described = described(repository, ref, readerToken);
       String commit =
@@ -311,8 +311,8 @@ final class Keeper {
       return commit == null ? List.of() : List.of(Tree.ref(key, commit));
     }
 
-    private List<Entry> first(String prefix) throws OriginException {
-      return list(new Question.Listing(false, prefix, "/", "", 1));
+    private static Question.Listing first(String prefix) {
+      return new Question.Listing(false, prefix, "/", "", 1);
     }
 
     /** Above the commits, it names only the two folders that every repository has. */
@@ -346,7 +346,7 @@ final class Keeper {
     Address locate(Question.Where asked) throws OriginException {
       Entry file = asked.file();
       String commit = repository.commitOf(file.name());
-      if (commit == null || !first(file.name()).contains(file)) {
+      if (commit == null || !list(first(file.name())).contains(file)) {
         throw new OriginException(
             Kind.CHANGED, "the Hub has no " + file.name() + " with the hash " + file.etag());
       }
@@ -363,28 +363,36 @@ final class Keeper {
 
     /** Lists a commit from the metadata cache. A miss loads the whole tree into it. */
     private List<Entry> files(String commit, Question.Listing asked) throws OriginException {
-      // The copies of a repository that has become private must not show its later commits.
-      Digest shelf = Digest.of(token == null ? "copies" : "tree", repository.snapshot(commit));
-      Load<Tree> load =
-          until -> known(shelf, asked, until) == null ? load(commit, shelf, until) : null;
+      Digest shelf = shelf(commit);
       while (true) {
         List<Entry> known = known(shelf, asked, deadlineNanos);
         if (known != null) {
           return known;
         }
-        Tree tree = once(shelf, load, deadlineNanos);
+        Tree tree = once(shelf, until -> load(commit, asked, until), deadlineNanos);
         if (tree != null) {
           return tree.list(asked.key(), asked.delimiter(), asked.startAfter(), asked.maxNames());
         }
       }
     }
 
-    private Tree load(String commit, Digest shelf, long until)
+    /** The copies of a repository that has become private must not show its later commits. */
+    private Digest shelf(String commit) {
+      return Digest.of(token == null ? "copies" : "tree", repository.snapshot(commit));
+    }
+
+    /** Returns null if the metadata cache can answer by now. */
+    private @Nullable Tree load(String commit, Question.Listing asked, long until)
         throws OriginException, InterruptedException {
+      Digest shelf = shelf(commit);
+      ListPage before = members.known(shelf, "", "", "", 1, until);
+      if (before != null && known(shelf, asked, until) != null) {
+        return null;
+      }
       Tree tree =
           token == null
               ? null
-              : hub.tree(repository, commit, scope(commit, shelf, token, until), token, until);
+              : hub.tree(repository, commit, scope(commit, before, token, until), token, until);
       tree = tree != null ? tree : archive.tree(repository.snapshot(commit), until);
       members.keep(shelf, tree.files());
       return tree;
@@ -394,8 +402,7 @@ final class Keeper {
      * Only the commits of {@code main} share their files. Any other may be a stranger's pull
      * request that states a false hash. A commit keeps its first scope, and so its blocks.
      */
-    private String scope(String commit, Digest shelf, String token, long until) {
-      ListPage before = members.known(shelf, "", "", "", 1, until);
+    private String scope(String commit, @Nullable ListPage before, String token, long until) {
       if (before != null && !before.entries().isEmpty()) {
         Identity identity = Objects.requireNonNull(before.entries().getFirst().identity());
         return identity.value().substring(identity.hash().length());
@@ -436,11 +443,7 @@ final class Keeper {
 
   /** The load has its own thread, so that a reader that leaves does not break it. */
   @SuppressWarnings("unchecked") // Each kind of load has its own type of keys.
-  private <V> @Nullable V once(Object key, Load<V> load, long deadlineNanos)
-      throws OriginException {
-    if (Thread.currentThread().isInterrupted() || deadlineNanos - System.nanoTime() <= 0) {
-      throw OriginException.ofCaller(Kind.UNAVAILABLE, "the reader has left", Duration.ZERO, null);
-    }
+  private <V> Future<@Nullable V> start(Object key, Load<V> load) {
     FutureTask<@Nullable V> own =
         new FutureTask<>(
             () -> {
@@ -454,10 +457,16 @@ final class Keeper {
     if (other == null) {
       Thread.ofVirtual().name("hub-load").start(own);
     }
+    return other == null ? own : (Future<@Nullable V>) other;
+  }
+
+  private <V> @Nullable V once(Object key, Load<V> load, long deadlineNanos)
+      throws OriginException {
+    if (Thread.currentThread().isInterrupted() || deadlineNanos - System.nanoTime() <= 0) {
+      throw OriginException.ofCaller(Kind.UNAVAILABLE, "the reader has left", Duration.ZERO, null);
+    }
     try {
-      return (V)
-          (other == null ? own : other)
-              .get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+      return start(key, load).get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof OriginException refusal
           ? refusal

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -181,6 +182,25 @@ class HubOriginTest extends OriginContract {
           .keep(members, new Question.Relay(MODEL.folder(), "/refs", "", ""));
     }
     assertThat(kept.size()).isOne();
+  }
+
+  @Test
+  void a_reader_of_a_ref_does_not_wait_until_the_description_is_kept() throws Exception {
+    var members =
+        new OriginContext.Members() {
+          @Override
+          public byte @Nullable [] ask(String folder, byte[] question, long deadlineNanos) {
+            return null;
+          }
+
+          @Override
+          public void keep(Digest shelf, List<ListPage.Entry> entries) {
+            refsAnswer.join();
+          }
+        };
+    try (var slow = new HubOrigin(settings(), counters, new OriginContext(members, () -> null))) {
+      assertThat(slow.head(MODEL.refs() + "main", in(20_000)).etag()).contains(MAIN);
+    }
   }
 
   private Identity weights(Repository repository, String commit) throws Exception {
