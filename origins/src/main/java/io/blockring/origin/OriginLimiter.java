@@ -57,10 +57,24 @@ public final class OriginLimiter {
    */
   public Permit acquire(long deadlineNanos) throws OriginException {
     Permits.Permit turn = pool.request(HOLDER.orElse(Holder.SELF), 1);
-    if (!turn.isGranted()) {
-      await(turn, deadlineNanos);
+    if (turn.isGranted()) {
+      return grant(turn);
     }
-    return grant(turn);
+    counters.waiting.increment();
+    try {
+      if (turn.await(Duration.ofNanos(deadlineNanos - System.nanoTime()))) {
+        return grant(turn);
+      }
+      turn.close();
+      throw shed();
+    } catch (InterruptedException e) {
+      turn.close();
+      Thread.currentThread().interrupt();
+      throw OriginException.ofCaller(
+          Kind.UNAVAILABLE, "interrupted while waiting to ask " + origin, Duration.ZERO, e);
+    } finally {
+      counters.waiting.decrement();
+    }
   }
 
   /** Returns a permit if the caller need not wait for it; else null. */
@@ -72,23 +86,6 @@ public final class OriginLimiter {
   private synchronized Permit grant(Permits.Permit turn) {
     counters.inFlight.increment();
     return new Permit(nextNumber++, turn);
-  }
-
-  private void await(Permits.Permit turn, long deadlineNanos) throws OriginException {
-    counters.waiting.increment();
-    try {
-      if (!turn.await(Duration.ofNanos(deadlineNanos - System.nanoTime()))) {
-        turn.close();
-        throw shed();
-      }
-    } catch (InterruptedException e) {
-      turn.close();
-      Thread.currentThread().interrupt();
-      throw OriginException.ofCaller(
-          Kind.UNAVAILABLE, "interrupted while waiting to ask " + origin, Duration.ZERO, e);
-    } finally {
-      counters.waiting.decrement();
-    }
   }
 
   private OriginException shed() {

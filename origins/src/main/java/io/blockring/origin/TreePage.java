@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * walk what it can skip. A directory's key ends with a slash, so it sorts like all that is below.
  */
 public final class TreePage {
-  private final String prefix;
+  public final String prefix;
+  public final String startAfter;
   private final String delimiter;
-  private final String startAfter;
   private final int maxKeys;
   private final List<ListPage.Entry> entries = new ArrayList<>();
   private boolean isFull;

@@ -27,26 +27,21 @@ record DirectoryRoot(Path path, boolean followsUpwardLinks) {
   /**
    * The real path of what the key names.
    *
-   * @throws OriginException NOT_FOUND, also for keys that no file can have; NO_BUCKET without the
-   *     directory itself; DENIED for links that lead out and files that may not be read
+   * @throws OriginException NOT_FOUND for keys that no file can have; NO_BUCKET without the
+   *     directory itself; DENIED for links that lead out
    */
-  Path resolve(String key) throws OriginException {
-    try {
-      Path named = named(key);
-      Path root = real();
-      Path real = root;
-      for (Path part : path.relativize(named)) {
-        real = follow(root, real, part);
-        if (real == null) {
-          String limit = followsUpwardLinks ? "the directory" : "its folder (see upwardLinks)";
-          throw new OriginException(
-              Kind.DENIED, name(key) + " is a link that leads out of " + limit);
-        }
+  Path resolve(String key) throws IOException, OriginException {
+    Path named = named(key);
+    Path root = real();
+    Path real = root;
+    for (Path part : path.relativize(named)) {
+      real = follow(root, real, part);
+      if (real == null) {
+        String limit = followsUpwardLinks ? "the directory" : "its folder (see upwardLinks)";
+        throw new OriginException(Kind.DENIED, name(key) + " is a link that leads out of " + limit);
       }
-      return real;
-    } catch (IOException e) {
-      throw translate(new Question(name(key), false), e);
     }
+    return real;
   }
 
   /** The real path of an entry of a folder; null for a link that must not be followed. */
@@ -60,13 +55,11 @@ record DirectoryRoot(Path path, boolean followsUpwardLinks) {
   }
 
   /** The directory itself without links. */
-  Path real() throws OriginException {
+  Path real() throws IOException, OriginException {
     try {
       return path.toRealPath();
     } catch (NoSuchFileException e) {
       throw new OriginException(Kind.NO_BUCKET, "directory " + path + " does not exist", e);
-    } catch (IOException e) {
-      throw translate(new Question(path + ": the directory", false), e);
     }
   }
 

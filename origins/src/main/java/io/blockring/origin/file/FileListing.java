@@ -3,9 +3,9 @@ package io.blockring.origin.file;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
-import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.TreePage;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -27,27 +27,18 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A listing leaves out what is no regular file, links that lead nowhere, out of their folder or
  * back to a directory above, and names that are not in the system's encoding (warned about).
+ *
+ * @param above the real directories that the walk is in, the deepest first
  */
-final class FileListing {
+record FileListing(DirectoryRoot root, TreePage page, Deque<Path> above) {
   private static final Logger log = LoggerFactory.getLogger(FileListing.class);
 
-  private final DirectoryRoot root;
-  private final TreePage page;
-  private final long deadlineNanos;
-  private final Deque<Path> above = new ArrayDeque<>();
-
-  FileListing(DirectoryRoot root, TreePage page, long deadlineNanos) {
-    this.root = root;
-    this.page = page;
-    this.deadlineNanos = deadlineNanos;
-  }
-
-  ListPage page() throws IOException, OriginException {
-    walk(root.real(), "");
+  static ListPage list(DirectoryRoot root, TreePage page) throws IOException, OriginException {
+    new FileListing(root, page, new ArrayDeque<>()).walk(root.real(), "");
     return page.page();
   }
 
-  private void walk(Path directory, String directoryKey) throws IOException, OriginException {
+  private void walk(Path directory, String directoryKey) throws IOException {
     above.push(directory);
     for (var child : children(directory, directoryKey).entrySet()) {
       if (!page.mayHoldMore(directoryKey)) {
@@ -63,19 +54,20 @@ final class FileListing {
     above.pop();
   }
 
-  private Map<String, FileState> children(Path directory, String directoryKey)
-      throws IOException, OriginException {
+  private Map<String, FileState> children(Path directory, String directoryKey) throws IOException {
     Map<String, FileState> children = new TreeMap<>(KeyOrder.UTF_8);
     try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory)) {
       for (Path path : stream) {
-        if (deadlineNanos - System.nanoTime() <= 0) {
-          throw new OriginException(
-              Kind.UNAVAILABLE, directory + ": not listed before the deadline");
+        if (Thread.currentThread().isInterrupted()) { // Its caller has left, or met its deadline.
+          throw new InterruptedIOException(directory + " was not listed in time");
         }
         String name = String.valueOf(path.getFileName());
         if (!path.equals(path.resolveSibling(name))) {
           log.warn("{}: left out of the listing: its name is not in this system's encoding", path);
-        } else if (page.mayMatter(directoryKey + name) && child(path) instanceof FileState child) {
+          continue;
+        }
+        FileState child = page.mayMatter(directoryKey + name) ? child(path) : null;
+        if (child != null) {
           children.put(directoryKey + name + (child.isDirectory() ? "/" : ""), child);
         }
       }

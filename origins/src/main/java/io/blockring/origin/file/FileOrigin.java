@@ -46,11 +46,7 @@ final class FileOrigin extends FileSystemOrigin<FileState> {
       throws OriginException {
     Origin.requirePositive("maxKeys", maxKeys);
     Supplier<TreePage> page = () -> new TreePage(prefix, delimiter, startAfter, maxKeys);
-    return ask(
-        "list",
-        prefix,
-        deadlineNanos,
-        () -> new FileListing(root, page.get(), deadlineNanos).page());
+    return ask("list", prefix, deadlineNanos, () -> FileListing.list(root, page.get()));
   }
 
   @Override

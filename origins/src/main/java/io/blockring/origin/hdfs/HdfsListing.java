@@ -21,12 +21,7 @@ import java.util.TreeMap;
  *
  * @param hasIdentities whether entries get identities
  */
-record HdfsListing(
-    Directories directories,
-    TreePage page,
-    String prefix,
-    String startAfter,
-    boolean hasIdentities) {
+record HdfsListing(Directories directories, TreePage page, boolean hasIdentities) {
 
   /** Asks the name node. A missing directory has no children. */
   interface Directories {
@@ -34,8 +29,8 @@ record HdfsListing(
   }
 
   void walk(String directory) throws OriginException {
-    String wanted = nameIn(directory, prefix);
-    String start = nameIn(directory, startAfter);
+    String wanted = nameIn(directory, page.prefix);
+    String start = nameIn(directory, page.startAfter);
     TreeMap<String, Status> waiting = new TreeMap<>(KeyOrder.UTF_8);
     String cursor = before(wanted);
     for (boolean isLast = false; !isLast && page.mayHoldMore(directory); ) {

@@ -57,7 +57,7 @@ final class HdfsOrigin extends FileSystemOrigin<Status> {
     HdfsListing.Directories directories =
         (key, after) ->
             ask("list", key, deadlineNanos, () -> children(session.client(), key, after));
-    new HdfsListing(directories, page, prefix, startAfter == null ? "" : startAfter, hasIdentities)
+    new HdfsListing(directories, page, hasIdentities)
         .walk(prefix.substring(0, prefix.lastIndexOf('/') + 1));
     return page.page();
   }

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.read.OriginException;
@@ -132,8 +131,7 @@ final class HubClient implements AutoCloseable {
   private final Http http;
   private final OriginCalls api;
   private final OriginCalls files;
-  private final Cache<Quota, Long> pausedUntilNanos =
-      Caffeine.newBuilder().maximumSize(10_000).expireAfterWrite(MAX_PAUSE).build();
+  private final Cache<Quota, Long> pausedUntilNanos = Keeper.table(MAX_PAUSE);
 
   /** A repository that the Hub has described to this cluster. It shows whether the Hub answers. */
   private volatile @Nullable Repository witness;

@@ -3,7 +3,6 @@ package io.blockring.origin.hub;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
 import io.blockring.client.names.Blocks;
@@ -38,22 +37,14 @@ import org.jspecify.annotations.Nullable;
  * repository that this view may not show does not exist in it. See ADR 0062.
  */
 public final class HubOrigin implements Origin, Registry {
-  private final OriginContext.Members members;
-  private final AllowList allowed;
-  private final boolean sharesGated;
   private final HubClient client;
-  private final Archive archive;
   private final Keeper keeper;
   private final boolean isRestricted;
 
   /** Counts the questions that are open, and those that failed since the last good probe. */
   private final Doubts doubts;
 
-  private final Cache<Entry, Address> addresses =
-      Caffeine.newBuilder()
-          .maximumSize(Keeper.MAX_ENTRIES)
-          .expireAfterWrite(Keeper.ADDRESS_FOR)
-          .build();
+  private final Cache<Entry, Address> addresses = Keeper.table(Keeper.ADDRESS_FOR);
 
   /** Whether a given endpoint has yet to show that it is not this cluster's own. */
   private volatile boolean mayBeOwnCluster;
@@ -61,25 +52,21 @@ public final class HubOrigin implements Origin, Registry {
   private record Doubts(AtomicInteger open, AtomicBoolean hasFailed) {}
 
   HubOrigin(OriginSettings settings, OriginCounters counters, OriginContext context) {
-    this.members = context.members();
-    this.allowed = AllowList.parse(settings.options().text("repositories"));
-    this.sharesGated = settings.options().flag("shareGated");
+    AllowList allowed = AllowList.parse(settings.options().text("repositories"));
+    boolean sharesGated = settings.options().flag("shareGated");
     Supplier<String> serviceToken =
         serviceToken(settings.credentials().text("tokenFile"), sharesGated);
-    this.archive = new Archive(context.copies().get());
+    Archive archive = new Archive(context.copies().get());
     this.client = new HubClient(settings, counters, serviceToken);
     this.keeper =
-        new Keeper(new HubApi(client, allowed), members, archive, serviceToken, sharesGated);
+        new Keeper(
+            new HubApi(client, allowed), context.members(), archive, serviceToken, sharesGated);
     this.doubts = new Doubts(new AtomicInteger(), new AtomicBoolean());
     this.isRestricted = false;
     this.mayBeOwnCluster = !settings.endpoint().isEmpty();
   }
 
   private HubOrigin(HubOrigin open) {
-    this.members = open.members;
-    this.allowed = open.allowed;
-    this.sharesGated = open.sharesGated;
-    this.archive = open.archive;
     this.client = open.client;
     this.keeper = open.keeper;
     this.doubts = open.doubts;
@@ -102,12 +89,12 @@ public final class HubOrigin implements Origin, Registry {
 
   /** Whether the allow-list has the repository. */
   public boolean allows(Repository repository) {
-    return allowed.allows(repository);
+    return keeper.hub.allowed().allows(repository);
   }
 
   /** Whether the open view also has the repositories that the volume's token may read. */
   public boolean sharesGated() {
-    return sharesGated;
+    return keeper.sharesGated;
   }
 
   /**
@@ -142,7 +129,7 @@ public final class HubOrigin implements Origin, Registry {
       boolean mayAsk,
       long deadlineNanos) {
     Question.Relay asked = new Question.Relay(repository.folder(), target, form, token);
-    Document known = Document.known(members, asked, deadlineNanos);
+    Document known = Document.known(keeper.members, asked, deadlineNanos);
     if (!mayAsk || (known != null && known.isFresh(asked))) {
       return known;
     }
@@ -156,7 +143,7 @@ public final class HubOrigin implements Origin, Registry {
 
   /** Asks the Hub whose token this is. The answer is not kept. */
   public Document whoami(String token, long deadlineNanos) throws OriginException {
-    return new HubApi(client, allowed).relay("/api/whoami-v2", "", token, deadlineNanos);
+    return keeper.hub.relay("/api/whoami-v2", "", token, deadlineNanos);
   }
 
   @Override
@@ -292,7 +279,7 @@ public final class HubOrigin implements Origin, Registry {
     doubts.open().incrementAndGet();
     try {
       byte[] theirs =
-          members.ask(
+          keeper.members.ask(
               repository.folder(), HubClient.JSON.writeValueAsBytes(question), deadlineNanos);
       Answer answer =
           theirs == null
@@ -361,6 +348,6 @@ public final class HubOrigin implements Origin, Registry {
   @Override
   public void close() {
     client.close();
-    archive.close();
+    keeper.archive.close();
   }
 }

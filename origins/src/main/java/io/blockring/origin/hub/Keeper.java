@@ -42,7 +42,7 @@ final class Keeper {
   /** The Hub's signed addresses last for an hour. */
   static final Duration ADDRESS_FOR = Duration.ofMinutes(50);
 
-  static final int MAX_ENTRIES = 10_000;
+  private static final int MAX_ENTRIES = 10_000;
 
   /** Anybody can invent documents, and their loads must not fill the queue for the Hub's API. */
   static final int MAX_RELAYS = 32;
@@ -69,15 +69,15 @@ final class Keeper {
     @Nullable V until(long deadlineNanos) throws OriginException, InterruptedException;
   }
 
-  private interface Errand {
-    Answer run(Visit visit) throws OriginException;
+  private interface Errand<T> {
+    T run(Visit visit) throws OriginException;
   }
 
-  private final HubApi hub;
-  private final OriginContext.Members members;
-  private final Archive archive;
+  final HubApi hub;
+  final OriginContext.Members members;
+  final Archive archive;
   private final Supplier<String> serviceToken;
-  private final boolean sharesGated;
+  final boolean sharesGated;
   private final ConcurrentMap<Object, Future<?>> loading = new ConcurrentHashMap<>();
   private final OncePerMinute hints = new OncePerMinute(System::nanoTime);
   private final Cache<Reader, Access> verdicts =
@@ -86,18 +86,14 @@ final class Keeper {
           .expireAfter(
               Expiry.writing((Reader _, Access access) -> access.isYes() ? YES_FOR : NO_FOR))
           .build();
-  private final Cache<Repository, Boolean> archived =
-      Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(NO_FOR).build();
-  private final Cache<Entry, Address> addresses =
-      Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(ADDRESS_FOR).build();
+  private final Cache<Repository, Boolean> archived = table(NO_FOR);
+  private final Cache<Entry, Address> addresses = table(ADDRESS_FOR);
 
   /** The last seen commit of {@code main}. It never answers for that ref. */
-  private final Cache<Repository, String> latest =
-      Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(YES_FOR).build();
+  private final Cache<Repository, String> latest = table(YES_FOR);
 
   /** The restricted view fetches with the tokens of the last readers that the Hub let in. */
-  private final Cache<Repository, List<String>> readerTokens =
-      Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(Duration.ofHours(6)).build();
+  private final Cache<Repository, List<String>> readerTokens = table(Duration.ofHours(6));
 
   /**
    * @param serviceToken supplies an empty text for a volume without a token
@@ -115,6 +111,10 @@ final class Keeper {
     this.sharesGated = sharesGated;
   }
 
+  static <K, V> Cache<K, V> table(Duration life) {
+    return Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(life).build();
+  }
+
   Answer answer(Repository repository, Question question, long deadlineNanos) {
     try {
       return switch (question) {
@@ -127,26 +127,22 @@ final class Keeper {
           yield new Answer(null, List.of(), null, visit.relay(asked), null);
         }
         case Question.Listing asked ->
-            visit(
-                repository,
-                asked.isRestricted(),
-                deadlineNanos,
-                visit -> Answer.of(visit.list(asked)));
-        case Question.Where asked ->
-            visit(
-                repository,
-                asked.isRestricted(),
-                deadlineNanos,
-                visit -> new Answer(null, List.of(), visit.locate(asked), null, null));
+            Answer.of(
+                visit(repository, asked.isRestricted(), deadlineNanos, one -> one.list(asked)));
+        case Question.Where asked -> {
+          Address address =
+              visit(repository, asked.isRestricted(), deadlineNanos, one -> one.locate(asked));
+          yield new Answer(null, List.of(), address, null, null);
+        }
       };
     } catch (OriginException e) {
-      return Answer.of(e);
+      return Answer.failed(e);
     }
   }
 
   /** A token that is revoked, or has used up its rate limit, must not stop the other readers. */
-  private Answer visit(
-      Repository repository, boolean isRestricted, long deadlineNanos, Errand errand)
+  private <T> T visit(
+      Repository repository, boolean isRestricted, long deadlineNanos, Errand<T> errand)
       throws OriginException {
     if (!isRestricted) {
       return errand.run(new Visit(repository, null, deadlineNanos));

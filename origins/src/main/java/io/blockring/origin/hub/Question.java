@@ -71,7 +71,7 @@ sealed interface Question {
       return new Answer(null, files, null, null, null);
     }
 
-    static Answer of(OriginException e) {
+    static Answer failed(OriginException e) {
       Failure failure =
           new Failure(e.kind(), String.valueOf(e.getMessage()), e.retryAfter().toMillis());
       return new Answer(null, List.of(), null, null, failure);

@@ -86,8 +86,7 @@ class HdfsListingTest {
               rest.values().stream().limit(batchSize).toList(), rest.size() <= batchSize);
         };
     TreePage page = new TreePage(prefix, delimiter, after, maxKeys);
-    new HdfsListing(nameNode, page, prefix, after, true)
-        .walk(prefix.substring(0, prefix.lastIndexOf('/') + 1));
+    new HdfsListing(nameNode, page, true).walk(prefix.substring(0, prefix.lastIndexOf('/') + 1));
     return page.page();
   }
 
