@@ -451,6 +451,10 @@ def a_user_who_is_shut_out_blocks_nothing():
         save("shared/old", b"ann")
     with user(BOB):
         new, old = (os.open(f"shared/{name}", os.O_WRONLY | os.O_CREAT) for name in ("new", "old"))
+        loser = os.open("shared/contested", os.O_WRONLY | os.O_CREAT)
+        os.pwrite(loser, b"bob", 9)
+        save(f"{there}/shared/contested", b"winner")
+        fails(errno.ESTALE, os.close, loser)
     with user(ANN):
         os.chmod("shared", 0o755)
     with user(BOB):
@@ -463,7 +467,7 @@ def a_user_who_is_shut_out_blocks_nothing():
         os.rename("shared", "closed")
     assert (seen("closed/new"), seen("closed/old")) == (b"ann", b"annann")
     with user(BOB):
-        assert len(os.getxattr(".", "user.blockring.journal").splitlines()) == 2
+        assert len(os.getxattr(".", "user.blockring.journal").splitlines()) == 3
         os.setxattr(".", "user.blockring.journal", b"discard")
 
 

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A request that is answered with an error number. */
-public final class ErrnoException extends Exception {
+public sealed class ErrnoException extends Exception {
   private static final long serialVersionUID = 1L;
   private static final Backoff PAUSES = Backoff.exact(Duration.ofMillis(50), Duration.ofSeconds(1));
 
@@ -29,6 +29,15 @@ public final class ErrnoException extends Exception {
           case DENIED, ARCHIVED -> Errno.EACCES;
           case THROTTLED, BUSY, UNAVAILABLE -> Errno.EIO;
         };
+  }
+
+  /** A node has refused a change because of the folder's owner. */
+  public static final class ShutOut extends ErrnoException {
+    private static final long serialVersionUID = 1L;
+
+    public ShutOut(String message) {
+      super(Errno.EACCES, message);
+    }
   }
 
   public int errno() {

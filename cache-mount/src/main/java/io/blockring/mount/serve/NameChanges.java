@@ -164,6 +164,8 @@ final class NameChanges {
       throws ErrnoException {
     String key = key(parent, asked.name());
     VolumeInfo volume = lookups.volume(parent.volume());
+    // The admission may take the name of a failed save away, and then the work is done.
+    boolean wasStaged = files.named(volume.name(), key) != null;
     commits.admit(user.getUid(), volume.name(), key, true, null);
     StagedFile staged = files.named(volume.name(), key);
     ReadScope looking = scope.get();
@@ -172,7 +174,9 @@ final class NameChanges {
             ? ErrnoException.retrying(looking, () -> folders.find(volume, key, looking)).entry()
             : null;
     if (staged == null && object == null) {
-      requireResent(asked, key);
+      if (!wasStaged) {
+        requireResent(asked, key);
+      }
       return;
     }
     keepFolder(user, volume, parent.prefix(), key, scope.get());
@@ -315,9 +319,7 @@ final class NameChanges {
       FuseRequest.Rename asked,
       ReadScope scope)
       throws ErrnoException {
-    String oldFolder = "/" + volume.name() + "/" + from;
-    commits.awaitClosing(oldFolder);
-    commits.failed().checkBelow(user.getUid(), oldFolder);
+    commits.admitFolder(user.getUid(), "/" + volume.name() + "/" + from);
     // A file that is saved during the listing must be in one of the two.
     Map<String, StagedFile> moved = new HashMap<>(files.below(volume.name(), from));
     List<ListPage.Entry> objects = allObjects(volume, from, scope);

@@ -216,6 +216,7 @@ public final class Bucket {
               case DONE, CONFLICT, UPLOAD_LOST, NEEDS_MD5 -> 0;
               case READ_ONLY -> Errno.EROFS;
               case DENIED -> Errno.EACCES;
+              case SHUT_OUT -> throw new ErrnoException.ShutOut(reply.getMessage());
               case REFUSED -> Errno.EINVAL;
               case TRY_AGAIN, UNRECOGNIZED -> Errno.EIO;
             };

@@ -94,6 +94,39 @@ public final class Commits {
       throws ErrnoException {
     awaitClosing(FailedSaves.near(volume, key, isRemoval));
     failed.check(user, volume, key, isRemoval, renamed);
+    StagedFile named = files.named(volume, key);
+    if (named != null) {
+      noteIfShutOut(user, named);
+    }
+  }
+
+  /** Admits the rename of a folder: see {@link FailedSaves#checkBelow}. */
+  public void admitFolder(int user, String folder) throws ErrnoException {
+    awaitClosing(folder);
+    for (StagedFile file : files.all()) {
+      if (file.folder().startsWith(folder)) {
+        noteIfShutOut(user, file);
+      }
+    }
+    failed.checkBelow(user, folder);
+  }
+
+  /** Asks a node about the writer of another user's failed save, because no retry will. */
+  private void noteIfShutOut(int user, StagedFile file) throws ErrnoException {
+    if (file.user == user || file.isShutOut || !file.isStuck()) {
+      return;
+    }
+    try {
+      bucket.send(Bucket.change(file.actor, Change.Kind.CHECK, file.volumeId, file.key));
+    } catch (ErrnoException.ShutOut e) {
+      file.lock.acquireUninterruptibly();
+      try {
+        file.isShutOut = file.isStuck();
+        files.settle(file);
+      } finally {
+        file.lock.release();
+      }
+    }
   }
 
   /** Admits a new save of a file that is staged already. */
@@ -219,7 +252,7 @@ public final class Commits {
     try {
       commitLocked(file, false);
     } finally {
-      if (!file.hasWriters() || file.isShutOut()) {
+      if (!file.hasWriters() || file.isShutOut) {
         files.settle(file);
       }
       file.lock.release();
@@ -279,6 +312,7 @@ public final class Commits {
       log.warn("{} is not saved, and is in the journal as {}: {}", file, state, cause.getMessage());
     }
     file.state = state;
+    file.isShutOut = cause instanceof ErrnoException.ShutOut && file.actor.getUid() == file.user;
     file.failure = String.valueOf(cause.getMessage());
     failed.add(file);
     try {

@@ -104,8 +104,8 @@ public final class FailedSaves {
   }
 
   /** Refuses the rename of a folder that lacks a file, because its new name may say "complete". */
-  public void checkBelow(int user, String folder) throws ErrnoException {
-    awaitNone(file -> file.folder().startsWith(folder) && (file.user == user || !file.isShutOut()));
+  void checkBelow(int user, String folder) throws ErrnoException {
+    awaitNone(file -> file.folder().startsWith(folder) && (file.user == user || !file.isShutOut));
   }
 
   private void awaitNone(Predicate<StagedFile> counts) throws ErrnoException {

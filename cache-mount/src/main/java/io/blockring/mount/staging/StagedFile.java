@@ -133,6 +133,9 @@ public final class StagedFile {
   /** Whether this is a failed save that protects its neighbours: see {@link FailedSaves}. */
   volatile boolean holdsBack;
 
+  /** Whether its writer has lost the right to the folder. Then it must be in nobody else's way. */
+  volatile boolean isShutOut;
+
   /** The ETag that the key had when a program's commit failed, as far as this mount knows. */
   volatile String etagAtFailure = "";
 
@@ -204,10 +207,11 @@ public final class StagedFile {
     this.writeErrno = Integer.parseInt(saved.getProperty("writeErrno"));
     this.failedAt = Long.parseLong(saved.getProperty("failedAt"));
     this.failure = saved.getProperty("failure");
-    // Version 0.3 has not saved the next five.
+    // Version 0.3 has not saved the next six.
     this.changes = new Changes(saved.getProperty("changes", size + " " + size));
     this.user = Integer.parseInt(saved.getProperty("user", "0"));
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
+    this.isShutOut = Boolean.parseBoolean(saved.getProperty("isShutOut"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
     List<Integer> ids =
         Stream.of(saved.getProperty("actor", "" + user).split(" ")).map(Integer::valueOf).toList();
@@ -288,6 +292,7 @@ public final class StagedFile {
             Map.entry("user", user),
             Map.entry("actor", ids),
             Map.entry("holdsBack", holdsBack),
+            Map.entry("isShutOut", isShutOut),
             Map.entry("etagAtFailure", etagAtFailure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
     handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
@@ -348,6 +353,7 @@ public final class StagedFile {
     }
     isSynced = false;
     holdsBack = false;
+    isShutOut = false;
     journaledSize = -1;
   }
 
@@ -356,18 +362,18 @@ public final class StagedFile {
    * object for long, but a new name stays, so that its user can remove it.
    */
   boolean needsName() {
-    return switch (state) {
-      case CHANGED, PENDING -> true;
-      case SET_ASIDE -> !isShutOut() && (changes.isAppend() || (holdsBack && baseEtag.isEmpty()));
-      case LOST -> holdsBack && baseEtag.isEmpty();
-      case SAVED, CONFLICT -> false;
-    };
+    return !isShutOut
+        && switch (state) {
+          case CHANGED, PENDING -> true;
+          case SET_ASIDE -> changes.isAppend() || (holdsBack && baseEtag.isEmpty());
+          case LOST -> holdsBack && baseEtag.isEmpty();
+          case SAVED, CONFLICT -> false;
+        };
   }
 
-  /** Whether its writer has lost the right to the folder. Then it must be in nobody else's way. */
-  boolean isShutOut() {
-    return state == State.SET_ASIDE
-        && failure.startsWith("uid " + Integer.toUnsignedString(user) + " may not write in ");
+  /** Whether this is a failed save that the journal does not retry by itself. */
+  boolean isStuck() {
+    return !isDeleted && (writeErrno != 0 || (state.isFailed() && state != State.PENDING));
   }
 
   /** Whether this file may reach the bucket while it is open. */

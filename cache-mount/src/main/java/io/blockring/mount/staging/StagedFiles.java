@@ -351,7 +351,7 @@ public final class StagedFiles {
   void settle(StagedFile file) {
     file.usedNanos = System.nanoTime();
 
-    if (file.isDeleted || file.isShutOut() || (!file.hasWriters() && !file.needsName())) {
+    if (file.isDeleted || file.isShutOut || (!file.hasWriters() && !file.needsName())) {
       if (file.isNamed) {
         keepForReaders(file);
       }

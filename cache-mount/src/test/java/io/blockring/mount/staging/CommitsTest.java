@@ -312,4 +312,38 @@ class CommitsTest {
     assertThat(log.close()).isZero();
     assertThat(bucket.text("run/file")).isEqualTo("other!");
   }
+
+  @Test
+  void failed_saves_block_others_only_while_their_writer_may_write_in_the_folder()
+      throws Exception {
+    Host.Handle loser = here.open(2, "run/file", Mode.TRUNCATE).write(9, "loser");
+    Host.Handle lost = here.open(2, "run/lost", Mode.TRUNCATE);
+    Host.Handle open = here.open(2, "run/open", Mode.TRUNCATE);
+    save(there, Mode.TRUNCATE, "winner");
+    here.directory.shares.count(2, 1, 1L << 60);
+    assertThatThrownBy(() -> lost.write("x")).hasMessageContaining("User 2 holds");
+    assertThatThrownBy(() -> open.write("x")).hasMessageContaining("User 2 holds");
+    loser.close();
+    lost.close();
+    assertThatThrownBy(() -> here.commits.admitFolder(1, "/runs/run/"))
+        .hasMessageContaining("held back");
+
+    bucket.shutOutUser = 2;
+    here.unlink(1, "run/lost");
+    here.commits.admitFolder(1, "/runs/run/");
+
+    assertThat(here.files.below("runs", "run/")).isEmpty();
+    assertThat(here.states()).containsExactly("conflict", "lost");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1", "20000000"})
+  void the_status_of_a_refusal_says_that_its_writer_is_shut_out(int bytes) throws Exception {
+    bucket.shutOutUser = 1;
+    assertThat(save(here, Mode.TRUNCATE, "x".repeat(bytes))).isEqualTo(Errno.EACCES);
+    here.restart(false);
+
+    assertThat(here.files.named("runs", "run/file")).isNull();
+    here.commits.failed().checkBelow(2, "/runs/run/");
+  }
 }

@@ -55,6 +55,7 @@ final class FakeBucket implements Namespace, WriteClient.Nodes {
   private final Map<String, String> parts = new HashMap<>();
   volatile Change lastCommit = Change.getDefaultInstance();
   volatile boolean copiesParts = true;
+  volatile int shutOutUser = -1;
   volatile Fault fault = Fault.NONE;
   volatile Runnable duringPut = () -> {};
 
@@ -67,7 +68,11 @@ final class FakeBucket implements Namespace, WriteClient.Nodes {
   public synchronized WriteReply send(
       Change change, WriteClient.Bytes bytes, WriteClient.Progress progress) throws IOException {
     sentBytes.addAndGet(WriteClient.bodyLength(change));
+    if (change.getUser().getUid() == shutOutUser) {
+      return reply(Status.SHUT_OUT, ABSENT);
+    }
     return switch (change.getKind()) {
+      case CHECK -> reply(Status.DONE, ABSENT);
       case BEGIN_UPLOAD, ABORT_UPLOAD ->
           reply(Status.DONE, ABSENT).toBuilder().setUploadId(change.getWriteId()).build();
       case PUT_PART -> putPart(change, bytes);

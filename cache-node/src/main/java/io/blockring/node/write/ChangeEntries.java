@@ -18,7 +18,7 @@ final class ChangeEntries {
         writer.mayStateUser()
             && !change.getRefusedAction().isEmpty()
             && change.getKind() == Change.Kind.CHECK;
-    Status status = isReport ? Status.DENIED : answer;
+    Status status = isReport || answer == Status.SHUT_OUT ? Status.DENIED : answer;
     // Any other key could hide a deletion by calling it the end of a rename.
     boolean isRename = writer.mayStateUser() && change.hasRename();
     boolean isDone = status == Status.DONE;

@@ -193,7 +193,6 @@ public final class FolderRights {
             if (owner != null
                 && !asker.mayWriteIn(owner)
                 && !(name.equals(top) && asker.owns(owner))) {
-              // Mounts know this refusal by its words: see StagedFile.isShutOut.
               throw asker.mayNot("write in", volume, top, owner);
             }
           }

@@ -121,7 +121,7 @@ public final class WriteProgress {
           switch (reply.getStatus()) {
             case DONE -> isCheck ? null : Outcome.OK;
             case NEEDS_MD5 -> null;
-            case CONFLICT, UPLOAD_LOST, READ_ONLY, DENIED, REFUSED -> Outcome.REFUSED;
+            case CONFLICT, UPLOAD_LOST, READ_ONLY, DENIED, SHUT_OUT, REFUSED -> Outcome.REFUSED;
             case TRY_AGAIN, UNRECOGNIZED -> Outcome.FAILED;
           });
     }

@@ -139,7 +139,7 @@ public final class WriteService {
                 .run(bytes);
       }
     } catch (FolderRights.DeniedException e) {
-      return refusal(Status.DENIED, String.valueOf(e.getMessage()));
+      return refusal(Status.SHUT_OUT, String.valueOf(e.getMessage()));
     } catch (IOException | TimeoutException | InterruptedException e) {
       return refusal(Status.TRY_AGAIN, String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {

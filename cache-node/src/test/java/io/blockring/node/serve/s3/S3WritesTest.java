@@ -261,7 +261,7 @@ class S3WritesTest {
             () -> one.abortMultipartUpload(a -> a.bucket("data").key("ann/y").uploadId(id)));
     attacks.forEach(attack -> assertRefused("AccessDenied", attack));
     for (User.Builder lie : List.of(user(0), user(ANN), user(BOB).setIsConfined(true))) {
-      assertThat(send("w-", lie, change(Kind.PUT, "ann/z"))).isEqualTo(Status.DENIED);
+      assertThat(send("w-", lie, change(Kind.PUT, "ann/z"))).isEqualTo(Status.SHUT_OUT);
     }
     assertThat(line.requests).allMatch(request -> request.matches("(GET|HEAD) .*"));
 
@@ -272,28 +272,28 @@ class S3WritesTest {
   @Test
   void a_group_writes_in_a_folder_but_only_its_owner_changes_it_and_only_root_gives_it_away()
       throws Exception {
-    assertThat(send(BOB, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.DENIED);
+    assertThat(send(BOB, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.SHUT_OUT);
     assertThat(send(ANN, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.DONE);
     User.Builder member = user(BOB).addGroups(100);
 
-    assertThat(send(BOB, change(Kind.PUT, "lab/a"))).isEqualTo(Status.DENIED);
+    assertThat(send(BOB, change(Kind.PUT, "lab/a"))).isEqualTo(Status.SHUT_OUT);
     assertThat(send("m-", member, change(Kind.PUT, "lab/a"))).isEqualTo(Status.DONE);
     assertThat(send("m-", user(BOB).setIsConfined(true), change(Kind.PUT, "lab/b")))
         .isEqualTo(Status.DONE);
     for (Change.Builder change :
         List.of(chmod("lab/", "1002:100:770"), chmod("lab/", ""), change(Kind.DELETE, "lab/"))) {
-      assertThat(send("m-", member, change)).isEqualTo(Status.DENIED);
+      assertThat(send("m-", member, change)).isEqualTo(Status.SHUT_OUT);
     }
-    assertThat(send(ANN, chmod("lab/", "1002:100:700"))).isEqualTo(Status.DENIED);
+    assertThat(send(ANN, chmod("lab/", "1002:100:700"))).isEqualTo(Status.SHUT_OUT);
     assertThat(send(0, mkdir("given/", "1002:100:700"))).isEqualTo(Status.DONE);
-    assertThat(send(ANN, change(Kind.PUT, "given/c"))).isEqualTo(Status.DENIED);
+    assertThat(send(ANN, change(Kind.PUT, "given/c"))).isEqualTo(Status.SHUT_OUT);
   }
 
   @Test
   void nobody_claims_a_folder_without_an_owner_or_forges_one() throws Exception {
     put(one, "data", "old/x", content(1));
     send(BOB, mkdir("old/", "1002:100:700"));
-    assertThat(send(BOB, chmod("old/", "1002:100:700"))).isEqualTo(Status.DENIED);
+    assertThat(send(BOB, chmod("old/", "1002:100:700"))).isEqualTo(Status.SHUT_OUT);
     // A mount from before owners still has the key of all users.
     assertThat(send("w-", user(BOB), mkdir("upgraded/", "1002:100:700"))).isEqualTo(Status.DONE);
     one.putObject(
