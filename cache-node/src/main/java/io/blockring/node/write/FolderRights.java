@@ -17,7 +17,11 @@ import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FolderRights {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+  private static final int TURNS = 256;
   private static final int WRITE_INSIDE = FolderOwner.WRITE | FolderOwner.SEARCH;
   private static final String LINK_SUFFIX = ".rclonelink";
 
@@ -96,6 +101,8 @@ public final class FolderRights {
   private final VolumeTable volumes;
   private final MetadataClient names;
   private final MetadataClient markers;
+  private final List<ReentrantReadWriteLock> turns =
+      Stream.generate(() -> new ReentrantReadWriteLock(true)).limit(TURNS).toList();
 
   public FolderRights(VolumeTable volumes, MetadataClient names, MetadataClient markers) {
     this.volumes = volumes;
@@ -133,6 +140,27 @@ public final class FolderRights {
     return change.getFolderOwner().isEmpty() || setsOwner(asker, volume, change, act)
         ? change
         : change.toBuilder().clearFolderOwner().build();
+  }
+
+  /**
+   * Orders the changes of a top-level marker, which all mounts send to one node. All markers have
+   * one ETag, so no condition keeps a chmod that was admitted before a chown from undoing it.
+   *
+   * @return the lock to release after the change; null if it needs none
+   */
+  @Nullable Lock awaitTurn(Change change) throws IOException, InterruptedException {
+    if (!isTopMarker(change.getKey())) {
+      return null;
+    }
+    var both = turns.get(Math.floorMod(change.getKey().hashCode(), TURNS));
+    // The ranks of a job all make its folder at once, and that has a condition.
+    Lock turn = act(change) == Act.CREATE ? both.readLock() : both.writeLock();
+    if (!turn.tryLock(LOOKUP_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw new IOException(
+          "%s has waited %d s for other changes of folders"
+              .formatted(change.getKey(), LOOKUP_TIMEOUT.toSeconds()));
+    }
+    return turn;
   }
 
   private static Act act(Change change) {

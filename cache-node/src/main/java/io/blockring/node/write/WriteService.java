@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -132,11 +133,18 @@ public final class WriteService {
         }
         progress.awaits(ReadCause.SAVE_NODES); // They know the folder's owner.
         WriteReply refusal = refusal(change, volume, writer);
-        return refusal != null
-            ? refusal
-            : new ConditionalWrite(
-                    writes, volume, writes.rights().admit(writer, volume, change), holder, progress)
-                .run(bytes);
+        if (refusal != null) {
+          return refusal;
+        }
+        Lock turn = writes.rights().awaitTurn(change);
+        try {
+          Change admitted = writes.rights().admit(writer, volume, change);
+          return new ConditionalWrite(writes, volume, admitted, holder, progress).run(bytes);
+        } finally {
+          if (turn != null) {
+            turn.unlock();
+          }
+        }
       }
     } catch (FolderRights.DeniedException e) {
       return refusal(Status.SHUT_OUT, String.valueOf(e.getMessage()));

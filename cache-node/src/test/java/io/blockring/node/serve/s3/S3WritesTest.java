@@ -48,9 +48,11 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -287,6 +289,35 @@ class S3WritesTest {
     assertThat(send(ANN, chmod("lab/", "1002:100:700"))).isEqualTo(Status.SHUT_OUT);
     assertThat(send(0, mkdir("given/", "1002:100:700"))).isEqualTo(Status.DONE);
     assertThat(send(ANN, change(Kind.PUT, "given/c"))).isEqualTo(Status.SHUT_OUT);
+  }
+
+  @Test
+  void no_chmod_of_the_old_owner_undoes_a_chown() throws Exception {
+    assertThat(send(ANN, mkdir("taken/", "1001:100:700"))).isEqualTo(Status.DONE);
+    CountDownLatch racing = new CountDownLatch(4);
+    AtomicBoolean isOver = new AtomicBoolean();
+
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < 4; i++) {
+        var _ =
+            threads.submit(
+                () -> {
+                  while (!isOver.get()) {
+                    send(ANN, chmod("taken/", "1001:100:700"));
+                    racing.countDown();
+                  }
+                  return null;
+                });
+      }
+      try {
+        racing.await();
+        assertThat(send(0, chmod("taken/", "1002:100:700"))).isEqualTo(Status.DONE);
+      } finally {
+        isOver.set(true);
+      }
+    }
+
+    assertThat(send(ANN, change(Kind.PUT, "taken/file"))).isEqualTo(Status.SHUT_OUT);
   }
 
   @Test
