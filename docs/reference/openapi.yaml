@@ -1678,7 +1678,7 @@ paths:
       tags: [Warm-ups]
       x-role: operator
       summary: End a set, also a kept one
-      description: What was brought in stays. Any key may cancel the sets that it has started, also a key with paths.
+      description: What was brought in stays.
       parameters:
         - {$ref: '#/components/parameters/warmup'}
         - {$ref: '#/components/parameters/deadline'}

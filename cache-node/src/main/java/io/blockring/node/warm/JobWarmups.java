@@ -45,11 +45,6 @@ public final class JobWarmups {
     return sent.setName(asker.name() + AFTER_KEY + ReadScope.newTraceId()).setPriority("low");
   }
 
-  /** Whether this key has started the set. */
-  public static boolean isOf(ApiKey asker, WarmSet set) {
-    return keyOf(set).equals(asker.name());
-  }
-
   /** Whether one key has asked for the same in both sets. */
   static boolean isSame(WarmSet set, WarmSet other) {
     return keyOf(set).equals(keyOf(other))

@@ -6,7 +6,6 @@ import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.Route;
-import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.warm.JobWarmups;
@@ -71,13 +70,6 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
   }
 
   private Warmup setGoal(Call call, Goal goal) throws OperationException {
-    ApiKey asker = call.asker();
-    if (!asker.mayChange() && !JobWarmups.isOf(asker, one(call).getSet())) {
-      throw new OperationException(
-          OperationException.Kind.FORBIDDEN,
-          "key %s did not start this warm-up; use a key with the role operator"
-              .formatted(asker.name()));
-    }
     return shown(call, warmups.setGoal(call.variable("id"), goal));
   }
 

@@ -47,12 +47,13 @@ public final class AdminAccess {
           "/api/v1/warmups",
           "/api/v1/warmups/{id}",
           "/api/v1/warmups/{id}/history",
-          "/api/v1/warmups/{id}/cancel",
           "/api/v1/object");
 
-  /** The changes for which a reader's key suffices. Their handlers bound what it may ask for. */
-  private static final Set<String> FOR_READERS =
-      Set.of("/api/v1/warmups", "/api/v1/warmups/{id}/cancel");
+  /**
+   * The one change for which a reader's key suffices. Many users share a key and its warm-ups, so
+   * none may cancel one.
+   */
+  private static final String FOR_READERS = "/api/v1/warmups";
 
   private final Supplier<ApiKeys> keys;
   private final boolean areMetricsOpen;
@@ -170,7 +171,7 @@ public final class AdminAccess {
   }
 
   private static void requireAllowed(ApiKey asker, Route route) throws OperationException {
-    boolean isForReaders = FOR_READERS.contains(route.template());
+    boolean isForReaders = FOR_READERS.equals(route.template());
     boolean isForAll = route.method().equals("GET") && !route.template().equals("/api/v1/audit");
     if (!isForAll && !(isForReaders ? asker.mayWarmUp() : asker.mayChange())) {
       throw new OperationException(

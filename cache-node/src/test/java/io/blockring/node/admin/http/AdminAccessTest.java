@@ -187,7 +187,7 @@ class AdminAccessTest {
   }
 
   @Test
-  void a_job_warms_its_own_paths_once_and_cancels_only_its_own_warm_ups() throws Exception {
+  void a_job_warms_its_own_paths_once_and_cancels_no_warm_up() throws Exception {
     String own = "{\"paths\":[\"/models/sd\"]%s}";
     String foreign = nameOf(warm(OPERATOR, "{\"paths\":[\"/models\"]}"));
     String ofOperator = nameOf(warm(OPERATOR, "{\"paths\":[\"/models/sd/\"]}"));
@@ -202,7 +202,8 @@ class AdminAccessTest {
         as(LIMITED, "POST", "/api/v1/warmups/" + ofOperator + "/cancel"), 403, "forbidden");
     assertRefused(as(READER, "POST", "/api/v1/warmups/" + name + "/cancel"), 403, "forbidden");
     assertRefused(as(LIMITED, "POST", "/api/v1/warmups/" + name + "/resume"), 403, "forbidden");
-    assertThat(as(LIMITED, "POST", "/api/v1/warmups/" + name + "/cancel").statusCode())
+    assertRefused(as(LIMITED, "POST", "/api/v1/warmups/" + name + "/cancel"), 403, "forbidden");
+    assertThat(as(OPERATOR, "POST", "/api/v1/warmups/" + name + "/cancel").statusCode())
         .isEqualTo(200);
     assertRefused(warm(LIMITED, "{\"paths\":[\"/models/sd/../x\"]}"), 403, "forbidden");
     assertRefused(warm(LIMITED, "{\"paths\":[\"/models/sd\",\"/models\"]}"), 403, "forbidden");
