@@ -2503,7 +2503,7 @@ components:
         cause:
           type: string
           enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount,
-                 save_bucket, save_nodes, save_disk, save_permit, save_sender]
+                 save_bucket, save_nodes, save_disk, save_permit, save_sender, save_retry]
           description: The cause of the first of `readers`, or of `writers` if that has waited longer. docs/operate/diagnose.md explains the values.
         verdict: {type: string, description: This field and the next two are sentences for people. They may change between releases.}
         evidence: {type: array, items: {type: string}}
@@ -2537,7 +2537,7 @@ components:
         cause:
           type: string
           enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount,
-                 save_bucket, save_nodes, save_disk, save_permit, save_sender]
+                 save_bucket, save_nodes, save_disk, save_permit, save_sender, save_retry]
         bytes: {type: integer, format: int64}
         bucketBytes: {type: integer, format: int64}
         millis: {type: integer, format: int64, description: 'How long the reader read, without its long pauses.'}
@@ -2646,7 +2646,7 @@ components:
         cause:
           type: string
           enum: [no_reads, not_slow, slow_reader, slow_link, slow_disk, slow_node, slow_bucket, not_warm, slow_opens, slow_mount,
-                 save_bucket, save_nodes, save_disk, save_permit, save_sender]
+                 save_bucket, save_nodes, save_disk, save_permit, save_sender, save_retry]
         node: {type: string, description: "Empty for the reader's own time, for its mount and for the bucket."}
         detail: {type: string, description: 'The directory of a disk, or the far end of a link.'}
         percent: {type: number}

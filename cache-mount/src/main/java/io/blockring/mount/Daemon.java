@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -287,7 +288,9 @@ final class Daemon {
     String path =
         options.volume().isEmpty() ? "/" : "/" + options.volume() + "/" + options.prefix();
     Journal journal = writing == null ? null : writing.journal();
-    Consumer<MountReport.Builder> failedCommits = journal == null ? _ -> {} : journal::describe;
+    Supplier<String> token = options.staging.token();
+    Consumer<MountReport.Builder> failedCommits =
+        journal == null ? _ -> {} : report -> journal.describe(report, token);
     lastReport = () -> session.waits().report(cluster::report, path, failedCommits);
     try (PeriodicTask _ = session.waits().reportTo(cluster::report, path, failedCommits)) {
       session.awaitEnd();

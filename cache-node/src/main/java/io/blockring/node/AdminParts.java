@@ -116,7 +116,8 @@ final class AdminParts {
   }
 
   /** Takes a mount's report. */
-  void take(String client, MountReport report) {
+  void take(String client, MountReport sent) {
+    MountReport report = UnsavedFiles.believed(sent, node.security.keys().get());
     mounts.add(client, report);
     unsaved.add(client, report);
     saves.add(System.currentTimeMillis(), client, report);

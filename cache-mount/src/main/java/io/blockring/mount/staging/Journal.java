@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -130,7 +131,7 @@ public final class Journal {
   }
 
   /** Adds the present entries and the work of the staging disk to a report. */
-  public void describe(MountReport.Builder report) {
+  public void describe(MountReport.Builder report, Supplier<String> writeToken) {
     report.setJournalId(files.directory.id).setStagingMicros(files.directory.takeWorkedMicros());
     if (report.getStagingMicros() > 0) {
       long since = System.nanoTime() - PAUSE.toNanos();
@@ -143,9 +144,11 @@ public final class Journal {
           .forEach(file -> report.addStagedPaths(file.toString()));
     }
     List<StagedFile> failed = commits.failed().all();
-    long pending = failed.stream().filter(file -> file.state == State.PENDING).count();
-    report.setPendingCommits(pending).setSetAsideCommits(failed.size() - pending);
+    List<StagedFile> pending = failed.stream().filter(file -> file.state == State.PENDING).toList();
+    report.setPendingCommits(pending.size()).setSetAsideCommits(failed.size() - pending.size());
+    pending.stream().limit(REPORTED_PATHS).forEach(file -> report.addPendingPaths(file.toString()));
     if (!failed.isEmpty()) {
+      report.setWriteToken(writeToken.get());
       String oldest = failed.getFirst() + ": " + failed.getFirst().failure;
       report.setOldestFailedCommit(oldest.substring(0, Math.min(oldest.length(), 500)));
     }

@@ -8,6 +8,7 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
+import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -345,5 +346,19 @@ class CommitsTest {
 
     assertThat(here.files.named("runs", "run/file")).isNull();
     here.commits.failed().checkBelow(2, "/runs/run/");
+  }
+
+  @Test
+  void a_report_names_pending_files_and_has_the_token_only_then() throws Exception {
+    MountReport.Builder report = MountReport.newBuilder();
+    here.journal.describe(report, () -> "token");
+    assertThat(report.getWriteToken()).isEmpty();
+    bucket.fault = Fault.AWAY;
+    save(here, Mode.TRUNCATE, "x");
+
+    here.journal.describe(report, () -> "token");
+
+    assertThat(report.getWriteToken()).isEqualTo("token");
+    assertThat(report.getPendingPathsList()).containsExactly("/runs/run/file");
   }
 }

@@ -147,6 +147,7 @@ final class WhyCommand implements Callable<Integer> {
       case "slow_bucket", "not_warm", "save_bucket" -> "the bucket";
       case "save_nodes" -> "other nodes";
       case "save_disk" -> "the staging disk";
+      case "save_retry" -> "a retry";
       case "save_permit" -> "a permit";
       case "save_sender" -> "the writer's bytes";
       case "slow_opens" -> node.isEmpty() ? "names and opens in the mount" : "opens at " + node;

@@ -5,6 +5,8 @@ import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.Problem;
@@ -51,7 +53,29 @@ public final class UnsavedFiles {
     journals = all;
   }
 
-  /** Takes the journal of a report, which any reader may have made up. */
+  /**
+   * Turns the unsaved files of a caller that may not write into a passing error. Any reader could
+   * make them up, but a mount whose token was revoked must still be heard.
+   */
+  public static MountReport believed(MountReport report, ApiKeys keys) {
+    if (keys.isEmpty() || (report.getPendingCommits() == 0 && report.getSetAsideCommits() == 0)) {
+      return report;
+    }
+    ApiKey key = keys.ofToken(report.getWriteToken());
+    return key != null && key.mayWrite()
+        ? report
+        : report.toBuilder()
+            .clearJournalId()
+            .clearPendingCommits()
+            .clearSetAsideCommits()
+            .setLastError(
+                "it names unsaved files, but no valid write token: "
+                    + report.getOldestFailedCommit())
+            .clearLastErrorAgeMicros()
+            .build();
+  }
+
+  /** Takes the journal of a report, which any writer may have made up. */
   public synchronized void add(String client, MountReport report) {
     // A mount of version 0.3 names no journal. Its successor takes its record over.
     long unnamed = Digest.of(client, report.getPath()).high();

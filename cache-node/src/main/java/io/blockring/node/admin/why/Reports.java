@@ -275,6 +275,11 @@ final class Reports {
               reader,
               "the writer's bytes",
               "Check the CPU and the disk of that host, and its link to the nodes (`ss -ti`, `iperf3`).");
+      case SAVE_RETRY ->
+          new Words(
+              "A save of " + reader.getClient() + " has failed.",
+              "its mount tried it again",
+              "Run `cachectl journal` on the mount of that host. It names each file that is still unsaved, and its error.");
       case SLOW_MOUNT ->
           new Words(
               "The reader " + reader.getClient() + " waits for its mount.",

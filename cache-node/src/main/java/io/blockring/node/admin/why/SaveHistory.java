@@ -61,8 +61,14 @@ public final class SaveHistory {
     }
   }
 
-  /** Notes the time that a mount's staging disk has taken, which no node can see. */
+  /**
+   * Notes the time that a mount's staging disk and its retries have taken, which no node can see.
+   */
   public void add(long nowMillis, String client, MountReport report) {
+    long span = Math.clamp(report.getSpanMicros() / 1_000, 0, MAX_STAGING_MILLIS);
+    report.getPendingPathsList().stream()
+        .limit(MAX_STAGED_PATHS)
+        .forEach(path -> add(nowMillis, span, client, path, ReadCause.SAVE_RETRY));
     long millis = Math.min(report.getStagingMicros() / 1_000, MAX_STAGING_MILLIS);
     if (millis >= Window.TICK_MILLIS) {
       report.getStagedPathsList().stream()

@@ -290,4 +290,15 @@ class ReadHistoryTest {
     assertThat(why("run/a").getWriters(0).getMillis()).isEqualTo(3_600);
     assertThat(why("ru").getWritersList()).isEmpty();
   }
+
+  @Test
+  void a_save_that_has_timed_out_is_named_although_each_attempt_fails_at_once() {
+    saves.add(
+        now,
+        "::1",
+        MountReport.newBuilder().setSpanMicros(1_000_000).addPendingPaths("/models/run/a").build());
+
+    assertThat(why("run").getVerdict()).isEqualTo("A save of ::1 has failed.");
+    assertThat(why("other").getWritersList()).isEmpty();
+  }
 }

@@ -20,6 +20,7 @@ import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.Change.Kind;
+import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
@@ -318,6 +319,18 @@ class S3WritesTest {
     }
 
     assertThat(send(ANN, change(Kind.PUT, "taken/file"))).isEqualTo(Status.SHUT_OUT);
+  }
+
+  @Test
+  void only_a_key_that_may_write_raises_the_alert_for_unsaved_files() throws Exception {
+    MountReport.Builder report = MountReport.newBuilder().setPath("/data/");
+    cache.report(report.setJournalId("forged").setPendingCommits(5).build(), 0);
+    cache.report(
+        report.setJournalId("real").setPendingCommits(2).setWriteToken("m-" + SECRET).build(), 0);
+    awaitOnBoth("blockring_mount_failed_commits\\{state=\"pending\"} 2");
+
+    cache.report(report.clearPendingCommits().clearWriteToken().build(), 0);
+    awaitOnBoth("blockring_mount_failed_commits\\{state=\"pending\"} 0");
   }
 
   @Test
