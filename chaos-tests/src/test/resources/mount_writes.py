@@ -2,6 +2,7 @@
 
 HERE and THERE are one folder in two mounts. A case ends with status 0 if it holds.
 """
+import concurrent.futures
 import contextlib
 import errno
 import fcntl
@@ -469,6 +470,42 @@ def a_user_who_is_shut_out_blocks_nothing():
     with user(BOB):
         assert len(os.getxattr(".", "user.blockring.journal").splitlines()) == 3
         os.setxattr(".", "user.blockring.journal", b"discard")
+
+
+def a_group_has_a_mount_of_its_own():
+    with user(ANN):
+        os.mkdir("ours", 0o755)
+        save("ours/file", b"ann")
+    with user(CARL):
+        fails(errno.EACCES, save, "ours/file", b"carl")
+    with user(ANN):
+        os.chown("ours", -1, TEAM)
+        os.chmod("ours", 0o775)
+    with user(CARL):
+        save("ours/file", b"carl")
+    with user(BOB):
+        fails(errno.EACCES, seen, "ours/file")
+    assert (owner("ours"), seen("ours/file")) == ((ANN, TEAM, 0o775), b"carl")
+
+
+def many_writers_of_one_user_have_one_share():
+    """A lone user's share of this staging disk is 72 MiB."""
+    def write(rank):
+        file = open(f"rank-{rank}", "wb", buffering=0)
+        assert file.write(content(MIB, rank)) == MIB
+        return file
+
+    with concurrent.futures.ThreadPoolExecutor(64) as threads:
+        with user(ANN):
+            files = list(threads.map(write, range(64)))
+            greedy = os.open("greedy", os.O_WRONLY | os.O_CREAT)
+            fails(errno.ENOSPC, lambda: [os.write(greedy, bytes(MIB)) for _ in range(9)])
+        with user(BOB):
+            save("bob", content(4 * MIB))
+        list(threads.map(lambda file: file.close(), files))
+    assert all(seen(f"rank-{rank}") == content(MIB, rank) for rank in range(64))
+    fails(errno.ENOSPC, os.close, greedy)
+    os.setxattr(".", "user.blockring.journal", b"discard")
 
 
 def owners_survive_copies_and_renames():

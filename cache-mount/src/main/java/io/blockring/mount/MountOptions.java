@@ -160,8 +160,10 @@ final class MountOptions {
         Integer.parseInt(Objects.requireNonNullElse(mode, staging.isWritable ? "0644" : "0444"), 8);
     int all = staging.isWritable ? 0666 : 0444;
     boolean isOpen = (bits & all) == all && userId == null;
+    // The mount's top directory has no owner, so the kernel keeps all but the group out there.
+    boolean isOfGroup = (bits & 0667) == 0660 && userId == null && prefix().isEmpty();
     Ownership.Owners owners =
-        isOpen || (!allowsOthers && userId == null)
+        isOpen || isOfGroup || (!allowsOthers && userId == null)
             ? Ownership.Owners.SHOWN
             : Ownership.Owners.HIDDEN;
     return new Ownership(

@@ -197,6 +197,39 @@ class MountWritesIT {
     }
   }
 
+  @Test
+  @Tag("long")
+  void a_user_shares_a_folder_in_the_mount_of_a_group() throws Exception {
+    Path top = Files.createDirectory(home.resolve("group"));
+    String[] options =
+        Stream.of(writable("group", "--gid=2000"))
+            .map(one -> one.replace("=0666", "=0660"))
+            .toArray(String[]::new);
+    try (var _ = MountedDirectory.mount("/models", top, stage.node(1), options)) {
+      check("a_group_has_a_mount_of_its_own", home, top, top);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void many_writers_of_one_user_have_one_share() throws Exception {
+    Path disk = Files.createDirectories(home.resolve("ranks-staging"));
+    assertThat(
+            MountedDirectory.run(
+                    "mount", "-t", "tmpfs", "-o", "size=96m,mode=700", "ranks", "" + disk)
+                .status())
+        .isZero();
+    try (MountedDirectory ranks = mount("ranks")) {
+      check(
+          "many_writers_of_one_user_have_one_share",
+          home,
+          ranks.path("ranks"),
+          there.path("ranks"));
+    } finally {
+      MountedDirectory.run("umount", "-l", "" + disk);
+    }
+  }
+
   /** Returns what a user's script prints. */
   private static String as(int uid, String script, Path folder) throws Exception {
     return MountedDirectory.run(
