@@ -116,8 +116,8 @@ class CommandsTest {
     assertThat(lastRequest()).contains("action=rename");
     assertThat(run.out().replaceAll(" +", " ").lines())
         .containsExactly(
-            "TIME KEY HOST USER ACTION OUTCOME SIZE PATH DETAIL",
-            "2026-03-01T14:02:11Z mounts gpu-17 1001 rename done 2.0 KiB /models/sd/two\\nlines to /models/sd/unet.pt",
+            "TIME KEY ADDRESS HOST USER ACTION OUTCOME SIZE PATH DETAIL",
+            "2026-03-01T14:02:11Z mounts 10.0.4.17 gpu-17 1001 rename done 2.0 KiB /models/sd/two\\nlines to /models/sd/unet.pt",
             "The lines of gpu-03 are missing: away");
   }
 

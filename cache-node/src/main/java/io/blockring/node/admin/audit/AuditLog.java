@@ -16,6 +16,7 @@ import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.node.admin.http.MessageJson;
+import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.AuditEntry;
@@ -253,6 +254,7 @@ public final class AuditLog implements AutoCloseable {
       try {
         for (int i = 0; i < BATCH_LINES && !queue.isEmpty(); i++) {
           Queued next = queue.remove();
+          next.entry.setAddress(ReadTrace.Reader.idOf(next.entry.getAddress()));
           AuditEntry entry = next.entry.setTime(TIME.format(next.time)).setNode(nodeId).build();
           String line = JSON.writeValueAsString(entry) + "\n";
           boolean isBulk =

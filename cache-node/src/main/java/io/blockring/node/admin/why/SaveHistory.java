@@ -12,7 +12,6 @@ import io.blockring.wire.v1.ReaderVerdict;
 import io.blockring.wire.v1.SampledSave;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.TimeShare;
-import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
@@ -53,9 +52,7 @@ public final class SaveHistory {
       for (VolumeInfo volume : volumes.get()) {
         if (List.of(volume.name(), volume.id().toString()).contains(target.volume())) {
           String path = "/" + volume.name() + "/" + target.key();
-          String client =
-              ReadTrace.Reader.at(InetAddress.ofLiteral(target.client().split("%", 2)[0])).id();
-          add(nowMillis, 0, client, path, write.awaited());
+          add(nowMillis, 0, ReadTrace.Reader.idOf(target.client()), path, write.awaited());
         }
       }
     }

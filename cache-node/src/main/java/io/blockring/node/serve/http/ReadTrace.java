@@ -33,6 +33,12 @@ public final class ReadTrace {
     public static Reader at(InetAddress address) {
       return new Reader(NetUtil.toAddressString(address), false);
     }
+
+    /** Spells an IP address as {@link #at} does. Any other text stays as it is. */
+    public static String idOf(String address) {
+      byte[] bytes = NetUtil.createByteArrayFromIpAddressString(address);
+      return bytes == null ? address : NetUtil.bytesToIpAddress(bytes);
+    }
   }
 
   /**

@@ -114,4 +114,11 @@ class AuditLogTest {
     assertThat(paths(below("/v/failed"))).hasSize(1);
     assertThat(paths(below("/v/saved"))).hasSize(3);
   }
+
+  @Test
+  void an_address_is_spelled_as_in_top() {
+    log.add(done("write", "/v/a").setAddress("fe80:0:0:0:0:0:0:1%2"));
+
+    assertThat(log.search(below("/").build()).getEntries(0).getAddress()).isEqualTo("fe80::1");
+  }
 }
