@@ -45,6 +45,8 @@ final class StagingOptions {
           "The token of a key with the role mount. Its paths say where the mount may write.")
   private @Nullable Path tokenFile;
 
+  private @Nullable Supplier<String> token;
+
   void check(Path target) throws MountFailure {
     if (!isWritable && (directory != null || tokenFile != null)) {
       throw new MountFailure(
@@ -62,7 +64,10 @@ final class StagingOptions {
   Supplier<String> token() throws MountFailure {
     Path file = tokenFile;
     try {
-      return file == null ? () -> "" : WatchedFiles.open(List.of(file), () -> readToken(file));
+      if (token == null) {
+        token = file == null ? () -> "" : WatchedFiles.open(List.of(file), () -> readToken(file));
+      }
+      return token;
     } catch (IOException e) {
       throw new MountFailure(MountFailure.CONFIG, "--write-token-file: " + e.getMessage(), e);
     }

@@ -294,7 +294,7 @@ class S3WritesTest {
 
   @Test
   void no_chmod_of_the_old_owner_undoes_a_chown() throws Exception {
-    assertThat(send(ANN, mkdir("taken/", "1001:100:700"))).isEqualTo(Status.DONE);
+    assertThat(send(ANN, mkdir("seized/", "1001:100:700"))).isEqualTo(Status.DONE);
     CountDownLatch racing = new CountDownLatch(4);
     AtomicBoolean isOver = new AtomicBoolean();
 
@@ -304,7 +304,7 @@ class S3WritesTest {
             threads.submit(
                 () -> {
                   while (!isOver.get()) {
-                    send(ANN, chmod("taken/", "1001:100:700"));
+                    send(ANN, chmod("seized/", "1001:100:700"));
                     racing.countDown();
                   }
                   return null;
@@ -312,13 +312,13 @@ class S3WritesTest {
       }
       try {
         racing.await();
-        assertThat(send(0, chmod("taken/", "1002:100:700"))).isEqualTo(Status.DONE);
+        assertThat(send(0, chmod("seized/", "1002:100:700"))).isEqualTo(Status.DONE);
       } finally {
         isOver.set(true);
       }
     }
 
-    assertThat(send(ANN, change(Kind.PUT, "taken/file"))).isEqualTo(Status.SHUT_OUT);
+    assertThat(send(ANN, change(Kind.PUT, "seized/file"))).isEqualTo(Status.SHUT_OUT);
   }
 
   @Test
