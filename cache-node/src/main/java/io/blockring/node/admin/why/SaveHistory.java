@@ -12,7 +12,6 @@ import io.blockring.wire.v1.ReaderVerdict;
 import io.blockring.wire.v1.SampledSave;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.TimeShare;
-import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
@@ -53,16 +52,20 @@ public final class SaveHistory {
       for (VolumeInfo volume : volumes.get()) {
         if (List.of(volume.name(), volume.id().toString()).contains(target.volume())) {
           String path = "/" + volume.name() + "/" + target.key();
-          String client =
-              ReadTrace.Reader.at(InetAddress.ofLiteral(target.client().split("%", 2)[0])).id();
-          add(nowMillis, 0, client, path, write.awaited());
+          add(nowMillis, 0, ReadTrace.Reader.idOf(target.client()), path, write.awaited());
         }
       }
     }
   }
 
-  /** Notes the time that a mount's staging disk has taken, which no node can see. */
+  /**
+   * Notes the time that a mount's staging disk and its retries have taken, which no node can see.
+   */
   public void add(long nowMillis, String client, MountReport report) {
+    long span = Math.clamp(report.getSpanMicros() / 1_000, 0, MAX_STAGING_MILLIS);
+    report.getPendingPathsList().stream()
+        .limit(MAX_STAGED_PATHS)
+        .forEach(path -> add(nowMillis, span, client, path, ReadCause.SAVE_RETRY));
     long millis = Math.min(report.getStagingMicros() / 1_000, MAX_STAGING_MILLIS);
     if (millis >= Window.TICK_MILLIS) {
       report.getStagedPathsList().stream()

@@ -20,6 +20,7 @@ import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.Change.Kind;
+import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
@@ -48,9 +49,11 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -264,7 +267,7 @@ class S3WritesTest {
             () -> one.abortMultipartUpload(a -> a.bucket("data").key("ann/y").uploadId(id)));
     attacks.forEach(attack -> assertRefused("AccessDenied", attack));
     for (User.Builder lie : List.of(user(0), user(ANN), user(BOB).setIsConfined(true))) {
-      assertThat(send("w-", lie, change(Kind.PUT, "ann/z"))).isEqualTo(Status.DENIED);
+      assertThat(send("w-", lie, change(Kind.PUT, "ann/z"))).isEqualTo(Status.SHUT_OUT);
     }
     assertThat(line.requests).allMatch(request -> request.matches("(GET|HEAD) .*"));
 
@@ -275,28 +278,69 @@ class S3WritesTest {
   @Test
   void a_group_writes_in_a_folder_but_only_its_owner_changes_it_and_only_root_gives_it_away()
       throws Exception {
-    assertThat(send(BOB, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.DENIED);
+    assertThat(send(BOB, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.SHUT_OUT);
     assertThat(send(ANN, mkdir("lab/", "1001:100:770"))).isEqualTo(Status.DONE);
     User.Builder member = user(BOB).addGroups(100);
 
-    assertThat(send(BOB, change(Kind.PUT, "lab/a"))).isEqualTo(Status.DENIED);
+    assertThat(send(BOB, change(Kind.PUT, "lab/a"))).isEqualTo(Status.SHUT_OUT);
     assertThat(send("m-", member, change(Kind.PUT, "lab/a"))).isEqualTo(Status.DONE);
     assertThat(send("m-", user(BOB).setIsConfined(true), change(Kind.PUT, "lab/b")))
         .isEqualTo(Status.DONE);
     for (Change.Builder change :
         List.of(chmod("lab/", "1002:100:770"), chmod("lab/", ""), change(Kind.DELETE, "lab/"))) {
-      assertThat(send("m-", member, change)).isEqualTo(Status.DENIED);
+      assertThat(send("m-", member, change)).isEqualTo(Status.SHUT_OUT);
     }
-    assertThat(send(ANN, chmod("lab/", "1002:100:700"))).isEqualTo(Status.DENIED);
+    assertThat(send(ANN, chmod("lab/", "1002:100:700"))).isEqualTo(Status.SHUT_OUT);
     assertThat(send(0, mkdir("given/", "1002:100:700"))).isEqualTo(Status.DONE);
-    assertThat(send(ANN, change(Kind.PUT, "given/c"))).isEqualTo(Status.DENIED);
+    assertThat(send(ANN, change(Kind.PUT, "given/c"))).isEqualTo(Status.SHUT_OUT);
+  }
+
+  @Test
+  void no_chmod_of_the_old_owner_undoes_a_chown() throws Exception {
+    assertThat(send(ANN, mkdir("seized/", "1001:100:700"))).isEqualTo(Status.DONE);
+    CountDownLatch racing = new CountDownLatch(4);
+    AtomicBoolean isOver = new AtomicBoolean();
+
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < 4; i++) {
+        var _ =
+            threads.submit(
+                () -> {
+                  while (!isOver.get()) {
+                    send(ANN, chmod("seized/", "1001:100:700"));
+                    racing.countDown();
+                  }
+                  return null;
+                });
+      }
+      try {
+        racing.await();
+        assertThat(send(0, chmod("seized/", "1002:100:700"))).isEqualTo(Status.DONE);
+      } finally {
+        isOver.set(true);
+      }
+    }
+
+    assertThat(send(ANN, change(Kind.PUT, "seized/file"))).isEqualTo(Status.SHUT_OUT);
+  }
+
+  @Test
+  void only_a_key_that_may_write_raises_the_alert_for_unsaved_files() throws Exception {
+    MountReport.Builder report = MountReport.newBuilder().setPath("/data/");
+    cache.report(report.setJournalId("forged").setPendingCommits(5).build(), 0);
+    cache.report(
+        report.setJournalId("real").setPendingCommits(2).setWriteToken("m-" + SECRET).build(), 0);
+    awaitOnBoth("blockring_mount_failed_commits\\{state=\"pending\"} 2");
+
+    cache.report(report.clearPendingCommits().clearWriteToken().build(), 0);
+    awaitOnBoth("blockring_mount_failed_commits\\{state=\"pending\"} 0");
   }
 
   @Test
   void nobody_claims_a_folder_without_an_owner_or_forges_one() throws Exception {
     put(one, "data", "old/x", content(1));
     send(BOB, mkdir("old/", "1002:100:700"));
-    assertThat(send(BOB, chmod("old/", "1002:100:700"))).isEqualTo(Status.DENIED);
+    assertThat(send(BOB, chmod("old/", "1002:100:700"))).isEqualTo(Status.SHUT_OUT);
     // A mount from before owners still has the key of all users.
     assertThat(send("w-", user(BOB), mkdir("upgraded/", "1002:100:700"))).isEqualTo(Status.DONE);
     one.putObject(
