@@ -103,7 +103,7 @@ final class HdfsOrigin extends FileSystemOrigin<Status> {
       throws OriginException {
     Body body = super.read(key, offset, length, isPinned, deadlineNanos, find);
     // The last chunk brings the confirmation.
-    return hasIdentities && body.length() > 0 ? new ConfirmedBody(body, () -> {}) : body;
+    return hasIdentities && body.length() > 0 ? new ConfirmedBody(body, _ -> {}) : body;
   }
 
   @Override

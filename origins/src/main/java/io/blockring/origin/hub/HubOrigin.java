@@ -12,6 +12,7 @@ import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.origin.ContentHash;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContext;
 import io.blockring.origin.OriginCounters;
@@ -20,6 +21,7 @@ import io.blockring.origin.OwnCluster;
 import io.blockring.origin.Registry;
 import io.blockring.origin.hub.HubClient.Address;
 import io.blockring.origin.hub.Question.Answer;
+import io.blockring.origin.remote.ConfirmedBody;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -184,9 +186,20 @@ public final class HubOrigin implements Origin, Registry {
       return new MemoryBody(Tree.metadata(Tree.ref(key, commit)), length, bytes);
     }
     Entry file = Tree.file(key, size, identity);
-    return length == size || size <= Blocks.DEFAULT_BLOCK_BYTES
-        ? new VerifiedBody(key, read(file, 0, (int) size, deadlineNanos), (int) offset, length)
-        : read(file, offset, length, deadlineNanos);
+    if (length != size && size > Blocks.DEFAULT_BLOCK_BYTES) {
+      return read(file, offset, length, deadlineNanos);
+    }
+    ConfirmedBody.Confirmation matches =
+        whole -> {
+          ContentHash hash = new ContentHash(identity.hash(), size);
+          hash.add(whole);
+          String difference = hash.difference();
+          if (difference != null) {
+            throw new OriginException(Kind.BROKEN, key + ": " + difference);
+          }
+        };
+    return new ConfirmedBody(
+        read(file, 0, (int) size, deadlineNanos), (int) offset, length, matches);
   }
 
   private Body read(Entry file, long offset, int length, long deadlineNanos)

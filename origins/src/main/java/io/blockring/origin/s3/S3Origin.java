@@ -186,7 +186,7 @@ public final class S3Origin extends BucketOrigin {
     if (identity == null || identity.kind() != Identity.Kind.WEAK || body.length() == 0) {
       return body;
     }
-    return new ConfirmedBody(body, () -> requireUnchanged(key, identity, deadlineNanos));
+    return new ConfirmedBody(body, _ -> requireUnchanged(key, identity, deadlineNanos));
   }
 
   private void requireUnchanged(String key, Identity identity, long deadlineNanos)
