@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 
 /**
  * The timeouts that each block sets and that seldom pass (Varghese and Lauck, 1987). The JDK wakes
@@ -32,8 +33,16 @@ public final class TimerWheel {
     WHEEL.newTimeout(unused -> task.run(), delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Does what {@link LockSupport#parkNanos} does. It is not late, but may return a tick early. */
-  public static void park(long nanos) {
+  /**
+   * Does what {@link LockSupport#parkNanos} does. It is not late, but may return a tick early.
+   *
+   * @param isWoken tells of an earlier unpark, which the start of the wheel may have used up
+   */
+  public static void park(long nanos, BooleanSupplier isWoken) {
+    start();
+    if (isWoken.getAsBoolean()) {
+      return;
+    }
     Thread waiter = Thread.currentThread();
     if (nanos <= TICK_NANOS || !waiter.isVirtual()) {
       LockSupport.parkNanos(nanos);
@@ -55,7 +64,7 @@ public final class TimerWheel {
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
-      park(left);
+      park(left, future::isDone);
     }
     return future.isDone();
   }

@@ -37,6 +37,12 @@ class TimerWheelTest {
   }
 
   @Test
+  void an_unpark_that_was_used_up_is_not_lost() throws Exception {
+    Thread.startVirtualThread(() -> TimerWheel.park(Duration.ofHours(1).toNanos(), () -> true))
+        .join();
+  }
+
+  @Test
   void an_interrupt_ends_the_wait() {
     FutureTask<Boolean> wait = waitFor(Duration.ofHours(1));
     Thread.startVirtualThread(wait).interrupt();

@@ -2,6 +2,7 @@ package io.blockring.origin.remote;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
@@ -17,6 +18,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateEvent;
 import java.io.EOFException;
 import java.io.IOException;
@@ -25,6 +27,9 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Deque;
+import java.util.List;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** One HTTP/1.1 connection of {@link Http}. It carries one request at a time. */
@@ -55,6 +60,20 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
     this.server = server;
     this.channel = channel;
     this.idle = idle;
+  }
+
+  /** Returns the handler for BoringSSL that lies next to the codec. */
+  SslHandler decryptingInPlace(SSLEngine engine) {
+    return new SslHandler(engine) {
+      @Override
+      protected void decode(ChannelHandlerContext context, ByteBuf records, List<Object> out)
+          throws SSLException {
+        Exchange own = exchange;
+        if (own == null || !own.decrypt(engine, records, context)) {
+          super.decode(context, records, out);
+        }
+      }
+    };
   }
 
   /** Sends a request, and waits for the head of its answer. */

@@ -2,9 +2,12 @@ package io.blockring.origin.remote;
 
 import io.blockring.client.flow.TimerWheel;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -18,6 +21,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class Exchange implements Download.Source {
   private static final int MAX_QUEUED_BYTES = 256 * 1024;
   private static final int MAX_QUEUED_PIECES = 32;
+  private static final int MAX_RECORD_BYTES = 16 * 1024;
   private static final ByteBuffer NO_ROOM = ByteBuffer.allocate(0);
 
   private final Channel channel;
@@ -36,6 +43,8 @@ final class Exchange implements Download.Source {
   // This object's monitor guards all fields below.
   private final Deque<ByteBuf> queued = new ArrayDeque<>();
   private int queuedBytes;
+  private long announcedBytes;
+  private boolean isInPlace;
   private ByteBuffer room = NO_ROOM;
   private @Nullable ResponseHead head;
   private @Nullable Throwable failure;
@@ -61,6 +70,10 @@ final class Exchange implements Download.Source {
         headers.merge(name.replace('\r', ' '), value, (one, other) -> one + "," + other);
       }
       head = new ResponseHead(response.status().code(), headers);
+      announcedBytes =
+          HttpUtil.isTransferEncodingChunked(response)
+              ? 0
+              : HttpUtil.getContentLength(response, 0L);
     }
   }
 
@@ -70,12 +83,36 @@ final class Exchange implements Download.Source {
       return false;
     }
     isWhole = piece instanceof LastHttpContent;
-    if (piece.content().isReadable()) {
+    announcedBytes -= piece.content().readableBytes();
+    if (isInPlace) {
+      room.position(room.position() + piece.content().readableBytes());
+    } else if (piece.content().isReadable()) {
       queuedBytes += piece.content().readableBytes();
       queued.add(piece.content().retain());
     }
     drain();
     return isWhole;
+  }
+
+  /**
+   * Decrypts records into the reader's buffer if they lie within it and within the body. The codec
+   * then only counts them. Returns false if the TLS handler has more to do.
+   */
+  synchronized boolean decrypt(SSLEngine engine, ByteBuf records, ChannelHandlerContext next)
+      throws SSLException {
+    long space = Math.min(room.remaining(), announcedBytes) - MAX_RECORD_BYTES;
+    if (records.readableBytes() >= space || !room.isDirect() || failure != null) {
+      return false;
+    }
+    ByteBuffer plain = room.slice();
+    SSLEngineResult result = engine.unwrap(records.nioBuffer(), plain);
+    records.skipBytes(result.bytesConsumed());
+    isInPlace = true;
+    next.fireChannelRead(Unpooled.wrappedBuffer(plain.flip()));
+    isInPlace = false;
+    return !records.isReadable()
+        && !engine.isInboundDone()
+        && result.getHandshakeStatus() == SSLEngineResult.HandshakeStatus.NOT_HANDSHAKING;
   }
 
   private void drain() {
@@ -113,7 +150,7 @@ final class Exchange implements Download.Source {
     LockSupport.unpark(due);
   }
 
-  private boolean isDue() {
+  private synchronized boolean isDue() {
     return failure != null || awaited.getAsBoolean();
   }
 
@@ -128,7 +165,7 @@ final class Exchange implements Download.Source {
           return isDue();
         }
       }
-      TimerWheel.park(left);
+      TimerWheel.park(left, this::isDue);
     }
     throw new InterruptedIOException("interrupted");
   }

@@ -57,6 +57,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -229,10 +231,10 @@ public final class Http implements AutoCloseable {
       channel.pipeline().addLast(CODEC, codec()).addLast(ANSWERS, connection);
       if (proxy != null) {
         connection.proxy = proxy;
-        encrypt(channel, proxy);
+        encrypt(channel, proxy, SslHandler::new);
         tunnel(connection, uri);
       }
-      encrypt(channel, uri);
+      encrypt(channel, uri, connection::decryptingInPlace);
       if (proxy != null) { // What the proxy sent after its answer must not begin the server's.
         channel.pipeline().remove(CODEC);
         channel.pipeline().addBefore(ANSWERS, CODEC, codec());
@@ -294,17 +296,19 @@ public final class Http implements AutoCloseable {
     }
   }
 
-  private void encrypt(Channel channel, URI uri) throws IOException {
+  private void encrypt(Channel channel, URI uri, Function<SSLEngine, SslHandler> boring)
+      throws IOException {
     if (uri.getScheme().equals("https")) {
       SslHandler tls =
           network
               .tls()
               .newHandler(
                   channel.alloc(), uri.getHost().replaceAll("^\\[|[].]$", ""), Proxies.port(uri));
-      tls.setHandshakeTimeoutMillis(0);
       if (tls.engine() instanceof ReferenceCounted) {
+        tls = boring.apply(tls.engine());
         tls.setWrapDataSize(0); // BoringSSL makes one buffer of whole records from each write.
       }
+      tls.setHandshakeTimeoutMillis(0);
       channel.pipeline().addBefore(CODEC, null, tls);
       // A handshake that has failed has closed the connection too, and it knows why.
       if (!channel.isActive() && !tls.handshakeFuture().isDone()) {

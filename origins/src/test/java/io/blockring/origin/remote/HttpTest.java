@@ -41,6 +41,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -317,6 +318,49 @@ class HttpTest {
     }
     assertThat(in.read()).isEqualTo(-1);
     served.get();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"plain", "chunked", "tunnel", "too long"})
+  void a_direct_buffer_gets_just_the_body_while_the_server_renews_its_keys(String way)
+      throws Exception {
+    byte[] body = new byte[12_000_000];
+    new Random(1).nextBytes(body);
+    if (way.equals("tunnel")) {
+      useProxy("https");
+    }
+    var answer = get(store().replace("http", "https"));
+    Socket first = encrypted(accept());
+    if (way.equals("tunnel")) {
+      reply(first, "HTTP/1.1 200 OK\r\n\r\n");
+    }
+    SSLSocket store = (SSLSocket) (way.equals("tunnel") ? encrypted(first) : first);
+    boolean isChunked = way.equals("chunked");
+    int length = way.equals("too long") ? 10_000_001 : body.length;
+    reply(
+        store,
+        "HTTP/1.1 200 OK\r\n"
+            + (isChunked ? "Transfer-Encoding: chunked" : "Content-Length: " + length)
+            + "\r\n\r\n");
+    var _ =
+        start(
+            () -> {
+              for (int at = 0; at < body.length; at += 1_000_000) {
+                store.getOutputStream().write((isChunked ? "f4240\r\n" : "").getBytes(UTF_8));
+                store.getOutputStream().write(body, at, 1_000_000);
+                store.getOutputStream().write((isChunked ? "\r\n" : "").getBytes(UTF_8));
+                store.startHandshake();
+              }
+              store.getOutputStream().write((isChunked ? "0\r\n\r\n" : "").getBytes(UTF_8));
+              return store;
+            });
+
+    ByteBuffer all = ByteBuffer.allocateDirect(2 * body.length);
+    Download.Source source = answer.get().source();
+    while (source.read(all.limit(all.position() + 3_000_001), false, source.timeoutNanos()) > 0) {}
+
+    assertThat(all.flip().mismatch(ByteBuffer.wrap(body, 0, length))).isEqualTo(-1);
+    assertThat(all.clear().getLong(length)).isZero();
   }
 
   private void useProxy(String scheme) {
