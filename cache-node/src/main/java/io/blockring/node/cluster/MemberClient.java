@@ -136,6 +136,7 @@ public final class MemberClient extends ControlClient {
     FillRequest request =
         FillRequest.newBuilder()
             .setRenew(isRenewed)
+            .setInOneMessage(true)
             .setVersion(ControlWire.wire(version))
             .addAllBlocks(blocks)
             .setTrafficClass(scope.trafficClass().label())
@@ -146,7 +147,9 @@ public final class MemberClient extends ControlClient {
         remaining(scope),
         stub -> {
           Iterator<FillResult> results = stub.fill(request);
-          results.forEachRemaining(onBlock);
+          results.forEachRemaining(
+              one ->
+                  (one.getBatchCount() > 0 ? one.getBatchList() : List.of(one)).forEach(onBlock));
           return results;
         });
   }

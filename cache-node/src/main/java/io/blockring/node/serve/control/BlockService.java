@@ -1,6 +1,7 @@
 package io.blockring.node.serve.control;
 
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.TimerWheel;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
@@ -38,22 +39,22 @@ import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.RoomRequest;
 import io.grpc.stub.StreamObserver;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
@@ -278,28 +279,26 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
       ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
       request.getBlocksList().forEach(block -> checkBlock(version, block));
       boolean isWarmUp = scope.trafficClass() == TrafficClass.WARM_UP;
-      // A warm-up looks at its results when the call ends, so they share one packet.
-      // They must leave before the caller gives up, also beside a block that hangs.
-      long spareMillis = isWarmUp ? scope.remainingMillis() / 10 : 0;
+      // The results must leave before the caller gives up, also beside a block that hangs.
+      long spareMillis = scope.remainingMillis() / 10;
       ReadScope early =
           scope.until(scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(spareMillis));
-      List<FillResult> gathered = new ArrayList<>();
-      Consumer<FillResult> results = isWarmUp ? gathered::add : reply::onNext;
+      Queue<FillResult> results = new ConcurrentLinkedQueue<>();
       forEachConcurrently(
           request.getBlocksCount(),
           isWarmUp ? warmUps : new Semaphore(CONCURRENT_FILLS),
           index -> {
             int block = request.getBlocks(index);
-            FillResult filled = bringIn(version, block, early);
+            results.add(bringIn(version, block, early));
             if (request.getRenew()) {
               store.renew(version.block(block));
             }
-            // The stream takes one call at a time.
-            synchronized (reply) {
-              results.accept(filled);
-            }
           });
-      gathered.forEach(reply::onNext);
+      if (request.getInOneMessage() && !results.isEmpty()) {
+        reply.onNext(FillResult.newBuilder().addAllBatch(results).build());
+      } else {
+        results.forEach(reply::onNext);
+      }
       reply.onCompleted();
     } catch (RuntimeException e) {
       reply.onError(ControlService.status(e));
@@ -387,18 +386,18 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     }
     try {
       while (true) {
-        FillEnd end =
-            fills
-                .bringIn(version, block, scope)
-                .get(scope.remainingMillis(), TimeUnit.MILLISECONDS);
+        CompletableFuture<FillEnd> fill = fills.bringIn(version, block, scope);
+        if (!TimerWheel.await(fill, scope.deadlineNanos() - System.nanoTime())) {
+          return failed(block, "not in before the deadline");
+        }
+        FillEnd end = fill.get();
         if (!(end.answer() instanceof Answer.Busy)
             || scope.remainingMillis() <= BUSY_PAUSE_MILLIS) {
           return filled(block, end);
         }
         Thread.sleep(BUSY_PAUSE_MILLIS);
       }
-    } catch (TimeoutException e) {
-      return failed(block, "not in before the deadline");
+
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return failed(block, "interrupted");

@@ -52,6 +52,8 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginSource;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
+import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest;
@@ -66,6 +68,8 @@ import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.StatsSample;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.Warmup;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -544,6 +548,22 @@ class ControlPortTest {
     client.fill(address, version, List.of(0), scope, filled::add);
     assertThat(store.isCopy(version.block(0))).as("a warm-up makes a copy owned").isFalse();
     assertThat(origin.gets).hasValue(1);
+
+    ManagedChannel channel =
+        ManagedChannelBuilder.forAddress(address.host(), address.port()).usePlaintext().build();
+    try {
+      FillRequest old =
+          FillRequest.newBuilder()
+              .setVersion(ControlWire.wire(version))
+              .addBlocks(0)
+              .setTrafficClass(scope.trafficClass().label())
+              .build();
+      assertThat(BlocksGrpc.newBlockingStub(channel).fill(old).next())
+          .as("version 0.3 knows no batch")
+          .isEqualTo(ControlWire.filled(0, FillResult.Outcome.RESIDENT_BEFORE, ""));
+    } finally {
+      channel.shutdownNow();
+    }
 
     RoaringBitmap both = RoaringBitmap.bitmapOf(0, 1);
     KeepBlocksReply kept =
