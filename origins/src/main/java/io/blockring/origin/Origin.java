@@ -129,7 +129,7 @@ public interface Origin extends AutoCloseable {
 
   /** A response's bytes as they arrive. Close it always; closing early drops the connection. */
   interface Body extends AutoCloseable {
-    /** Returns the metadata of the bytes' version. Its size is that of the whole object. */
+    /** Describes the whole version. After getRange, only its identity and size are certain. */
     ObjectMetadata metadata();
 
     /** How many bytes this body has when it is whole. */

@@ -13,9 +13,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
@@ -47,6 +50,7 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  * threads.
  */
 final class S3Connection implements AutoCloseable {
+  private static final long SHARED_MILLIS = 5_000;
   private static final String HASH_OF_NOTHING =
       HexFormat.of().formatHex(Digest.algorithm("SHA-256").digest());
 
@@ -55,6 +59,11 @@ final class S3Connection implements AutoCloseable {
     System.setProperty(
         SdkSystemSetting.SYNC_HTTP_SERVICE_IMPL.property(), SdkTransport.Service.class.getName());
   }
+
+  record Signed(List<?> inputs, URI uri, Map<String, String> headers) {}
+
+  /** Range is not signed, so the blocks of a version share a signature for some seconds. */
+  private final AtomicReferenceArray<Signed> shared = new AtomicReferenceArray<>(64);
 
   final Storage storage;
 
@@ -109,22 +118,13 @@ final class S3Connection implements AutoCloseable {
       Map<String, String> headers,
       Http.@Nullable Content content)
       throws IOException {
-    SdkHttpRequest.Builder request = bucket.toBuilder().method(SdkHttpMethod.valueOf(method));
-    if (!key.isEmpty()) {
-      request.encodedPath(bucket.encodedPath() + "/" + encoded(key));
-    }
-    query.forEach(request::putRawQueryParameter);
-    request.putHeader(S3Relay.PAYLOAD_HASH, content == null ? HASH_OF_NOTHING : "UNSIGNED-PAYLOAD");
-    // The signer hashes a value as UTF-8, and the HTTP client sends one byte for each character.
-    headers.forEach((name, value) -> request.putHeader(name, asUtf8(value)));
-    sign(request);
-    SdkHttpRequest signed = request.build();
-    Map<String, String> all = SdkTransport.headers(signed);
+    Signed signed = signed(method, key, query, headers, content != null);
+    Map<String, String> all = new HashMap<>(signed.headers());
     all.putAll(headers);
     Download<ResponseHead> answer =
         content == null
-            ? http.send(method, signed.getUri(), all, null)
-            : http.send(method, signed.getUri(), all, content, Origin.WRITE_TIMEOUT);
+            ? http.send(method, signed.uri(), all, null)
+            : http.send(method, signed.uri(), all, content, Origin.WRITE_TIMEOUT);
     if (answer.head().status() == 403 && isSkewed(answer.head(), clock)) {
       long offset = answer.head().epochMillis("date") - System.currentTimeMillis();
       clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(offset));
@@ -149,14 +149,41 @@ final class S3Connection implements AutoCloseable {
   }
 
   /** Calls the signer's inner step, because the public one would read the body for its hash. */
-  private void sign(SdkHttpRequest.Builder request) {
+  Signed signed(
+      String method,
+      String key,
+      Map<String, String> query,
+      Map<String, String> headers,
+      boolean isWrite) {
     AwsCredentials keys = credentials.resolveCredentials();
+    Map<String, String> covered = new HashMap<>(headers);
+    boolean isShared = !isWrite && covered.remove("range") != null;
+    List<?> inputs = List.of(key, method, query, covered, keys, clock.millis() / SHARED_MILLIS);
+    int slot = Math.floorMod(key.hashCode(), shared.length());
+    Signed known = shared.get(slot);
+    if (isShared && known != null && known.inputs().equals(inputs)) {
+      return known;
+    }
+    SdkHttpRequest.Builder request = bucket.toBuilder().method(SdkHttpMethod.valueOf(method));
+    if (!key.isEmpty()) {
+      request.encodedPath(bucket.encodedPath() + "/" + encoded(key));
+    }
+    query.forEach(request::putRawQueryParameter);
+    request.putHeader(S3Relay.PAYLOAD_HASH, isWrite ? "UNSIGNED-PAYLOAD" : HASH_OF_NOTHING);
+    // The signer hashes a value as UTF-8, and the HTTP client sends one byte for each character.
+    covered.forEach((name, value) -> request.putHeader(name, asUtf8(value)));
     if (keys.secretAccessKey() != null) { // Otherwise the volume is anonymous.
       var now = new CredentialScope(scope.signingRegion(), scope.signingName(), clock.instant());
       var with = V4Properties.builder().credentials(keys).credentialScope(now).signingClock(clock);
       V4RequestSigner.header(with.doubleUrlEncode(false).normalizePath(false).build())
           .sign(request);
     }
+    SdkHttpRequest built = request.build();
+    Signed signed = new Signed(inputs, built.getUri(), SdkTransport.headers(built));
+    if (isShared) {
+      shared.set(slot, signed);
+    }
+    return signed;
   }
 
   Clock clock() {
@@ -243,7 +270,6 @@ final class S3Connection implements AutoCloseable {
 
   @Override
   public void close() {
-
     IoUtils.closeIfCloseableV2(credentials, null);
     IoUtils.closeIfCloseableV2(base, null);
     http.close();

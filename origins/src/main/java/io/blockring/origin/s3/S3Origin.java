@@ -173,7 +173,7 @@ public final class S3Origin extends BucketOrigin {
       }
       case WEAK, FILE, CONTENT -> requireWeak(range.toString(), identity, head, check.objectSize());
     }
-    return check.range(identities.metadata(head, size));
+    return check.range(new ObjectMetadata(identity, size, 0, "", ""));
   }
 
   private static String etagOf(Identity identity) {

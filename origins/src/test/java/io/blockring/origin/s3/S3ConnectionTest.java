@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Http;
@@ -131,5 +132,44 @@ class S3ConnectionTest extends ScriptedBucketTests {
       key = mac.doFinal(step.getBytes(UTF_8));
     }
     return HexFormat.of().formatHex(key);
+  }
+
+  @Test
+  void the_blocks_of_a_version_share_a_signature_until_the_keys_or_the_clock_change()
+      throws Exception {
+    System.setProperty("aws.accessKeyId", "old");
+    System.setProperty("aws.secretAccessKey", "secret");
+    try (var connection = new S3Connection(settings().withCredentials(OriginOptions.NONE))) {
+      // Two requests may fall into different periods.
+      assertThat(List.of(1, 2, 3))
+          .anySatisfy(
+              at -> assertThat(block(connection, "a", at)).isSameAs(block(connection, "a", 0)));
+      assertThat(block(connection, "b", 1))
+          .containsEntry("if-match", "b")
+          .doesNotContainKey("range");
+
+      System.setProperty("aws.accessKeyId", "new");
+      assertThat(block(connection, "b", 2).get("authorization")).contains("Credential=new/");
+
+      bucket.then(
+          ScriptedBucket.error(
+              403, "RequestTimeTooSkewed", Map.of("Date", "Sat, 01 Jan 2000 12:00:00 GMT")));
+      connection.send("GET", "other", Map.of(), Map.of(), null).close();
+      assertThat(block(connection, "b", 3).get("x-amz-date")).startsWith("20000101");
+    } finally {
+      System.clearProperty("aws.accessKeyId");
+      System.clearProperty("aws.secretAccessKey");
+    }
+  }
+
+  private static Map<String, String> block(S3Connection connection, String etag, int offset) {
+    return connection
+        .signed(
+            "GET",
+            "key",
+            Map.of(),
+            Map.of("if-match", etag, "range", "bytes=" + offset + "-9"),
+            false)
+        .headers();
   }
 }
