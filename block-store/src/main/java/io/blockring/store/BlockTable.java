@@ -127,14 +127,15 @@ final class BlockTable {
 
   /** See {@link BlockStore#roomFor}. */
   synchronized long roomFor(Set<VolumeId> volumes, boolean isPinned) {
-    List<Integer> shares = volumes.stream().map(tenants::shareOf).distinct().toList();
-    List<Eviction.Share> limits = tenants.shares();
-    long most =
-        isPinned
-            ? limits.get(Tenants.PINNED).ceiling() - bytesOf(Tenants.PINNED)
-            : shares.stream()
-                .mapToLong(share -> Math.min(capacityBytes, limits.get(share).ceiling()))
-                .sum();
+    return roomFor(volumes.stream().map(tenants::shareOf).distinct().toList(), isPinned);
+  }
+
+  private long roomFor(List<Integer> shares, boolean isPinned) {
+    long ceilings = 0;
+    for (int share : shares) {
+      ceilings += Math.min(capacityBytes, tenants.ceiling(share));
+    }
+    long most = isPinned ? tenants.ceiling(Tenants.PINNED) - bytesOf(Tenants.PINNED) : ceilings;
     return Math.max(0, Math.min(most, limitBytes - eviction.protectedFrom(shares)));
   }
 
@@ -246,7 +247,7 @@ final class BlockTable {
     long unpinned = Math.min((limitBytes - bytesOf(Tenants.PINNED)) / room, most.extents());
     boolean hasRoom =
         2L * unread.count() < unpinned
-            && 2 * room * unread.count(share) < roomFor(Set.of(volume), false);
+            && 2 * room * unread.count(share) < roomFor(List.of(share), false);
     if (hasRoom) {
       unread.add(fingerprint, new UnreadBlocks.Wait(share, ExtentTable.NONE, tenants.nowSeconds()));
     }

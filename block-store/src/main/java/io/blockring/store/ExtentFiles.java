@@ -4,6 +4,7 @@ import io.blockring.store.disk.Directory;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.BitSet;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
@@ -16,12 +17,20 @@ final class ExtentFiles {
 
   static final int PAGE_BYTES = 4096;
 
+  /** A file grows by a hole of so many extents, because growing waits for its direct writes. */
+  private static final int GROWTH_EXTENTS = 16;
+
   private final Directory directory;
   private final int extentBytes;
   private final int segmentExtents;
   private final int headerBytes;
   private final long dataStart;
   private final AtomicReferenceArray<DiskFile> files;
+
+  /**
+   * The extents that are known to lie within their file's size. This object's monitor guards it.
+   */
+  private final BitSet sized = new BitSet();
 
   ExtentFiles(Directory directory, DiskFormat format, int extents) {
     this.directory = directory;
@@ -105,8 +114,14 @@ final class ExtentFiles {
     long start = extentPosition(first.extent());
     synchronized (this) {
       // XFS allocates ahead of a write that extends a file, and would fill the extent's unused end.
-      if (file.size() < start + extentBytes) {
-        file.setSize(start + extentBytes);
+      if (!sized.get(first.extent())) {
+        int from = segment(first.extent()) * segmentExtents;
+        int to = Math.min(first.extent() + GROWTH_EXTENTS, from + segmentExtents);
+        long size = extentPosition(to - 1) + extentBytes;
+        if (file.size() < size) {
+          file.setSize(size);
+        }
+        sized.set(from, to);
       }
     }
     if (!first.isSmall() && first.length() == extentBytes) {

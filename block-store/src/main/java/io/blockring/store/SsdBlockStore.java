@@ -7,7 +7,6 @@ import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -206,9 +205,14 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   private Optional<Disk> diskFor(long fingerprint) {
-    return disks.stream()
-        .filter(disk -> disk.health.isWritable())
-        .min(Comparator.comparingDouble(disk -> score(fingerprint, disk)));
+    Disk best = null;
+    for (Disk disk : disks) {
+      if (disk.health.isWritable()
+          && (best == null || score(fingerprint, disk) < score(fingerprint, best))) {
+        best = disk;
+      }
+    }
+    return Optional.ofNullable(best);
   }
 
   /**
@@ -224,7 +228,12 @@ public final class SsdBlockStore implements BlockStore {
 
   @Override
   public boolean isWritable() {
-    return disks.stream().anyMatch(disk -> disk.health.isWritable());
+    for (Disk disk : disks) {
+      if (disk.health.isWritable()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   @Override

@@ -109,6 +109,10 @@ final class Tenants {
     return rules.tenants().stream().map(Tenant::limits).toList();
   }
 
+  long ceiling(int share) {
+    return rules.tenants().get(share).limits().ceiling();
+  }
+
   int shareOf(VolumeId volume) {
     return rules.numbers().getOrDefault(volume, OTHERS);
   }

@@ -9,6 +9,8 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,12 @@ public final class DiskFile implements AutoCloseable {
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
   private static final int NEAR_DESCRIPTORS = 64;
   private static final int OWNER_ONLY = 0600;
+  private static final int MAX_IDLE = 16;
+
+  private record Idle(DiskFile file, int fd) {}
+
+  /** The last descriptors for direct access. One for each file would be too many open files. */
+  private static final List<Idle> IDLE = new ArrayList<>();
 
   private final Path path;
   private final int fd;
@@ -159,20 +167,47 @@ public final class DiskFile implements AutoCloseable {
   }
 
   private int moveDirect(ByteBuffer buffer, long position, boolean isWrite) throws IOException {
-    // One more call to open costs less than a third descriptor for every file.
-    int mode = isWrite ? Kernel.O_RDWR : Kernel.O_RDONLY;
-    int direct = Kernel.open(DESCRIPTORS + "/" + fd, mode | Kernel.O_DIRECT | Kernel.O_CLOEXEC, 0);
+    int direct = takeDirect();
     if (direct < 0) {
       return 0;
     }
     MemorySegment bytes = MemorySegment.ofBuffer(buffer);
     long result =
         isWrite ? Kernel.pwrite(direct, bytes, position) : Kernel.pread(direct, bytes, position);
-    Kernel.close(direct);
+    keepIdle(direct);
     boolean isRefused = result == -KernelException.EINVAL || result == -KernelException.EINTR;
     int count = isRefused ? 0 : (int) check(result, isWrite ? "write" : "read", path);
     buffer.position(buffer.position() + count);
     return count;
+  }
+
+  /** Returns a descriptor for direct access that no other thread has, or a negative number. */
+  private int takeDirect() {
+    int idle = takeIdle();
+    int flags = Kernel.O_RDWR | Kernel.O_DIRECT | Kernel.O_CLOEXEC;
+    return idle >= 0 ? idle : Kernel.open(DESCRIPTORS + "/" + fd, flags, 0);
+  }
+
+  private int takeIdle() {
+    synchronized (IDLE) {
+      for (int i = IDLE.size() - 1; i >= 0; i--) {
+        if (IDLE.get(i).file == this) {
+          return IDLE.remove(i).fd;
+        }
+      }
+      return -1;
+    }
+  }
+
+  private void keepIdle(int direct) {
+    Idle oldest;
+    synchronized (IDLE) {
+      IDLE.add(new Idle(this, direct));
+      oldest = IDLE.size() > MAX_IDLE ? IDLE.removeFirst() : null;
+    }
+    if (oldest != null) {
+      Kernel.close(oldest.fd);
+    }
   }
 
   /** Finds out whether the kernel counts pages, by one that was read or written a moment ago. */
@@ -364,6 +399,9 @@ public final class DiskFile implements AutoCloseable {
         return;
       }
       isClosed = true;
+      for (int idle; (idle = takeIdle()) >= 0; ) {
+        Kernel.close(idle);
+      }
       channel.close();
       if (arena != null) {
         arena.close();

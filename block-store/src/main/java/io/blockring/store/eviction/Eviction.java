@@ -258,7 +258,10 @@ public final class Eviction {
 
   /** The bytes of other shares that ranks and floors protect from these shares. */
   public long protectedFrom(List<Integer> takers) {
-    int rank = takers.stream().mapToInt(share -> shares.get(share).rank()).min().orElse(0);
+    int rank = takers.isEmpty() ? 0 : Integer.MAX_VALUE;
+    for (int taker : takers) {
+      rank = Math.min(rank, shares.get(taker).rank());
+    }
     long sum = 0;
     for (int share = 0; share < shares.size(); share++) {
       long owned = takers.contains(share) ? 0 : bytes(share) - orders[share].copyBytes;

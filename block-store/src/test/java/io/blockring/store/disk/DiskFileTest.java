@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -132,5 +133,16 @@ class DiskFileTest {
     assertThat(Stream.generate(() -> DiskFile.newBlockBuffer(256 << 10)).limit(8))
         .allMatch(buffer -> buffer.alignmentOffset(0, 4096) == 0)
         .anyMatch(buffer -> buffer.alignmentOffset(0, 2 << 20) != 0);
+  }
+
+  @Test
+  void direct_access_leaves_no_descriptor_behind() throws IOException {
+    try (DiskFile file = open()) {
+      file.writeDirect(DiskFile.newBlockBuffer(BYTES), 0);
+      assertThat(file.readDirect(DiskFile.newBlockBuffer(BYTES), 0)).isEqualTo(BYTES);
+    }
+    for (File descriptor : new File("/proc/self/fd").listFiles()) {
+      assertThat(descriptor.getCanonicalPath()).doesNotStartWith(directory.toRealPath().toString());
+    }
   }
 }
