@@ -140,13 +140,15 @@ public final class BlockTiers implements FillTiers {
     }
     List<Tier> tiers = new ArrayList<>();
     tiers.add(new Tier("own SSD", this::readOwnDisks));
+    List<Routes.Member> others = new ArrayList<>(routes.previousOwners(block.placementHash()));
+    if (replicas(block) > 1 || !isFirst(block)) { // The only owner needs no walk of the ring.
+      others.addAll(0, owners(block));
+    }
     Set<String> seen = new HashSet<>();
-    List<Routes.Member> others =
-        Stream.concat(owners(block).stream(), routes.previousOwners(block.placementHash()).stream())
-            .filter(member -> !member.isSelf() && seen.add(member.id()))
-            // In an outage even a slow member is better than the bucket.
-            .filter(member -> volume.health().outage() != null || peers.isWorthAPeek(member, block))
-            .toList();
+    others.removeIf(member -> member.isSelf() || !seen.add(member.id()));
+    if (volume.health().outage() == null) { // In an outage even a slow member beats the bucket.
+      others.removeIf(member -> !peers.isWorthAPeek(member, block));
+    }
     tiers.addAll(members(others, Kind.PEEK));
     // A fill does not store what this node's own disks deliver, so it asks this node's port.
     tiers.addAll(sourceTiers(block, false));
@@ -224,7 +226,9 @@ public final class BlockTiers implements FillTiers {
   }
 
   private List<Tier> members(List<Routes.Member> members, Kind kind) {
-    return peers.tiers(members, kind, routes).stream().map(this::remembered).toList();
+    return members.isEmpty()
+        ? List.of()
+        : peers.tiers(members, kind, routes).stream().map(this::remembered).toList();
   }
 
   private Tier remembered(Tier member) {

@@ -33,8 +33,8 @@ final class Fill {
   /** Completes when somebody joins who has not begun this fill, or nobody is awaited any more. */
   final CompletableFuture<Boolean> joined = new CompletableFuture<>();
 
-  /** Whether the fill began before its reader came. */
-  volatile boolean isHinted;
+  /** A fill that began before its reader came holds this turn among the hints until it ends. */
+  volatile Permits.@Nullable Permit hint;
 
   private final ByteBudget budget;
   private final BlockRange block;
@@ -138,7 +138,7 @@ final class Fill {
     return budget.isQuiet()
         && (trafficClass() == TrafficClass.WARM_UP
             || (fillers.isEmpty()
-                && (followers.get() == 1 || (isHinted && everFollowed.get() == 1))));
+                && (followers.get() == 1 || (hint != null && everFollowed.get() == 1))));
   }
 
   BlockStore.@Nullable Reservation reservation() {

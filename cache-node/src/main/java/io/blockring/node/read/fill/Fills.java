@@ -244,20 +244,30 @@ public final class Fills {
   }
 
   private void fillHinted(BlockRange block, Permits.Permit turn, ReadScope scope) {
-    try (turn) {
-      unread.put(block.key(), TierName.ORIGIN); // Whoever joins the fill removes this.
-      Fill fill = claimIfRoom(block, scope);
-      if (fill != null) {
-        fill.isHinted = true;
-        run(fill, null, scope);
+    unread.put(block.key(), TierName.ORIGIN); // Whoever joins the fill removes this.
+    Fill fill = null;
+    try {
+      fill = claimIfRoom(block, scope);
+    } finally {
+      if (fill == null) {
+        endHint(block.key(), turn, null);
       }
-      boolean awaitsReader =
-          fill != null
-              && fill.end().join().isResident()
-              && unread.replace(block.key(), fill.arriving().tier()) != null;
+    }
+    if (fill != null) {
+      fill.hint = turn;
+      run(fill, null, scope);
+    }
+  }
+
+  /**
+   * @param storedFrom where the block came from; null if it is not stored
+   */
+  private void endHint(BlockKey key, Permits.Permit turn, @Nullable TierName storedFrom) {
+    try (turn) {
+      boolean awaitsReader = storedFrom != null && unread.replace(key, storedFrom) != null;
       if (!awaitsReader) {
-        unread.remove(block.key());
-        store.endExpecting(block.key());
+        unread.remove(key);
+        store.endExpecting(key);
       }
     }
   }
@@ -483,21 +493,29 @@ public final class Fills {
       fill.arriving().finish(answer);
       try {
         notifyListeners(fill, answer);
-        if (fill.isHinted && answer instanceof Answer.Complete && budget.isQuiet()) {
-          awaitReader(fill);
-        }
       } finally {
-        keep(fill, answer);
+        if (fill.hint != null
+            && answer instanceof Answer.Complete
+            && !fill.joined.isDone()
+            && budget.isQuiet()) {
+          keepWhenJoined(fill, answer);
+        } else {
+          keep(fill, answer);
+        }
       }
     }
   }
 
-  private void awaitReader(Fill fill) {
+  /** Keeping never blocks, so the reader's thread or the timer does it, and no other must wake. */
+  private void keepWhenJoined(Fill fill, Answer answer) {
     awaitingReaders.add(fill);
     TimerWheel.after(
         Duration.ofMillis(limits.lag().toMillis() / 2), () -> fill.joined.complete(false));
-    fill.joined.join();
-    awaitingReaders.remove(fill);
+    fill.joined.thenRun(
+        () -> {
+          awaitingReaders.remove(fill);
+          keep(fill, answer);
+        });
   }
 
   /** Returns false when no buffer came free. */
@@ -667,9 +685,14 @@ public final class Fills {
   }
 
   private void end(Fill fill, Answer answer) {
-    mapOf(fill).remove(fill.block().key(), fill);
-    fill.end().complete(new FillEnd(answer, store.contains(fill.block().key())));
+    BlockKey key = fill.block().key();
+    mapOf(fill).remove(key, fill);
+    boolean isResident = store.contains(key);
+    fill.end().complete(new FillEnd(answer, isResident));
     fill.release();
+    if (fill.hint != null) {
+      endHint(key, fill.hint, isResident ? fill.arriving().tier() : null);
+    }
   }
 
   /**

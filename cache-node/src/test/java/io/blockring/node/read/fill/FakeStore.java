@@ -28,7 +28,6 @@ public final class FakeStore implements BlockStore {
   public final AtomicInteger openReservations = new AtomicInteger();
   public final AtomicInteger commits = new AtomicInteger();
   final AtomicInteger directCommits = new AtomicInteger();
-  final CompletableFuture<Thread> firstReserver = new CompletableFuture<>();
   public final Set<BlockKey> expected = ConcurrentHashMap.newKeySet();
   public volatile int maxExpected = Integer.MAX_VALUE;
   public volatile boolean isRefusing;
@@ -94,7 +93,6 @@ public final class FakeStore implements BlockStore {
       return null;
     }
     openReservations.incrementAndGet();
-    firstReserver.complete(Thread.currentThread());
     return new Reservation() {
       private boolean isClosed;
 

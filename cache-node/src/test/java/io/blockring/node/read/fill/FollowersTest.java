@@ -319,9 +319,7 @@ class FollowersTest {
     BlockRange block = BlockRange.whole(version, 0);
 
     patient.hint(block, scope.ahead());
-    FillsTest.await(() -> filler.join().getState() != Thread.State.RUNNABLE);
-    // The hint's own thread counts as a follower until it waits for the fill's end.
-    FillsTest.await(() -> store.firstReserver.join().getState() == Thread.State.WAITING);
+    FillsTest.await(() -> !filler.join().isAlive());
     assertThat(store.commits).hasValue(0);
 
     try (Filling reader = patient.fill(block, scope, Kind.READ)) {
