@@ -94,11 +94,12 @@ public final class ClusterWatch implements Routes, AutoCloseable {
 
   /** How many members keep each block of a volume; 1 for one that is not known. */
   public int replicasOf(VolumeId volume) {
-    return view.volumes().stream()
-        .filter(known -> known.id().equals(volume))
-        .mapToInt(VolumeInfo::replicas)
-        .findFirst()
-        .orElse(1);
+    for (VolumeInfo known : view.volumes()) {
+      if (known.id().equals(volume)) {
+        return known.replicas();
+      }
+    }
+    return 1;
   }
 
   @Override
@@ -125,7 +126,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     }
     // We may still reach a member that looks away to the node that we asked, so it comes last.
     alive.addAll(away);
-    return alive.stream().limit(MAX_CANDIDATES).toList();
+    return List.copyOf(alive).subList(0, Math.min(alive.size(), MAX_CANDIDATES));
   }
 
   @Override

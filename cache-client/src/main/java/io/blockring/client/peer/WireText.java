@@ -59,9 +59,13 @@ public final class WireText {
   private static String escape(String text, boolean isValue) {
     boolean isPlain = true;
     for (int i = 0; i < text.length() && isPlain; i++) {
-      isPlain = staysAsIs(text.charAt(i), isValue);
+      isPlain = text.charAt(i) == '/' || staysAsIs(text.charAt(i), isValue);
     }
-    return isPlain ? text : escapeBytes(utf8(text), isValue);
+    if (!isPlain) {
+      return escapeBytes(utf8(text), isValue);
+    }
+    // Most keys have only slashes to escape, and need no encoder.
+    return isValue ? text : text.replace("/", "%2F");
   }
 
   private static String escapeBytes(ByteBuffer bytes, boolean isValue) {

@@ -146,7 +146,7 @@ final class FillingReply extends Reply {
     ByteBuf head = connection.buffer(ReplyHeads.HEAD_BYTES);
     ReplyHeads.data(head, this, filling.tier(), BlockWire.FILLING, heartbeatsLeft);
     exchange.headLeaves();
-    write(head, false);
+    connection.writeHead(head);
   }
 
   private void sendPieces(int available) {
@@ -179,7 +179,8 @@ final class FillingReply extends Reply {
       int count = Math.min(request.frameBytes(), length - at);
       ByteBuffer frame = piece.bytes().slice(at, count);
       if (request.isVerified()) {
-        write(frameHead(count, filling.checksums().ofRange(range.offset() + sent, frame)), false);
+        connection.writeHead(
+            frameHead(count, filling.checksums().ofRange(range.offset() + sent, frame)));
         heartbeatsLeft -= BlockWire.framesOver(range.length() - sent, count);
       }
       boolean isLast = at + count == length;
@@ -234,7 +235,7 @@ final class FillingReply extends Reply {
     int there = Math.min(BlockWire.FRAME_BYTES, available() - sent);
     if (there == 0) {
       heartbeatsLeft--;
-      write(frameHead(0, 0), true);
+      write(frameHead(0, 0), () -> {});
     } else if (sendPiece(there)) {
       connection.channel().flush();
     } else {
@@ -246,7 +247,7 @@ final class FillingReply extends Reply {
   private void finish() {
     abandon();
     int padding = heartbeatsLeft * BlockWire.FRAME_HEAD_BYTES;
-    write(connection.buffer(Math.max(1, padding)).writeZero(padding), true, exchange::end);
+    write(connection.buffer(Math.max(1, padding)).writeZero(padding), exchange::end);
   }
 
   /**
@@ -274,18 +275,14 @@ final class FillingReply extends Reply {
     CRC32C crc = new CRC32C();
     crc.update(payload);
     ByteBuf frame = frameHead(BlockWire.TROUBLE_FLAG | payload.length, (int) crc.getValue());
-    write(frame.writeBytes(payload), true, exchange::endBrokenOff);
+    write(frame.writeBytes(payload), exchange::endBrokenOff);
   }
 
-  private void write(ByteBuf bytes, boolean isFlushed) {
-    write(bytes, isFlushed, () -> {});
-  }
-
-  private void write(ByteBuf bytes, boolean isFlushed, Runnable whenWritten) {
+  private void write(ByteBuf bytes, Runnable whenWritten) {
     writesUnderWay++;
     connection.write(
         bytes,
-        isFlushed,
+        true,
         isWritten -> {
           writesUnderWay--;
           if (isWritten) {
