@@ -218,9 +218,14 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   @Override
   public Hint hint(BlockRange block, ReadScope scope) {
-    int replicas = cluster.replicasOf(block.version().name().volume());
-    List<Routes.Member> order = cluster.candidates(block.placementHash(), replicas);
-    return order.isEmpty() ? Hint.TAKEN : peers.hint(order.getFirst(), block, scope);
+    return hintAll(List.of(block), scope).getFirst();
+  }
+
+  @Override
+  public List<Hint> hintAll(List<BlockRange> blocks, ReadScope scope) {
+    int replicas = cluster.replicasOf(blocks.getFirst().version().name().volume());
+    return peers.hintAll(
+        blocks, block -> cluster.candidates(block.placementHash(), replicas), scope);
   }
 
   @Override

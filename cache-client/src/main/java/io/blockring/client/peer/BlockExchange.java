@@ -52,7 +52,7 @@ final class BlockExchange {
       PeerClient.Question question, String memberId, boolean isSuspect, Predicate<String> hasCopy)
       throws PeerFault, IOException {
 
-    connection.send(request("GET", question, memberId, isSuspect));
+    send(request("GET", question, memberId, isSuspect));
     ReplyHead head = finalHead(hasCopy);
     ring = head.ring();
     boolean isLast = head.isLast();
@@ -66,13 +66,24 @@ final class BlockExchange {
     return answer;
   }
 
-  /** Sends a request that fetches no bytes, and returns the status of its reply. */
-  int head(BlockWire.Kind kind, String memberId) throws PeerFault {
+  /**
+   * Sends a request that fetches no bytes, and returns its status and those of the further blocks.
+   */
+  List<Integer> head(BlockWire.Kind kind, List<BlockRange> further, String memberId)
+      throws PeerFault {
     PeerClient.Question question = new PeerClient.Question(peer, kind, List.of(), "");
-    connection.send(request("HEAD", question, memberId, false));
+    StringBuilder text = request("HEAD", question, memberId, false);
+    for (BlockRange block : further) {
+      field(text, BlockWire.FURTHER, Integer.toString(block.blockIndex()));
+    }
+    send(text);
     ReplyHead head = finalHead(interim -> false);
     mayBeKept = !head.isLast();
-    return head.status();
+    return head.statuses(further.size());
+  }
+
+  private void send(StringBuilder request) throws PeerFault {
+    connection.send(request.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII));
   }
 
   /** Skips keep-alives. No hedged request is sent once the peer reports a fill or a queue. */
@@ -150,7 +161,7 @@ final class BlockExchange {
     return head.readRefusal(connection).toAnswer(peer);
   }
 
-  private byte[] request(
+  private StringBuilder request(
       String method, PeerClient.Question question, String memberId, boolean isSuspect) {
     StringBuilder text = new StringBuilder(512).append(method);
     name(text);
@@ -173,7 +184,7 @@ final class BlockExchange {
     if (isSuspect) {
       field(text, BlockWire.SUSPECT, "1");
     }
-    return text.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII);
+    return text;
   }
 
   private void name(StringBuilder text) {

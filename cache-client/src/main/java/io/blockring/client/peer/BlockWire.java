@@ -96,6 +96,14 @@ public final class BlockWire {
    */
   public static final int HINT_REFUSED = 429;
 
+  /**
+   * A hint repeats this field with the index of each further block. Its reply repeats it with their
+   * statuses, up to the first refusal.
+   */
+  public static final String FURTHER = "x-blockring-further";
+
+  public static final int HINT_TAKEN = 202;
+
   /** The status of a hint for a block that is stored already. */
   public static final int HINT_NEEDLESS = 200;
 

@@ -22,7 +22,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -264,7 +267,10 @@ public final class PeerClient implements AutoCloseable {
    * @param routes the routes that named the members
    */
   public List<Tier> tiers(List<Routes.Member> members, BlockWire.Kind kind, Routes routes) {
-    List<PeerAddress> addresses = members.stream().map(PeerClient::addressOf).toList();
+    List<PeerAddress> addresses = new ArrayList<>(members.size());
+    for (Routes.Member member : members) {
+      addresses.add(addressOf(member));
+    }
     List<Tier> tiers = new ArrayList<>(members.size());
     for (int i = 0; i < members.size(); i++) {
       Routes.Member member = members.get(i);
@@ -347,16 +353,48 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /**
-   * Tells an owner that a block will be read soon, as {@link ReadAhead.Owners#hint} says. A hint
-   * that fails is lost, because the read finds the fault too.
+   * Hints blocks as {@link ReadAhead.Owners#hintAll} says, with one request for each first owner. A
+   * hint that fails is lost, because the read finds the fault too.
    */
-  public Hint hint(Routes.Member owner, BlockRange block, ReadScope scope) {
-    PeerAddress peer = addressOf(owner);
-    return switch (health.isLeftAlone(peer) ? 0 : head(peer, BlockWire.Kind.READ, block, scope)) {
-      case BlockWire.HINT_REFUSED -> Hint.REFUSED;
-      case BlockWire.HINT_NEEDLESS -> Hint.NEEDLESS;
-      default -> Hint.TAKEN;
-    };
+  public List<Hint> hintAll(
+      List<BlockRange> blocks, Function<BlockRange, List<Routes.Member>> owners, ReadScope scope) {
+    Map<PeerAddress, List<BlockRange>> byOwner = new LinkedHashMap<>();
+    for (BlockRange block : blocks) {
+      List<Routes.Member> order = owners.apply(block);
+      if (!order.isEmpty()) {
+        byOwner.computeIfAbsent(addressOf(order.getFirst()), peer -> new ArrayList<>()).add(block);
+      }
+    }
+    Map<Integer, Hint> byIndex = new HashMap<>();
+    byOwner.forEach((peer, owned) -> hint(peer, owned, scope, byIndex));
+
+    List<Hint> answers = new ArrayList<>(blocks.size());
+    for (BlockRange block : blocks) {
+      answers.add(byIndex.getOrDefault(block.blockIndex(), Hint.TAKEN));
+      if (answers.getLast() == Hint.REFUSED) {
+        break;
+      }
+    }
+    return answers;
+  }
+
+  /**
+   * A node of 0.3 answers only for the first block of a request, and is asked again for the rest.
+   */
+  private void hint(
+      PeerAddress peer, List<BlockRange> blocks, ReadScope scope, Map<Integer, Hint> byIndex) {
+    for (int done = 0; done < blocks.size() && !health.isLeftAlone(peer); ) {
+      for (int status :
+          head(peer, BlockWire.Kind.READ, blocks.subList(done, blocks.size()), scope)) {
+        int index = blocks.get(done++).blockIndex();
+        if (status == BlockWire.HINT_NEEDLESS) {
+          byIndex.put(index, Hint.NEEDLESS);
+        } else if (status != BlockWire.HINT_TAKEN) {
+          byIndex.put(index, status == BlockWire.HINT_REFUSED ? Hint.REFUSED : Hint.TAKEN);
+          return;
+        }
+      }
+    }
   }
 
   /** Sends a block of a write to its owner, which may refuse it. A push that fails is lost. */
@@ -389,26 +427,28 @@ public final class PeerClient implements AutoCloseable {
 
   /** Whether a peer says that it has the block. */
   private boolean isThere(PeerAddress peer, BlockRange range, ReadScope scope) {
-    return head(peer, BlockWire.Kind.PEEK, range, scope) == ReplyHead.PARTIAL_CONTENT;
+    return head(peer, BlockWire.Kind.PEEK, List.of(range), scope).getFirst()
+        == ReplyHead.PARTIAL_CONTENT;
   }
 
-  /** Returns the status of a HEAD request, or 0 when none came. */
-  private int head(PeerAddress peer, BlockWire.Kind kind, BlockRange range, ReadScope scope) {
+  /** Returns the statuses of a HEAD request, or one 0 when none came. */
+  private List<Integer> head(
+      PeerAddress peer, BlockWire.Kind kind, List<BlockRange> ranges, ReadScope scope) {
     PeerConnections connections = connectionsTo(peer, scope);
     if (whyNotToAsk(peer, scope) != null || connections.enter(scope) != null) {
-      return 0;
+      return List.of(0);
     }
     try {
-      Delivery nothing = new Delivery(range, unread(0), counters);
+      Delivery nothing = new Delivery(ranges.getFirst(), unread(0), counters);
       BlockExchange exchange =
           new BlockExchange(connections.take(scope), nothing, scope, counters, latencies);
       try {
-        return exchange.head(kind, memberId);
+        return exchange.head(kind, ranges.subList(1, ranges.size()), memberId);
       } finally {
         exchange.end();
       }
     } catch (PeerFault fault) {
-      return 0;
+      return List.of(0);
     } finally {
       connections.leave();
     }

@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,8 +67,17 @@ final class ReplyHead {
     }
   }
 
-  int status() {
-    return status;
+  /** Returns the status, and then those of the further blocks of a hint. */
+  List<Integer> statuses(int maxFurther) throws PeerFault {
+    List<Integer> statuses = new ArrayList<>();
+    statuses.add(status);
+    for (String further : head.getAll(BlockWire.FURTHER)) {
+      if (statuses.size() > maxFurther || further.length() != 3 || !HttpHead.isDigits(further)) {
+        throw broken("an unexpected " + BlockWire.FURTHER + " '" + further + "'");
+      }
+      statuses.add(Integer.parseInt(further));
+    }
+    return statuses;
   }
 
   boolean isRefusal() {

@@ -38,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class ReadAhead {
+  /** The most hints that leave together. */
+  public static final int MAX_BURST = 32;
+
   /** A window starts with this many blocks, and shrinks to them. */
   static final int MIN_BLOCKS = 4;
 
@@ -80,6 +83,21 @@ public final class ReadAhead {
      */
     default Hint hint(BlockRange block, ReadScope scope) {
       return Hint.TAKEN;
+    }
+
+    /**
+     * Hints up to {@link ReadAhead#MAX_BURST} blocks of one version, and returns the answers in
+     * their order. The answers may end at the first refusal.
+     */
+    default List<Hint> hintAll(List<BlockRange> blocks, ReadScope scope) {
+      List<Hint> answers = new ArrayList<>(blocks.size());
+      for (BlockRange block : blocks) {
+        answers.add(hint(block, scope));
+        if (answers.getLast() == Hint.REFUSED) {
+          break;
+        }
+      }
+      return answers;
     }
 
     /** Whether the block is known to be on this host's disks. Never waits. */
@@ -408,6 +426,11 @@ public final class ReadAhead {
     private int senders;
     private int positionAtTick = -1;
 
+    /**
+     * The most hints in the next burst. It grows while the owners fill, and a refusal resets it.
+     */
+    private int burstBlocks = WARM_BLOCKS;
+
     /** The hints in a row that were needless, and the first block without a hint since; else -1. */
     private int needless;
 
@@ -436,12 +459,12 @@ public final class ReadAhead {
       }
       next = Math.max(next, firstHinted);
       end = until;
-      int blocks = refresh();
+      int blocks = refresh(false);
       return block + 1 + Math.clamp(until - block - 1L, 0, Math.min(blocks, nearBlocks));
     }
 
     /** Claims the window's share, starts what is due, and returns the blocks of that share. */
-    private int refresh() {
+    private int refresh(boolean isTick) {
       claim(Math.clamp(end - position - 1L, 0, size));
       hasClaimed |= claim > 0;
       if (hasClaimed && !isTicking) {
@@ -449,8 +472,9 @@ public final class ReadAhead {
         nextTick.execute(this::tick);
       }
       // One more sender at a time, so that an owner without room refuses few hints.
-      int first = senders < MAX_SENDERS && isBurstDue() ? take() : -1;
-      if (first >= 0) {
+      List<BlockRange> first =
+          senders < MAX_SENDERS && isBurstDue(isTick) ? takeBurst() : List.of();
+      if (!first.isEmpty()) {
         senders++;
         if (!runs.isEmpty()) {
           versions.put(version.digest(), runs);
@@ -460,11 +484,15 @@ public final class ReadAhead {
       return share();
     }
 
-    /** Hints that follow each other cost both sides less, so a moving reader lets some gather. */
-    private boolean isBurstDue() {
-      return position == positionAtTick
-          || share() < 4 * MIN_BLOCKS
-          || next - position <= share() * 3 / 4 + 1;
+    /**
+     * A burst costs one request for each owner, so a moving reader lets a quarter of its window
+     * gather. A window that is still being earned gathers only until the next tick.
+     */
+    private boolean isBurstDue(boolean isTick) {
+      int blocks = isTick ? share() : Math.min(share(), claim);
+      return (isTick && position == positionAtTick)
+          || blocks < 4 * MIN_BLOCKS
+          || next - position <= blocks * 3 / 4 + 1;
     }
 
     private void claim(int blocks) {
@@ -484,42 +512,71 @@ public final class ReadAhead {
       synchronized (runs) {
         isTicking = false;
         isRefused = false;
-        List<Read> waiting = readers.stream().filter(reader -> reader.isWaiting).toList();
-        waiting.forEach(Read::liftIfLate);
-        size = Math.max(MIN_BLOCKS, waiting.isEmpty() ? size - 1 : Math.min(2 * size, maxBlocks));
+        boolean isAwaited = false;
+        for (Read reader : readers) {
+          if (reader.isWaiting) {
+            isAwaited = true;
+            reader.liftIfLate();
+          }
+        }
+        size = Math.max(MIN_BLOCKS, isAwaited ? Math.min(2 * size, maxBlocks) : size - 1);
         if (readers.isEmpty()) {
           claim(0);
         } else {
-          refresh();
+          refresh(true);
         }
         positionAtTick = position;
       }
     }
 
-    private void send(int first) {
-      for (int block = first; block >= 0; ) {
+    private void send(List<BlockRange> first) {
+      for (List<BlockRange> burst = first; !burst.isEmpty(); ) {
         ReadScope ahead;
         synchronized (runs) {
           ahead = scope.ahead();
         }
-        Hint hint = owners.hint(BlockRange.whole(version, block), ahead);
+        List<Hint> answers = owners.hintAll(burst, ahead);
         synchronized (runs) {
-          if (hint != Hint.NEEDLESS && firstSkipped >= 0) {
-            // The warm part has ended, perhaps before this block.
-            next = Math.min(next, Math.max(firstSkipped, block + 1 - WARM_BLOCKS));
-            firstSkipped = -1;
-          }
-          needless = hint == Hint.NEEDLESS ? needless + 1 : 0;
-          if (hint == Hint.REFUSED) {
-            next = Math.min(next, block);
-            isRefused = true;
-          }
-          block = take();
-          if (block < 0) {
+          boolean wasFull = burst.size() >= burstBlocks;
+          note(burst, answers);
+          burst = wasFull || isBurstDue(false) ? takeBurst() : List.of();
+          if (burst.isEmpty()) {
             senders--;
           }
         }
       }
+    }
+
+    /** Stops at an answer that sets the window back, because the later blocks are hinted again. */
+    private void note(List<BlockRange> burst, List<Hint> answers) {
+      for (int i = 0; i < answers.size() && burst.get(i).blockIndex() < next; i++) {
+        int block = burst.get(i).blockIndex();
+        Hint hint = answers.get(i);
+        if (hint != Hint.NEEDLESS && firstSkipped >= 0) {
+          // The warm part has ended, perhaps before this block.
+          next = Math.min(next, Math.max(firstSkipped, block + 1 - WARM_BLOCKS));
+          firstSkipped = -1;
+        }
+        needless = hint == Hint.NEEDLESS ? needless + 1 : 0;
+        burstBlocks = Math.min(burstBlocks + 1, needless > 0 ? WARM_BLOCKS : MAX_BURST);
+        if (hint == Hint.REFUSED) {
+          next = Math.min(next, block);
+          isRefused = true;
+          burstBlocks = 1;
+        }
+      }
+    }
+
+    private List<BlockRange> takeBurst() {
+      List<BlockRange> burst = new ArrayList<>();
+      while (burst.size() < burstBlocks) {
+        int block = take();
+        if (block < 0) {
+          break;
+        }
+        burst.add(BlockRange.whole(version, block));
+      }
+      return burst;
     }
 
     /** Takes the next block that needs a hint; -1 when there is none now. */

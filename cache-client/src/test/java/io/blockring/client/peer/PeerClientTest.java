@@ -7,12 +7,16 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.Content;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadAhead.Hint;
+import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,6 +25,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -567,5 +572,39 @@ class PeerClientTest {
     public String fingerprint() {
       return "";
     }
+  }
+
+  @Test
+  void a_burst_costs_an_owner_one_request_and_an_old_owner_one_for_each_block() throws Exception {
+    String further = BlockWire.FURTHER + ": ";
+    var version = Content.version("o", "\"1\"", 24L << 20, 4 << 20);
+    List<BlockRange> blocks =
+        IntStream.range(0, 6).mapToObj(i -> BlockRange.whole(version, i)).toList();
+    try (ScriptedPeer owner =
+            answeringHints("202 Accepted\r\n" + further + "200\r\n" + further + "429");
+        ScriptedPeer old = answeringHints("200 OK")) {
+      List<Hint> answers =
+          client.hintAll(
+              blocks,
+              block -> {
+                PeerAddress at = (block.blockIndex() % 2 == 0 ? owner : old).address();
+                return List.of(new Routes.Member("m", at.host(), at.port(), 0, false, true));
+              },
+              ReadScope.forReader(60_000));
+
+      assertThat(answers)
+          .containsExactly(Hint.TAKEN, Hint.NEEDLESS, Hint.NEEDLESS, Hint.NEEDLESS, Hint.REFUSED);
+      assertThat(owner.requests).singleElement().asString().contains(further + 2, further + 4);
+      assertThat(old.requests).hasSize(3).last().asString().contains("/5/o ");
+    }
+  }
+
+  private static ScriptedPeer answeringHints(String head) throws Exception {
+    byte[] reply = ("HTTP/1.1 " + head + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII);
+    return new ScriptedPeer(
+        (request, socket) -> {
+          socket.getOutputStream().write(reply);
+          return true;
+        });
   }
 }

@@ -27,6 +27,7 @@ class ReadAheadTest {
   private final List<BlockRange> hinted = new ArrayList<>();
   private final List<Integer> lifted = new ArrayList<>();
   private IntPredicate isResident = block -> false;
+  private final List<Integer> bursts = new ArrayList<>();
   private int warmBlocks;
   private int room = Integer.MAX_VALUE;
   private ReadAhead ahead = withBudget(256);
@@ -46,6 +47,12 @@ class ReadAheadTest {
             return hinted.size() < room && hinted.add(block)
                 ? (block.blockIndex() < warmBlocks ? Hint.NEEDLESS : Hint.TAKEN)
                 : Hint.REFUSED;
+          }
+
+          @Override
+          public List<Hint> hintAll(List<BlockRange> blocks, ReadScope asked) {
+            bursts.add(blocks.size());
+            return ReadAhead.Owners.super.hintAll(blocks, asked);
           }
 
           @Override
@@ -315,5 +322,27 @@ class ReadAheadTest {
 
     assertThat(hintedOf(version)).filteredOn(block -> block < 200).hasSizeLessThan(40);
     assertThat(hintedOf(version)).containsAll(blocks(200, 500));
+  }
+
+  @Test
+  void a_window_that_is_being_earned_hints_in_bursts_and_the_rest_at_the_next_tick() {
+    readInPieces(0, 40L * BLOCK);
+    bursts.clear();
+    for (long at = 40L * BLOCK; at < 80L * BLOCK; at += MIB) {
+      waitingAt(version, at, MIB).close();
+    }
+    assertThat(bursts).isNotEmpty().allMatch(blocks -> blocks >= 10);
+
+    readInPieces(80L * BLOCK, 80L * BLOCK + MIB);
+    assertThat(hintedOf(version)).isEqualTo(blocks(2, 160));
+  }
+
+  @Test
+  void an_owner_without_room_gets_one_hint_at_a_time() {
+    room = 10;
+    waitingAt(version, 0, version.size());
+    tick(10);
+
+    assertThat(bursts).endsWith(1, 1, 1);
   }
 }

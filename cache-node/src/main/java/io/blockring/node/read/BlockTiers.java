@@ -248,8 +248,7 @@ public final class BlockTiers implements FillTiers {
 
   /** Passes a hint on to the block's first owner, which is another member. */
   Hint hintFirst(BlockRange block, ReadScope scope) {
-    List<Routes.Member> owners = owners(block);
-    return owners.isEmpty() ? Hint.TAKEN : peers.hint(owners.getFirst(), block, scope);
+    return peers.hintAll(List.of(block), this::owners, scope).getFirst();
   }
 
   /** Reads what the block's owners have stored. Causes no fill. */

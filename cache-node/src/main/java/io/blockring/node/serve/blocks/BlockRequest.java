@@ -10,15 +10,19 @@ import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.serve.http.ByteRange;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A request for a part of a block, as its head says.
  *
  * @param named the version
+ * @param further the indexes of the other blocks of a hint
  * @param range as the header has it, null for the whole block
  * @param ring the fingerprint of the reader's ring, empty when it names none
  * @param member the id of the node that asks, escaped; null for a client
@@ -30,6 +34,7 @@ record BlockRequest(
     boolean isHead,
     NamedVersion named,
     int blockIndex,
+    List<Integer> further,
     Kind kind,
     boolean isVerified,
     @Nullable String range,
@@ -73,6 +78,7 @@ record BlockRequest(
         isHead(line.method()),
         block.named(),
         block.index(),
+        isHead(line.method()) ? further(head) : List.of(),
         kind,
         isVerified(head),
         head.value("range"),
@@ -134,11 +140,7 @@ record BlockRequest(
     } catch (IllegalArgumentException e) {
       throw malformed(String.valueOf(e.getMessage()));
     }
-    if (blockIndex >= version.blockCount()) {
-      throw new RefusedException(
-          Refusal.OUT_OF_RANGE,
-          "block " + blockIndex + " of an object with " + version.blockCount() + " blocks");
-    }
+    requireBlock(version, blockIndex);
     BlockRange resolved =
         range == null ? BlockRange.whole(version, blockIndex) : part(version, range);
     if (isVerified && resolved.wholeCells().length() != resolved.length()) {
@@ -149,6 +151,37 @@ record BlockRequest(
               .formatted(resolved.offset(), end, Blocks.CELL_BYTES, resolved.blockLength()));
     }
     return resolved;
+  }
+
+  /** Returns all blocks of a hint. */
+  List<BlockRange> hinted(BlockRange first) throws RefusedException {
+    List<BlockRange> blocks = new ArrayList<>();
+    blocks.add(first);
+    for (int index : further) {
+      requireBlock(first.version(), index);
+      blocks.add(BlockRange.whole(first.version(), index));
+    }
+    return blocks;
+  }
+
+  private static void requireBlock(Version version, int index) throws RefusedException {
+    if (index >= version.blockCount()) {
+      throw new RefusedException(
+          Refusal.OUT_OF_RANGE,
+          "block " + index + " of an object with " + version.blockCount() + " blocks");
+    }
+  }
+
+  private static List<Integer> further(HttpHead head) throws MalformedHeadException {
+    List<Integer> indexes = new ArrayList<>();
+    for (String digits : head.getAll(BlockWire.FURTHER)) {
+      indexes.add(blockIndex(digits));
+    }
+    if (indexes.size() >= ReadAhead.MAX_BURST) {
+      throw new MalformedHeadException(
+          "a hint of " + (indexes.size() + 1) + " blocks, at most " + ReadAhead.MAX_BURST);
+    }
+    return indexes;
   }
 
   private BlockRange part(Version version, String asked) throws RefusedException {

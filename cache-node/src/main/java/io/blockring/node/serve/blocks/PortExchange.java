@@ -6,6 +6,7 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
@@ -13,6 +14,7 @@ import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.store.BlockLease;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
@@ -113,8 +115,9 @@ final class PortExchange {
       throw new RefusedException(Refusal.DEADLINE, "the deadline had passed on arrival");
     }
     if (request.isHead() && request.kind() != BlockWire.Kind.PEEK) {
+      List<Hint> answers = port.service().hintAll(request.hinted(resolved), request.scope());
       ByteBuf out = connection.buffer(ReplyHeads.HEAD_BYTES);
-      ReplyHeads.hint(out, port.service().hint(resolved, request.scope()), isLast());
+      ReplyHeads.hint(out, answers, isLast());
       headLeaves();
       connection.write(out, true, this::endIf);
       return;

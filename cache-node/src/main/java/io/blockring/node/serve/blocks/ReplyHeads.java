@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the heads of replies. */
@@ -93,19 +94,20 @@ final class ReplyHeads {
   }
 
   /** Writes the answer to a hint. */
-  static void hint(ByteBuf out, Hint hint, boolean isLast) {
-    String status =
-        switch (hint) {
-          case TAKEN -> "202 Accepted";
-          case NEEDLESS -> BlockWire.HINT_NEEDLESS + " OK";
-          case REFUSED -> BlockWire.HINT_REFUSED + " Too Many Requests";
-        };
-    end(
-        out,
-        field(new StringBuilder("HTTP/1.1 " + status), "content-length").append(0),
-        "",
-        "",
-        isLast);
+  static void hint(ByteBuf out, List<Hint> answers, boolean isLast) {
+    StringBuilder head = new StringBuilder("HTTP/1.1 ").append(status(answers.getFirst()));
+    for (int i = 1; i < answers.size(); i++) {
+      field(head, BlockWire.FURTHER).append(status(answers.get(i)), 0, 3); // It has no phrase.
+    }
+    end(out, field(head, "content-length").append(0), "", "", isLast);
+  }
+
+  private static String status(Hint hint) {
+    return switch (hint) {
+      case TAKEN -> BlockWire.HINT_TAKEN + " Accepted";
+      case NEEDLESS -> BlockWire.HINT_NEEDLESS + " OK";
+      case REFUSED -> BlockWire.HINT_REFUSED + " Too Many Requests";
+    };
   }
 
   /**

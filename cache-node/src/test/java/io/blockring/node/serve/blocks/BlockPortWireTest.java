@@ -344,6 +344,22 @@ class BlockPortWireTest {
   }
 
   @Test
+  void a_hint_answers_for_its_further_blocks_and_bounds_them() throws Exception {
+    String further = BlockWire.FURTHER + ": ";
+    try (RawReader reader = fixture.reader()) {
+      assertThat(hint(reader, further + 0).field(BlockWire.FURTHER)).isEqualTo("202");
+      assertThat(hint(reader, further + 999).status()).isEqualTo(416);
+      assertThat(hint(reader, (further + "0\r\n").repeat(32).strip()).status()).isEqualTo(400);
+    }
+  }
+
+  private static RawReader.Reply hint(RawReader reader, String fields) throws Exception {
+    return reader
+        .send(PortFixture.request(OBJECT, 0, fields).replaceFirst("GET", "HEAD"))
+        .reply(true);
+  }
+
+  @Test
   void connection_close_is_honoured() throws Exception {
     try (RawReader reader = fixture.reader()) {
       RawReader.Reply reply = get(reader, "connection: close");
