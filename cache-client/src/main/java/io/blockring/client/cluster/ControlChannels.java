@@ -10,11 +10,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
-import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
@@ -22,7 +20,6 @@ import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +34,7 @@ final class ControlChannels implements AutoCloseable {
       new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
   private final PeerCredentials credentials;
+  private final @Nullable SslContext engines;
 
   /**
    * The name of the local node's server. It is unique, because tests run several nodes in one
@@ -49,6 +47,10 @@ final class ControlChannels implements AutoCloseable {
 
   ControlChannels(PeerCredentials credentials) {
     this.credentials = credentials;
+    this.engines =
+        credentials instanceof PeerCredentials.Mtls(PeerTls tls)
+            ? TlsEngines.ofControlCaller(tls)
+            : null;
   }
 
   synchronized ManagedChannel to(ControlAddress address) {
@@ -83,8 +85,8 @@ final class ControlChannels implements AutoCloseable {
       return InProcessChannelBuilder.forName(selfName).executor(executor).build();
     }
     NettyChannelBuilder channel = NettyChannelBuilder.forAddress(address.host(), address.port());
-    if (credentials instanceof PeerCredentials.Mtls(PeerTls tls)) {
-      channel.sslContext(encrypted(tls));
+    if (engines != null) {
+      channel.sslContext(engines);
     } else {
       channel.usePlaintext();
     }
@@ -103,15 +105,6 @@ final class ControlChannels implements AutoCloseable {
         .keepAliveTimeout(5, TimeUnit.SECONDS)
         .idleTimeout(60, TimeUnit.SECONDS)
         .build();
-  }
-
-  /** gRPC would choose BoringSSL by itself, even for a key that BoringSSL does not take. */
-  private static SslContext encrypted(PeerTls tls) {
-    try {
-      return GrpcSslContexts.configure(TlsEngines.forClient(tls), SslProvider.JDK).build();
-    } catch (SSLException e) {
-      throw new IllegalStateException("every Java platform has " + PeerTls.PROTOCOL, e);
-    }
   }
 
   @Override

@@ -14,7 +14,7 @@ public final class ControlException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private static final Set<String> TLS_REFUSALS =
-      Set.of("SSLHandshakeException", "NotSslRecordException");
+      Set.of("SSLHandshakeException", "OpenSslHandshakeException", "NotSslRecordException");
 
   /** What the caller does about it. */
   public enum Kind {
@@ -51,6 +51,10 @@ public final class ControlException extends IOException {
       case ProtocolException refused -> true;
       // Not every SSLException: a handshake may be merely slow.
       case SSLException tls when TLS_REFUSALS.contains(tls.getClass().getSimpleName()) -> true;
+      // In TLS 1.3, a node refuses a certificate after the caller's handshake has ended.
+      case SSLException tls
+          when String.valueOf(tls.getMessage()).matches(".*(_ALERT_|fatal alert).*") ->
+          true;
       case StatusRuntimeException call
           when call.getStatus().getCode() == Status.Code.UNAUTHENTICATED ->
           true;

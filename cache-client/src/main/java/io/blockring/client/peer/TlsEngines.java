@@ -4,6 +4,8 @@ import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TlsIdentity;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslContextOption;
@@ -23,12 +25,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSessionContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the TLS engines of the connections that carry blocks. It takes BoringSSL (netty-tcnative),
+ * Makes the TLS engines of the block, control and S3 ports. It takes BoringSSL (netty-tcnative),
  * which needs half the processor time, and the JDK's engine where that is not possible. The choice
  * is made for each connection, because a new certificate may have another kind of key. Safe for
  * many threads. See ADR 0061.
@@ -46,6 +49,13 @@ public final class TlsEngines {
           "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
           "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
           "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
+
+  private static final ApplicationProtocolConfig HTTP_2 =
+      new ApplicationProtocolConfig(
+          ApplicationProtocolConfig.Protocol.ALPN,
+          ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+          ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+          "h2");
 
   private final TlsIdentity identity;
   private final Supplier<SslContextBuilder> settings;
@@ -77,8 +87,22 @@ public final class TlsEngines {
     return new TlsEngines(tls.identity(), false, () -> forClient(tls));
   }
 
+  /** Returns the engines of the control port, which has the rules of the block port. */
+  public static SslContext ofControlPort(PeerTls tls) {
+    return new ForGrpc(
+        new TlsEngines(
+            tls.identity(), false, () -> forServer(tls).applicationProtocolConfig(HTTP_2)));
+  }
+
+  /** Returns the engines that call control ports. */
+  public static SslContext ofControlCaller(PeerTls tls) {
+    return new ForGrpc(
+        new TlsEngines(
+            tls.identity(), false, () -> forClient(tls).applicationProtocolConfig(HTTP_2)));
+  }
+
   /** Returns the settings of a port that only members and readers may call. */
-  public static SslContextBuilder forServer(PeerTls tls) {
+  private static SslContextBuilder forServer(PeerTls tls) {
     return SslContextBuilder.forServer(tls.identity())
         .trustManager(tls.authority())
         .clientAuth(ClientAuth.REQUIRE)
@@ -87,7 +111,7 @@ public final class TlsEngines {
   }
 
   /** Returns the settings of a caller. The authority checks a role, and no host name. */
-  public static SslContextBuilder forClient(PeerTls tls) {
+  private static SslContextBuilder forClient(PeerTls tls) {
     return SslContextBuilder.forClient()
         .keyManager(tls.identity())
         .trustManager(tls.authority())
@@ -111,15 +135,19 @@ public final class TlsEngines {
   /** Returns the handler of an accepted connection. It releases its engine when that closes. */
   public SslHandler newHandler(ByteBufAllocator allocator) {
     SslHandler handler = context().newHandler(allocator);
-    if (handler.engine() instanceof ReferenceCountedOpenSslEngine engine) {
+    if (handler.engine() instanceof ReferenceCountedOpenSslEngine) {
       // Each write becomes one buffer of whole records, and is not copied to join another.
       handler.setWrapDataSize(0);
-      if (!isResumable) {
-        // BoringSSL renews a session for a week, and does not look at its certificate again.
-        SSL.setOptions(engine.sslPointer(), SSL.SSL_OP_NO_TICKET);
-      }
     }
+    limitResumption(handler.engine());
     return handler;
+  }
+
+  /** BoringSSL renews a session for a week, and does not look at its certificate again. */
+  private void limitResumption(SSLEngine engine) {
+    if (!isResumable && engine instanceof ReferenceCountedOpenSslEngine boring) {
+      SSL.setOptions(boring.sslPointer(), SSL.SSL_OP_NO_TICKET);
+    }
   }
 
   /** Returns the engine of a caller, for a {@link TlsChannel}. It resumes no session. */
@@ -151,6 +179,48 @@ public final class TlsEngines {
           .build();
     } catch (SSLException e) {
       throw new IllegalStateException("TLS cannot be set up with the provider " + provider, e);
+    }
+  }
+
+  /** gRPC keeps one context for good, so this one chooses the engine for each connection. */
+  private static final class ForGrpc extends SslContext {
+    private final TlsEngines engines;
+
+    ForGrpc(TlsEngines engines) {
+      this.engines = engines;
+    }
+
+    @Override
+    public SSLEngine newEngine(ByteBufAllocator allocator) {
+      SSLEngine engine = engines.context().newEngine(allocator);
+      engines.limitResumption(engine);
+      return engine;
+    }
+
+    @Override
+    public SSLEngine newEngine(ByteBufAllocator allocator, String host, int port) {
+      return newEngine(allocator); // The address would only name a session to resume.
+    }
+
+    @Override
+    public boolean isClient() {
+      return engines.context().isClient();
+    }
+
+    @Override
+    public List<String> cipherSuites() {
+      return engines.context().cipherSuites();
+    }
+
+    @Override
+    public SSLSessionContext sessionContext() {
+      return engines.context().sessionContext();
+    }
+
+    @Override
+    @SuppressWarnings("deprecation") // The method is abstract, and gRPC calls it.
+    public ApplicationProtocolNegotiator applicationProtocolNegotiator() {
+      return engines.context().applicationProtocolNegotiator();
     }
   }
 }

@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -146,8 +145,7 @@ final class CallCheck implements ServerInterceptor {
     Role role = isForReaders ? Role.READER : Role.MEMBER;
     String name = ApiKey.ANYONE.name();
     if (needsRole) {
-      SSLSession tls = ends.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-      role = tls != null ? Role.of(tls) : ends.get(TokenNegotiator.ROLE);
+      role = ends.get(TokenNegotiator.ROLE);
       if (role == null) {
         return refuse(call, Status.UNAUTHENTICATED, "this port needs a token of its cluster");
       }
@@ -155,8 +153,7 @@ final class CallCheck implements ServerInterceptor {
         return refuse(
             call, Status.PERMISSION_DENIED, method + " needs the role member, not reader");
       }
-      name =
-          tls != null ? Role.nameOf(tls) : Objects.requireNonNull(ends.get(TokenNegotiator.NAME));
+      name = Objects.requireNonNull(ends.get(TokenNegotiator.NAME));
     }
     SocketAddress local = ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
     if (!connections.admit(caller, local, role, name)) {

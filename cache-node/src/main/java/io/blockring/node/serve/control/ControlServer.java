@@ -3,6 +3,7 @@ package io.blockring.node.serve.control;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.TokenNegotiator;
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.Permits;
@@ -11,27 +12,28 @@ import io.blockring.node.config.StartException;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.EventLoops;
+import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
+import io.grpc.Grpc;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
-import io.grpc.netty.GrpcSslContexts;
+import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.epoll.Epoll;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 
 /**
  * Listens on the control port. Calls run on virtual threads, within the pools of {@link CallCheck}.
@@ -107,7 +109,7 @@ public final class ControlServer implements AutoCloseable {
       builder.addService(service);
     }
     if (admission instanceof PeerAdmission.ByCertificate(PeerTls tls)) {
-      builder.sslContext(encrypted(tls));
+      builder.sslContext(TlsEngines.ofControlPort(tls)).addTransportFilter(new CertifiedCaller());
     }
     if (admission instanceof PeerAdmission.ByToken(TokenGate gate)) {
       builder.protocolNegotiator(new TokenNegotiator(gate::accept));
@@ -118,12 +120,15 @@ public final class ControlServer implements AutoCloseable {
     this.server = builder.build();
   }
 
-  /** Returns the TLS settings of the block port, with the JDK's engine. */
-  static SslContext encrypted(PeerTls tls) {
-    try {
-      return GrpcSslContexts.configure(TlsEngines.forServer(tls), SslProvider.JDK).build();
-    } catch (SSLException e) {
-      throw new IllegalStateException("every Java platform has " + PeerTls.PROTOCOL, e);
+  /** Notes a certificate's role and name once for its connection, as a token's handshake does. */
+  private static final class CertifiedCaller extends ServerTransportFilter {
+    @Override
+    public Attributes transportReady(Attributes ends) {
+      SSLSession tls = Objects.requireNonNull(ends.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+      return ends.toBuilder()
+          .set(TokenNegotiator.ROLE, Role.of(tls))
+          .set(TokenNegotiator.NAME, Role.nameOf(tls))
+          .build();
     }
   }
 

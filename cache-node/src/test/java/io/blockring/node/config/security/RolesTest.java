@@ -388,8 +388,9 @@ class RolesTest {
         int port = impostor.start();
         for (PeerCredentials victim : List.of(byCertificate.reader, byCertificate.member)) {
           assertThat(dial(victim, true, port)).contains("UNAVAILABLE");
+          // BoringSSL does not even show a certificate whose key may only sign certificates.
           assertThat(dial(victim, false, port))
-              .containsAnyOf("is not a member", "key usage", "KEY_USAGE");
+              .contains(shown.equals(byCertificate.reader) ? "key usage" : "TLS handshake");
         }
       }
     }

@@ -1,7 +1,11 @@
 package io.blockring.node.serve.blocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.cluster.ControlException;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.names.BlockRange;
@@ -15,8 +19,12 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.serve.control.ControlServer;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.internal.tcnative.SSL;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -45,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The block port with each engine. The kind of key chooses it. */
+/** The block and control ports with each engine. The kind of key chooses it. */
 class TlsEnginesTest {
   private static final Version FILE = FakeBlocks.version("large.bin", 1 << 20);
 
@@ -94,6 +102,55 @@ class TlsEnginesTest {
       assertThat(isAnswered(mount, node)).isTrue();
       Files.copy(certificate("node"), ca, StandardCopyOption.REPLACE_EXISTING);
       PortFixture.eventually("the reader is refused", () -> !isAnswered(mount, node));
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void the_control_port_changes_its_engine_with_the_key_and_gives_no_tickets() throws Exception {
+    PeerTls tls = PeerTls.open(issue("node", "member", "EC"), key("node"), trust("node"));
+    SslContext engines = TlsEngines.ofControlPort(tls);
+    var boring = (ReferenceCountedOpenSslEngine) engines.newEngine(ByteBufAllocator.DEFAULT);
+    assertThat(SSL.getOptions(boring.sslPointer()) & SSL.SSL_OP_NO_TICKET).isNotZero();
+    boring.release();
+
+    try (ControlServer server = controlPort(tls)) {
+      ControlAddress address = new ControlAddress("127.0.0.1", server.start());
+      assertThat(isReached(tls, address)).isTrue();
+      issue("node", "member", "Ed25519");
+      trust("node");
+      PortFixture.eventually(
+          "the new key counts", () -> TlsEngines.whyNotBoringSsl(tls.identity()) != null);
+      PortFixture.eventually("the JDK's engine answers", () -> isReached(tls, address));
+    }
+  }
+
+  @Test
+  void a_caller_learns_that_the_control_port_refuses_its_certificate() throws Exception {
+    PeerTls tls = PeerTls.open(issue("node", "member", "EC"), key("node"), trust("node"));
+    PeerTls stranger =
+        PeerTls.open(issue("mount", "reader", "EC"), key("mount"), certificate("node"));
+    try (ControlServer server = controlPort(tls)) {
+      ControlAddress address = new ControlAddress("127.0.0.1", server.start());
+      // A reset may overtake the alert.
+      PortFixture.eventually("it is told", () -> failure(stranger, address).isAboutCredentials());
+    }
+  }
+
+  private static ControlServer controlPort(PeerTls tls) {
+    return new ControlServer(
+        "127.0.0.1", 0, new PeerAdmission.ByCertificate(tls), ControlServer.Limits.of(8));
+  }
+
+  /** A control port without services refuses each call that reaches it. */
+  private static boolean isReached(PeerTls caller, ControlAddress address) {
+    return failure(caller, address).isUnknownCall();
+  }
+
+  private static ControlException failure(PeerTls caller, ControlAddress address) {
+    try (ControlClient client = new ControlClient(new PeerCredentials.Mtls(caller))) {
+      return catchThrowableOfType(
+          ControlException.class, () -> client.topology(address, Duration.ofSeconds(30)));
     }
   }
 

@@ -19,6 +19,7 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.peer.TlsEngines;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.OriginException;
@@ -277,7 +278,7 @@ class ControlPortTest {
   void with_certificates_tls_is_1_3_and_a_session_ends_after_10_minutes() throws Exception {
     Certificates ours = new Certificates(directory.resolve("ours"));
     PeerTls tls = PeerTls.open(ours.issue("node"), ours.key("node"), ours.ca);
-    assertThat(ControlServer.encrypted(tls).sessionTimeout()).isEqualTo(600);
+    assertThat(TlsEngines.ofControlPort(tls).sessionTimeout()).isEqualTo(600);
     SSLContext member = SSLContext.getInstance("TLS");
     member.init(new KeyManager[] {tls.identity()}, new TrustManager[] {tls.authority()}, null);
     try (ControlServer closed = newServer(0, new PeerAdmission.ByCertificate(tls))) {
