@@ -67,7 +67,7 @@ final class DiskWatch {
     }
     loads.forEach(BlockLoad::failIfLate);
     Duration deadline = disk.settings.readDeadline();
-    Duration longer = deadline.multipliedBy(WRITE_DEADLINES);
+    Duration longer = writeDeadline();
     Duration slow = disk.settings.slowReadLimit();
     if (isLonger(reads.longest(), deadline) || isLonger(trials.longest(), longer)) {
       disk.health.reads.suspect("a read has not returned for " + deadline.toMillis() + " ms");
@@ -160,8 +160,13 @@ final class DiskWatch {
     }
   }
 
+  /** Each look asks for this, and {@link Duration#multipliedBy} would divide big numbers. */
+  private Duration writeDeadline() {
+    return Duration.ofNanos(disk.settings.readDeadline().toNanos() * WRITE_DEADLINES);
+  }
+
   private boolean areWritesHanging() {
-    Duration timeout = disk.settings.readDeadline().multipliedBy(WRITE_DEADLINES);
+    Duration timeout = writeDeadline();
     return isLonger(disk.writers.calls.longest(), timeout)
         || isLonger(disk.upkeep.flushes.longest(), timeout);
   }

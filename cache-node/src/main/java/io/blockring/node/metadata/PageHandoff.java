@@ -27,7 +27,7 @@ final class PageHandoff implements AutoCloseable {
   static final int MAX_PAGES_IN_SHARD = 1_024;
 
   /** Changes collect into batches during this pause. */
-  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration PAUSE = Duration.ofMillis(250);
 
   private static final int BATCH = 64;
   private static final int MAX_CONCURRENT = 16;
@@ -97,6 +97,9 @@ final class PageHandoff implements AutoCloseable {
   @GuardedBy("this")
   private void plan(Placement now) {
     Placement before = planned;
+    if (now.equals(before)) {
+      return;
+    }
     String fingerprint = now.fingerprint();
     if (fingerprint.equals(before == null ? store.placement() : before.fingerprint())) {
       planned = now;

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Refresher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Refresher.class);
-  private static final Duration TICK = Duration.ofMillis(200);
+  private static final Duration TICK = Duration.ofMillis(250);
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final int MAX_PAGES_IN_USE = 50_000;
   private static final int MAX_CONCURRENT = 32;

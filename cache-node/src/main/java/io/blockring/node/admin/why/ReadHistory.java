@@ -147,7 +147,11 @@ public final class ReadHistory {
   }
 
   synchronized int size() {
-    return logs.values().stream().mapToInt(log -> log.events.size()).sum();
+    int size = 0;
+    for (Log log : logs.values()) {
+      size += log.events.size();
+    }
+    return size;
   }
 
   /**

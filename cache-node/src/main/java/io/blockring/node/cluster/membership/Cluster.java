@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
 public final class Cluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
   private static final Duration TICK = Duration.ofMillis(250);
+  private static final Duration CALM_TICK = Duration.ofSeconds(1);
   private static final Duration UPDATES_APART = Duration.ofMillis(20);
   private static final Duration MERGES_APART = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
@@ -70,7 +71,9 @@ public final class Cluster implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
   private final PeriodicTask updates =
-      PeriodicTask.onPlatformThread("cluster", TICK, this::step).gatheringWakeUps(UPDATES_APART);
+      new PeriodicTask(
+              Thread.ofPlatform().daemon().name("cluster").factory(), this::pause, this::step)
+          .gatheringWakeUps(UPDATES_APART);
   private @Nullable LocalRecord ownRecord;
 
   /** The ring by which the cluster state says what is held here. The lock guards its file too. */
@@ -162,6 +165,15 @@ public final class Cluster implements AutoCloseable {
       ownRecord = new LocalRecord(clusterState, nodeId, weight, zone, address);
     }
     update();
+  }
+
+  /**
+   * New records and Hazelcast's news wake the thread. Only probes, a ring that follows a recent one
+   * and the end of a bypass need the fast tick.
+   */
+  Duration pause() {
+    ClusterView now = view;
+    return probes.isIdle() && !now.hasNewRing() && now.bypasses().isEmpty() ? CALM_TICK : TICK;
   }
 
   private void step() {

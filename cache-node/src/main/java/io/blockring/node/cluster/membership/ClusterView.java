@@ -209,4 +209,9 @@ public final class ClusterView {
         && members.equals(other.members)
         && bypasses.equals(other.bypasses);
   }
+
+  /** Whether the ring was replaced seconds ago. */
+  boolean hasNewRing() {
+    return !previousRings.isEmpty();
+  }
 }

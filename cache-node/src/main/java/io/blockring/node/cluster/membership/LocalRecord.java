@@ -26,6 +26,10 @@ final class LocalRecord {
   private boolean wasFought;
   private long foughtNanos;
 
+  // The record that was last found true, and the weight at that time.
+  private @Nullable StateRecord checked;
+  private int checkedUnits;
+
   LocalRecord(
       ClusterState clusterState,
       String nodeId,
@@ -54,6 +58,9 @@ final class LocalRecord {
     if (before == null) {
       return content(MemberRecord.getDefaultInstance(), units);
     }
+    if (before.equals(checked) && units == checkedUnits) {
+      return null;
+    }
     MemberRecord was = MemberRecords.parse(before);
     if (before.isTombstone()) {
       LOG.info("this node was removed ({}): it returns", was.getRemovedBecause());
@@ -65,6 +72,8 @@ final class LocalRecord {
     }
     ClusterState.Content content = content(was, units);
     if (content.body().equals(was.toByteString())) {
+      checked = before;
+      checkedUnits = units;
       return null;
     }
     if (!isFirst && !MemberRecords.address(was).equals(address)) {

@@ -73,7 +73,8 @@ final class Presence {
     sightings.forEach(one -> firstNanos.putIfAbsent(one.id(), nowNanos));
     followMassLoss(sightings, nowNanos);
     boolean isHolding =
-        isMassLoss(sightings, one -> lostTogether.contains(one.id()) && !one.isExcused());
+        !lostTogether.isEmpty()
+            && isMassLoss(sightings, one -> lostTogether.contains(one.id()) && !one.isExcused());
     for (Sighting one : sightings) {
       boolean isHeld = isHolding && lostTogether.contains(one.id()) && one.isAwaited();
       states.put(one.id(), new State(liveness(one, nowNanos), isHeld, seenNanos(one, nowNanos)));
@@ -126,6 +127,9 @@ final class Presence {
       }
     }
     lostTogether.retainAll(missing);
+    if (missing.isEmpty()) {
+      return;
+    }
     List<Sighting> owners = sightings.stream().filter(one -> one.weight() > 0).toList();
     if (2 * owners.stream().filter(one -> missing.contains(one.id())).count() >= owners.size()) {
       recent.addAll(missing); // This node may be the one that is cut off, and must not take over.

@@ -121,8 +121,16 @@ final class Probes {
         && (target.isDropped || nanoTime.getAsLong() - target.seenNanos >= SILENCE.toNanos());
   }
 
+  /** Whether Hazelcast reports all other members. */
+  synchronized boolean isIdle() {
+    return targets.isEmpty();
+  }
+
   /** Returns the calls that should start now. */
   synchronized List<Call> due() {
+    if (isIdle()) {
+      return List.of();
+    }
     long now = nanoTime.getAsLong();
     List<Target> waiting =
         targets.values().stream()

@@ -47,7 +47,7 @@ final class Tombstones {
     this.isInTouch = isInTouch;
   }
 
-  /** Marks or deletes tombstones when that is due. Call it several times a second. */
+  /** Marks or deletes tombstones when that is due. Call it every second. */
   void step(ClusterView view, long nowNanos, long nowEpochMillis) {
     boolean wasPaused = nowNanos - stepNanos > MAX_GAP.toNanos();
     stepNanos = nowNanos;

@@ -317,4 +317,19 @@ class DisagreementTest {
       cluster.pass(SimulatedCluster.STEP.multipliedBy(2 + random.nextInt(6)));
     }
   }
+
+  @Test
+  void a_node_ticks_fast_only_for_a_new_ring_a_bypass_or_a_member_to_probe(@TempDir Path folder) {
+    SimulatedCluster all = new SimulatedCluster(folder, 1);
+    Cluster first = all.add("a", 1).cluster;
+    assertThat(first.pause()).hasMillis(250);
+    all.pass(Duration.ofSeconds(11));
+    assertThat(first.pause()).hasSeconds(1);
+    first.setBypass("models", Long.MAX_VALUE);
+    assertThat(first.pause()).hasMillis(250);
+    first.setBypass("models", 0);
+    all.add("b", 1);
+    all.pass(Duration.ofSeconds(20));
+    assertThat(first.pause()).hasMillis(250);
+  }
 }

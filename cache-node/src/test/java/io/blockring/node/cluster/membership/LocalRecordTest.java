@@ -28,6 +28,16 @@ class LocalRecordTest {
     own.assertIt(0);
   }
 
+  @Test
+  void a_new_weight_is_written_although_the_record_was_found_true() {
+    int[] weight = {7};
+    own = new LocalRecord(clusterState, "a", () -> weight[0], "zone", HERE);
+    own.assertIt(0);
+    weight[0] = 3;
+    own.assertIt(0);
+    assertThat(record().getWeight()).isEqualTo(3);
+  }
+
   private LocalRecord started() {
     return new LocalRecord(clusterState, "a", () -> 7, "zone", HERE);
   }
