@@ -129,8 +129,7 @@ record HubApi(HubClient client, AllowList allowed) {
   boolean isOnMain(Repository repository, String commit, String token, long deadlineNanos) {
     try {
       URI uri = client.uri(repository.api() + "/commits/main");
-      return Stream.of(
-              client.document("GET", uri, token, "", deadlineNanos).as(Description[].class))
+      return Stream.of(client.document(uri, token, "", deadlineNanos).as(Description[].class))
           .anyMatch(one -> commit.equals(one.id()));
     } catch (OriginException e) {
       return false;
@@ -140,9 +139,7 @@ record HubApi(HubClient client, AllowList allowed) {
   /** Returns a document or the Hub's refusal. A form that is not empty is sent with POST. */
   Document relay(String target, String form, String token, long deadlineNanos)
       throws OriginException {
-    Reply reply =
-        client.document(
-            form.isEmpty() ? "GET" : "POST", client.uri(target), token, form, deadlineNanos);
+    Reply reply = client.document(client.uri(target), token, form, deadlineNanos);
     Document document = document(reply);
     if (document.json().length() > MAX_DOCUMENT_CHARACTERS) {
       throw new OriginException(

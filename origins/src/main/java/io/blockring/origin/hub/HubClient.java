@@ -156,6 +156,9 @@ final class HubClient implements AutoCloseable {
     this.api = new OriginCalls(settings.withLimits(unhedged), counters, errors);
     this.files = new OriginCalls(settings, counters, errors);
     this.http = new Http(network, limits, fence);
+    if ("https".equals(hub.getScheme())) {
+      http.connectAhead("https://" + hub.getAuthority());
+    }
   }
 
   /** Returns the Hub's address for a path whose parts are encoded. */
@@ -173,7 +176,7 @@ final class HubClient implements AutoCloseable {
    * another repository: a proxy's 404 for everything is an outage, not a deletion.
    */
   Reply get(URI uri, String token, long deadlineNanos) throws OriginException {
-    Reply answer = document("GET", uri, token, "", deadlineNanos);
+    Reply answer = document(uri, token, "", deadlineNanos);
     Head head = answer.head();
     if (!head.isHubsOwn() && !isWitnessed(token, deadlineNanos)) {
       throw notTheHub(head);
@@ -183,8 +186,7 @@ final class HubClient implements AutoCloseable {
 
   private boolean isWitnessed(String token, long deadlineNanos) throws OriginException {
     Repository known = witness;
-    return known != null
-        && document("GET", uri(known.api()), token, "", deadlineNanos).head().isHubsOwn();
+    return known != null && document(uri(known.api()), token, "", deadlineNanos).head().isHubsOwn();
   }
 
   /** Notes the rate limit that another member has met, so that this node's probe reports it too. */
@@ -197,7 +199,7 @@ final class HubClient implements AutoCloseable {
     String token = serviceToken.get();
     Repository known = witness;
     URI uri = uri(known == null ? "/api/models?limit=1" : known.api());
-    Head head = document("GET", uri, token, "", deadlineNanos).head();
+    Head head = document(uri, token, "", deadlineNanos).head();
     if (known != null && !head.isHubsOwn()) {
       throw notTheHub(head);
     }
@@ -210,25 +212,33 @@ final class HubClient implements AutoCloseable {
             .formatted(what("GET", head.uri()), head.status()));
   }
 
-  /** Asks where the bytes of a file are, with one request unless its repository was renamed. */
+  /** Asks where the bytes of a file are. A range could become part of the address's signature. */
   Address resolve(URI uri, String token, long deadlineNanos) throws OriginException {
-    Head head = document("HEAD", uri, token, "", deadlineNanos).head();
+    Head head =
+        api.ask(
+            new OriginCalls.Question(what("GET", uri), false),
+            deadlineNanos,
+            () -> {
+              try (var answer = send(uri, token, "", "", true, deadlineNanos)) {
+                return answer.head();
+              }
+            });
     if (!head.isRedirect() && head.status() != 200) {
-      throw new OriginException(Kind.DENIED, refusal("HEAD", head));
+      throw new OriginException(Kind.DENIED, refusal("GET", head));
     }
     URI place = head.isRedirect() ? head.location() : head.uri();
     return new Address(place, fence.isUpstream(place) ? token : "");
   }
 
-  /** Returns the answer, whoever has given it. Only a POST has a form. */
-  Reply document(String method, URI uri, String token, String form, long deadlineNanos)
-      throws OriginException {
+  /** Returns the answer, whoever has given it. A form that is not empty is sent with POST. */
+  Reply document(URI uri, String token, String form, long deadlineNanos) throws OriginException {
     return api.ask(
-        new OriginCalls.Question(what(method, uri), false),
+        new OriginCalls.Question(what(method(form), uri), false),
         deadlineNanos,
         () -> {
-          Download<Head> answer = send(method, uri, token, "", form, deadlineNanos);
-          return new Reply(what(method, uri), answer.head(), answer.readAll(MAX_DOCUMENT_BYTES));
+          Download<Head> answer = send(uri, token, "", form, false, deadlineNanos);
+          return new Reply(
+              what(method(form), uri), answer.head(), answer.readAll(MAX_DOCUMENT_BYTES));
         });
   }
 
@@ -246,7 +256,7 @@ final class HubClient implements AutoCloseable {
         range -> {
           // Some servers answer a range of a small file with all of it.
           String header = range.length() == file.size() ? "" : range.header();
-          return send("GET", address.uri(), address.token(), header, "", deadlineNanos)
+          return send(address.uri(), address.token(), header, "", false, deadlineNanos)
               .checked(head -> check(head, range, file, range.offset() > offset));
         });
   }
@@ -264,10 +274,11 @@ final class HubClient implements AutoCloseable {
         : check.range(Tree.metadata(file));
   }
 
-  /** Follows redirects. HEAD stops at the first that leads to the bytes of a file. */
+  /** Follows redirects. A caller that only locates a file stops at the one to its bytes. */
   private Download<Head> send(
-      String method, URI first, String token, String range, String form, long deadlineNanos)
+      URI first, String token, String range, String form, boolean onlyLocates, long deadlineNanos)
       throws IOException, OriginException, InterruptedException {
+    String method = method(form);
     URI uri = first;
     for (int redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
       Download<Head> answer = exchange(method, uri, token, range, form, deadlineNanos);
@@ -276,14 +287,13 @@ final class HubClient implements AutoCloseable {
         if (warnings.isDue("token")) {
           log.warn("{} refuses the token of credentials.tokenFile; this node asks without it", hub);
         }
-        return send(method, first, "", range, form, deadlineNanos);
+        return send(first, "", range, form, onlyLocates, deadlineNanos);
       }
       if (!answer.head().isRedirect()) {
         return answer;
       }
       uri = answer.head().location();
-      if (method.equals("HEAD")
-          && !(fence.isUpstream(uri) && uri.getPath().contains("/resolve/"))) {
+      if (onlyLocates && !(fence.isUpstream(uri) && uri.getPath().contains("/resolve/"))) {
         return answer;
       }
       answer.close();
@@ -375,6 +385,10 @@ final class HubClient implements AutoCloseable {
     return "%s: status %d %s"
         .formatted(what(method, head.uri()), head.status(), head.header("x-error-code"))
         .strip();
+  }
+
+  private static String method(String form) {
+    return form.isEmpty() ? "GET" : "POST";
   }
 
   private static String what(String method, URI uri) {

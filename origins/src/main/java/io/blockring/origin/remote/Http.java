@@ -54,6 +54,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -139,6 +140,12 @@ public final class Http implements AutoCloseable {
   public static void startLoops(Runnable first) {
     TimerWheel.start();
     LOOPS.forEach(loop -> loop.execute(first));
+  }
+
+  /** Opens two connections, because the first handshakes are slow. A request meets any failure. */
+  public void connectAhead(String server) {
+    Thread.startVirtualThread(
+        new FutureTask<>(() -> idle.addAll(List.of(connection(server), connection(server)))));
   }
 
   /** Encodes one part of a path or a query, slashes included. */

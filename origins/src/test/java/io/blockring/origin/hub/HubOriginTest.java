@@ -42,6 +42,7 @@ class HubOriginTest extends OriginContract {
 
   private final Map<String, File> files = new ConcurrentHashMap<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
+  private final List<String> resolves = new CopyOnWriteArrayList<>();
   private final HttpServer hub = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 64);
   private final CompletableFuture<Boolean> refsAnswer = new CompletableFuture<>();
   private volatile String storeHost = "127.0.0.1";
@@ -150,6 +151,13 @@ class HubOriginTest extends OriginContract {
   }
 
   @Test
+  void a_large_file_is_located_by_one_get_without_a_range() throws Exception {
+    put("large", new byte[5 << 20]);
+    origin.getFirst(key("large"), 1, in(60_000)).close();
+    assertThat(resolves).containsExactly("GET null");
+  }
+
+  @Test
   void invented_documents_are_refused_instead_of_queued() throws Exception {
     HubOrigin open = Objects.requireNonNull(origin.unwrap(HubOrigin.class));
     var refusals = new ExecutorCompletionService<Boolean>(Thread::startVirtualThread);
@@ -214,6 +222,9 @@ class HubOriginTest extends OriginContract {
   private void answer(HttpExchange exchange) throws IOException {
     String path = exchange.getRequestURI().getPath();
     requests.add(path);
+    if (path.contains("/resolve/")) {
+      resolves.add(exchange.getRequestMethod() + " " + exchange.getRequestHeaders().get("Range"));
+    }
     // On a kept connection, each answer of this server would wait for a delayed ACK.
     exchange.getResponseHeaders().set("Connection", "close");
     try (exchange) {

@@ -118,6 +118,17 @@ class HttpTest {
   }
 
   @Test
+  void connections_are_made_ahead_and_end_with_the_client() throws Exception {
+    server.setSoTimeout(20_000);
+    http.connectAhead(store().replace("/key", ""));
+    List<Socket> both = List.of(accept(), accept());
+    http.close();
+    for (Socket socket : both) {
+      assertThat(socket.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
   void a_plain_proxy_gets_the_whole_address_and_its_password() throws Exception {
     useProxy("http");
     var answer = get("http://store.test/a//b?c");
