@@ -6,6 +6,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
 import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ListPage.Entry;
@@ -66,6 +67,8 @@ public final class HubOrigin implements Origin, Registry {
     this.doubts = new Doubts(new AtomicInteger(), new AtomicBoolean());
     this.isRestricted = false;
     this.mayBeOwnCluster = !settings.endpoint().isEmpty();
+    // Until SHA-1 is compiled, a tokenizer's hash takes 0.1 s. The training run does not help.
+    Thread.startVirtualThread(() -> Digest.algorithm("SHA-1").digest(new byte[2 << 20]));
   }
 
   private HubOrigin(HubOrigin open) {
