@@ -29,6 +29,9 @@ final class SetListing {
     private final String folder;
     private boolean isListed;
 
+    /** Whether the bucket has listed an object of this name, and nothing below it. */
+    private boolean isOnlyObject;
+
     /** The object that has the path as its name, if there is one. */
     private List<ListPage.Entry> itself = List.of();
 
@@ -82,6 +85,7 @@ final class SetListing {
       listings.put(root.path, listing);
       listing.run();
       root.isListed = true;
+      root.isOnlyObject = !root.itself.isEmpty() && listing.names() == 0;
       root.failure = null;
     } catch (ReadException e) {
       root.failure = e;
@@ -131,6 +135,9 @@ final class SetListing {
 
   private boolean read(Root root, Pages pages) throws ReadException, InterruptedException {
     boolean isFound = pages.take(root.itself);
+    if (root.isOnlyObject) {
+      return isFound;
+    }
     for (String next = ""; ; ) {
       String after = next;
       ListPage page = calls.ask(0, scope -> cluster.listKnown(root.folder, after, scope));

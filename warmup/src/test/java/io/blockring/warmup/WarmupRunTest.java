@@ -130,6 +130,13 @@ class WarmupRunTest {
   }
 
   @Test
+  void a_path_may_be_an_object_and_a_folder_at_once() {
+    cluster.put("/models/sd/b/below", 1);
+
+    assertThat(warm("/models/sd/b").getObjects().getTotal()).isEqualTo(2);
+  }
+
+  @Test
   void a_path_without_objects_is_not_called_complete() {
     assertThat(warm("/models/typo").getState()).isEqualTo(State.NOT_FOUND);
 

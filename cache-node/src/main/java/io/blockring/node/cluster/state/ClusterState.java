@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -153,6 +154,18 @@ public final class ClusterState implements AutoCloseable {
   /** Returns the current record, which may be a tombstone, or null when there is none. */
   public @Nullable StateRecord get(RecordKey key) {
     return contents.records.get(key);
+  }
+
+  /** Returns the records that this process has written since a time, within {@link #NEWS}. */
+  List<StateRecord> writtenSince(long nanos, int most) {
+    synchronized (writeLock) {
+      return news.entrySet().stream()
+          .filter(one -> one.getValue() - nanos >= 0)
+          .map(one -> get(one.getKey()))
+          .filter(Objects::nonNull)
+          .limit(most)
+          .toList();
+    }
   }
 
   /** Whether a record exists, and another process has written it. */

@@ -35,6 +35,7 @@ public final class StateExchanger implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateExchanger.class);
   private static final int MAX_TALKS = 64;
   private static final int MAX_ROUNDS = 16;
+  private static final int MAX_NEWS = 4;
   private static final Duration FIRST_TALKS = Duration.ofSeconds(3);
 
   /** A neighbour is in touch for this long after a talk. */
@@ -277,11 +278,16 @@ public final class StateExchanger implements AutoCloseable {
     firstContact.merge(peer, String.valueOf(e.getMessage()), (was, is) -> was.isEmpty() ? was : is);
   }
 
-  /** Takes one call if the states are equal, and two if the difference fits into one message. */
+  /**
+   * Takes one call if the peer lacks at most the last few writes of this node, and two if the
+   * difference fits into one message.
+   */
   private void talk(ControlAddress peer) throws IOException {
     String before = "";
     for (int round = 0; round < MAX_ROUNDS; round++) {
-      StateExchange question = messages.question();
+      Long last = round == 0 ? talkedNanos.get(peer) : null;
+      StateExchange question =
+          messages.question(last == null ? List.of() : clusterState.writtenSince(last, MAX_NEWS));
       StateExchange theirs = ask(peer, question);
       if (theirs.getFromMember().equals(nodeId)) {
         return;

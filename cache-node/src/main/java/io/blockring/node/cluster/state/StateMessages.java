@@ -22,11 +22,12 @@ record StateMessages(ClusterState clusterState, String cluster, Supplier<String>
   /** One message carries this many bytes of records. A large difference takes several exchanges. */
   private static final int MAX_RECORD_BYTES = 2 << 20;
 
-  /** Asks whether the cluster states differ, and where. */
-  StateExchange question() {
+  /** Asks whether the cluster states differ, and where. The peer first merges the given records. */
+  StateExchange question(List<StateRecord> news) {
     StateHashes hashes = clusterState.hashes();
     return message(new BitSet())
         .setStateFingerprint(hashes.fingerprint())
+        .addAllRecords(news.stream().map(StateRecord::toWire).toList())
         .addAllBucketHashes(hashes.forMessage(clusterState.size()))
         .build();
   }

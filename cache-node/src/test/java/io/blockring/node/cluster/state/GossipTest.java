@@ -73,7 +73,7 @@ class GossipTest {
       author.state.put(key, ByteString.EMPTY);
       runFor(fleet, SECOND.dividedBy(2));
       assertThat(fleet.nodes).filteredOn(node -> node.state.get(key) == null).containsOnly(missed);
-      assertThat(fleet.callsPerSecond().getSum() - before).isEqualTo(3 * 2 + 1);
+      assertThat(fleet.callsPerSecond().getSum() - before).isEqualTo(4);
 
       author.isHanging = true;
       missed.isHanging = false;

@@ -98,7 +98,7 @@ class StateMergeTest {
     ClusterState other = emptyState();
     talk(one, other);
 
-    StateExchange answer = answers(other).answer(answers(one).question());
+    StateExchange answer = answers(other).answer(answers(one).question(List.of()));
 
     assertThat(answer.getDigestCount()).isZero();
     assertThat(answer.getStateFingerprint()).isEqualTo(one.fingerprint());
@@ -116,7 +116,8 @@ class StateMergeTest {
     other.merge(Map.of(), many);
     one.put(new RecordKey("note", "n7"), ByteString.copyFromUtf8("x"));
 
-    StateExchange offer = answers(one).offer(answers(other).answer(answers(one).question()));
+    StateExchange offer =
+        answers(one).offer(answers(other).answer(answers(one).question(List.of())));
 
     assertThat(offer.getRecordsCount()).isOne();
     assertThat(offer.getDigestCount()).isBetween(1, 40);
@@ -126,7 +127,8 @@ class StateMergeTest {
   void a_malformed_record_is_counted_and_the_rest_is_taken() {
     ClusterState one = emptyState();
     one.put(new RecordKey("note", "a"), ByteString.copyFromUtf8("x"));
-    StateExchange offer = answers(one).offer(answers(emptyState()).answer(answers(one).question()));
+    StateExchange offer =
+        answers(one).offer(answers(emptyState()).answer(answers(one).question(List.of())));
     StateExchange broken =
         offer.toBuilder()
             .addRecords(
@@ -162,7 +164,7 @@ class StateMergeTest {
   }
 
   private void talk(ClusterState asking, ClusterState answering) {
-    StateExchange theirs = answers(answering).answer(answers(asking).question());
+    StateExchange theirs = answers(answering).answer(answers(asking).question(List.of()));
     if (!theirs.getStateFingerprint().equals(asking.fingerprint())) {
       answers(asking).accept(answers(answering).answer(answers(asking).offer(theirs)));
     }
