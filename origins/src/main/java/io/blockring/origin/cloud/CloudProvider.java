@@ -20,6 +20,7 @@ public abstract class CloudProvider implements OriginProvider {
       OriginSettings settings, OriginSettings source, OriginCounters counters) {
     return new BucketCopies(
         open(settings.withLimits(settings.limits().unhedged()), counters),
+        settings,
         CopyMark.ofSource(source.location(), source.endpoint()));
   }
 

@@ -6,6 +6,8 @@ import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.OriginWriter.Bytes;
 import java.nio.ByteBuffer;
@@ -23,7 +25,12 @@ public final class BucketCopies implements Copies {
   private final OriginWriter writer;
   private final CopyMark mark;
 
-  public BucketCopies(BucketOrigin bucket, CopyMark mark) {
+  /** A store may join parts for minutes, and a second request would find them gone. */
+  private final OriginCalls completions;
+
+  public BucketCopies(BucketOrigin bucket, OriginSettings settings, CopyMark mark) {
+    OriginSettings patient = settings.withLimits(settings.limits().patient());
+    this.completions = new OriginCalls(patient, new OriginCounters(), bucket);
     this.bucket = bucket;
     this.writer = bucket.writer();
     this.mark = mark;
@@ -127,7 +134,8 @@ public final class BucketCopies implements Copies {
     @Override
     public void complete(long deadlineNanos) throws OriginException {
       Callable<?> join = () -> writer.complete(upload, parts, null, "", headers);
-      bucket.ask("COMPLETE copy", upload.key(), deadlineNanos, join);
+      var question = new OriginCalls.Question(bucket.what("COMPLETE copy", upload.key()), false);
+      completions.ask(question, deadlineNanos, join);
       isComplete = true;
     }
 

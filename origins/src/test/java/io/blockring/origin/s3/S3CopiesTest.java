@@ -4,18 +4,22 @@ import static io.blockring.origin.s3.ScriptedBucket.answer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.origin.remote.CopyMark;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /** The mark of a copy. */
@@ -83,13 +87,45 @@ class S3CopiesTest extends ScriptedBucketTests {
     assertThat(requests.get(2).headers()).containsKey("content-md5");
   }
 
+  @Test
+  void a_completion_may_take_longer_than_the_timeout_of_a_request() throws Exception {
+    Duration timeout = Duration.ofMillis(500);
+    var done = ScriptedBucket.text(200, "<R><UploadId>u</UploadId><ETag>e</ETag></R>");
+    bucket.then(
+        (request, out) -> {
+          if (request.headers().containsValue("application/xml")) {
+            LockSupport.parkNanos(2 * timeout.toNanos());
+          }
+          return done.write(request, out);
+        });
+    OriginLimits limits = PATIENT.withTimeouts(Duration.ofMinutes(1), timeout, timeout);
+    try (Copies copies = copies("s3://far/prod", "", limits)) {
+      Copies.Upload upload = null;
+      for (long end = in(60_000); upload == null; ) {
+        try {
+          upload = copies.begin("key", WANTED, end);
+        } catch (OriginException e) { // A busy machine can miss the short timeout.
+          assertThat(end - System.nanoTime()).as(e.toString()).isPositive();
+        }
+      }
+      upload.complete(in(60_000));
+    }
+    assertThat(bucket.requests())
+        .filteredOn(one -> one.headers().containsValue("application/xml"))
+        .hasSize(1);
+  }
+
   private Copies copies(String source, String endpoint) {
+    return copies(source, endpoint, PATIENT);
+  }
+
+  private Copies copies(String source, String endpoint, OriginLimits limits) {
     OriginSettings own =
         OriginSettings.at("s3://bucket/prod")
             .withEndpoint(bucket.endpoint())
             .withOption("pathStyle", true)
             .withCredentials(OriginOptions.NONE.with("anonymous", true))
-            .withLimits(PATIENT);
+            .withLimits(limits);
     return Origins.openCopies(
         own, OriginSettings.at(source).withEndpoint(endpoint), new OriginCounters());
   }
