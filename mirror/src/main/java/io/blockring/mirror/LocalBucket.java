@@ -12,6 +12,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSource;
@@ -107,7 +108,8 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
     try (Origin.Body body =
         copies.getRange(
             version.name().key(), wanted, offset, range.length(), scope.deadlineNanos())) {
-      Answer answer = OriginSource.pour(body, range.length(), sink, TierName.ORIGIN);
+      Answer answer =
+          OriginSource.pour(body, range.length(), sink, TierName.ORIGIN, () -> TrafficClass.READ);
       if (answer instanceof Answer.Complete) {
         answered();
         return answer;

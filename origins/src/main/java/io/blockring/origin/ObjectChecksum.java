@@ -4,7 +4,6 @@ import io.blockring.client.names.Digest;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.MessageDigest;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -27,9 +26,9 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
 
   /** The algorithms that object stores have, the best for us first. */
   public enum Algorithm {
-    CRC32C(() -> crc(new CRC32C(), Integer.BYTES)),
-    CRC32(() -> crc(new CRC32(), Integer.BYTES)),
-    CRC64NVME(() -> crc(new Crc64Nvme(), Long.BYTES)),
+    CRC32C(() -> crc(new CRC32C())),
+    CRC32(() -> crc(new CRC32())),
+    CRC64NVME(() -> new Crc64Nvme().sum()),
     SHA1(() -> hash("SHA-1")),
     SHA256(() -> hash("SHA-256")),
     MD5(() -> hash("MD5"));
@@ -64,10 +63,9 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
     }
   }
 
-  private static Sum crc(Checksum crc, int bytes) {
-    Supplier<byte[]> all = () -> ByteBuffer.allocate(Long.BYTES).putLong(crc.getValue()).array();
+  private static Sum crc(Checksum crc) {
     return new Sum(
-        crc::update, () -> Arrays.copyOfRange(all.get(), Long.BYTES - bytes, Long.BYTES));
+        crc::update, () -> ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array());
   }
 
   private static Sum hash(String algorithm) {
@@ -79,7 +77,7 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
    * CRC-64/NVME, which S3 keeps of whole objects. The JDK has none, and the AWS SDK only in native
    * code. Looks up eight bytes at a time.
    */
-  static final class Crc64Nvme implements Checksum {
+  private static final class Crc64Nvme {
     private static final long POLYNOMIAL = 0x9A6C9329AC4BC9B5L;
 
     /** The checksum of a byte with 0 to 7 bytes behind it. */
@@ -103,14 +101,9 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
 
     private long crc = -1L;
 
-    @Override
-    public void update(int value) {
-      crc = TABLE[0][(int) (crc ^ value) & 0xFF] ^ crc >>> 8;
-    }
-
-    @Override
-    public void update(byte[] bytes, int offset, int length) {
-      ByteBuffer words = ByteBuffer.wrap(bytes, offset, length).order(ByteOrder.LITTLE_ENDIAN);
+    private void update(ByteBuffer bytes) {
+      ByteBuffer words = bytes.slice().order(ByteOrder.LITTLE_ENDIAN);
+      bytes.position(bytes.limit());
       while (words.remaining() >= Long.BYTES) {
         long word = crc ^ words.getLong();
         long next = 0;
@@ -120,18 +113,12 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
         crc = next;
       }
       while (words.hasRemaining()) {
-        update(words.get());
+        crc = TABLE[0][(int) (crc ^ words.get()) & 0xFF] ^ crc >>> 8;
       }
     }
 
-    @Override
-    public long getValue() {
-      return ~crc;
-    }
-
-    @Override
-    public void reset() {
-      crc = -1L;
+    Sum sum() {
+      return new Sum(this::update, () -> ByteBuffer.allocate(Long.BYTES).putLong(~crc).array());
     }
   }
 }

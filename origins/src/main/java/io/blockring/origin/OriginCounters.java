@@ -71,10 +71,4 @@ public final class OriginCounters {
   public long progress() {
     return succeeded.sum() + failed(Kind.NOT_FOUND).sum() + bytes.sum();
   }
-
-  /** All requests that ended. */
-  public long requests() {
-    long failures = failed.values().stream().mapToLong(LongAdder::sum).sum();
-    return succeeded.sum() + abandoned.sum() + failures;
-  }
 }

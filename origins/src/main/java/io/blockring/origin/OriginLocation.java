@@ -26,10 +26,4 @@ public record OriginLocation(String url, String bucket, String prefix) {
   public String toString() {
     return url;
   }
-
-  /** Returns a location whose prefix is a folder. The bucket's URL has no slash at its end. */
-  public static OriginLocation folder(String bucketUrl, String bucket, String path) {
-    String prefix = path.isEmpty() || path.endsWith("/") ? path : path + "/";
-    return new OriginLocation(bucketUrl + "/" + prefix, bucket, prefix);
-  }
 }

@@ -62,13 +62,8 @@ public interface OriginProvider {
     return false;
   }
 
-  /** Returns whether a volume of this kind may be writable. */
+  /** Returns whether a volume of this kind may be writable, and {@link #openCopies} works. */
   default boolean takesWrites() {
-    return false;
-  }
-
-  /** Returns whether {@link #openCopies} works, which a mirror's own bucket needs. */
-  default boolean holdsCopies() {
     return false;
   }
 

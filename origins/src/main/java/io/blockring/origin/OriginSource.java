@@ -45,17 +45,12 @@ public record OriginSource(Origin origin, TierName tier) implements BlockSource 
   }
 
   /**
-   * Moves a body's first {@code length} bytes into a sink.
+   * Moves a body's first {@code length} bytes into a sink. While no reader waits, the event loop
+   * fills all the room without waking this thread.
    *
    * @return complete, or why the body ended early
    */
-  public static Answer pour(Origin.Body body, int length, ByteSink sink, TierName tier)
-      throws IOException {
-    return pour(body, length, sink, tier, () -> TrafficClass.READ);
-  }
-
-  /** While no reader waits, the event loop fills all the room without waking this thread. */
-  private static Answer pour(
+  public static Answer pour(
       Origin.Body body, int length, ByteSink sink, TierName tier, Supplier<TrafficClass> forWhom)
       throws IOException {
     try {

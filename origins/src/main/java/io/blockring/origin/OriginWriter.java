@@ -51,11 +51,7 @@ public interface OriginWriter {
    *
    * @param hasCrcs whether each part comes with its CRC32C. Otherwise none does
    */
-  record Upload(String key, String id, boolean hasCrcs) {
-    public Upload(String key, String id) {
-      this(key, id, false);
-    }
-  }
+  record Upload(String key, String id, boolean hasCrcs) {}
 
   /**
    * The bytes of an object or a part.

@@ -3,7 +3,6 @@ package io.blockring.origin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.origin.ObjectChecksum.Algorithm;
-import io.blockring.origin.ObjectChecksum.Crc64Nvme;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
@@ -32,12 +31,12 @@ class ObjectChecksumTest {
   void eight_bytes_at_a_time_give_what_single_bytes_give() {
     byte[] bytes = new byte[10_001];
     new Random(64).nextBytes(bytes);
-    Crc64Nvme single = new Crc64Nvme();
+    ObjectChecksum.Sum single = Algorithm.CRC64NVME.begin();
     for (byte one : bytes) {
-      single.update(one);
+      single.add(ByteBuffer.wrap(new byte[] {one}));
     }
-    Crc64Nvme whole = new Crc64Nvme();
-    whole.update(bytes, 0, bytes.length);
-    assertThat(whole.getValue()).isEqualTo(single.getValue());
+    ObjectChecksum.Sum whole = Algorithm.CRC64NVME.begin();
+    whole.add(ByteBuffer.wrap(bytes));
+    assertThat(whole.value()).isEqualTo(single.value());
   }
 }

@@ -321,4 +321,11 @@ public abstract class OriginContract {
   protected static long in(long millis) {
     return System.nanoTime() + millis * 1_000_000;
   }
+
+  /** Returns how many requests have ended. */
+  public static long ended(OriginCounters counters) {
+    return counters.succeeded.sum()
+        + counters.abandoned.sum()
+        + Arrays.stream(Kind.values()).mapToLong(kind -> counters.failed(kind).sum()).sum();
+  }
 }

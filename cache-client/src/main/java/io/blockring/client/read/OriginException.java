@@ -77,6 +77,9 @@ public final class OriginException extends Exception {
 
   /** Returns the same failure with more words at the end of its message. */
   public OriginException withNote(String note) {
+    if (String.valueOf(getMessage()).contains(note)) {
+      return this; // A writer and the calls that repeat it both add the route.
+    }
     return new OriginException(
         kind, getMessage() + " (" + note + ")", retryAfter, getCause(), culprit);
   }

@@ -93,7 +93,7 @@ public record VolumeSettings(
         throw new IllegalArgumentException("importSchedule: " + e.getMessage(), e);
       }
     }
-    if (source.isGiven() && origin.isGiven() && !origin.location().provider().holdsCopies()) {
+    if (source.isGiven() && origin.isGiven() && !origin.location().provider().takesWrites()) {
       throw new IllegalArgumentException(
           "origin.url: "
               + origin.url()

@@ -48,14 +48,13 @@ final class AzureOrigin extends CloudOrigin {
 
   private final String usualEndpoint;
   private final String givenEndpoint;
-  private final HostNetwork network;
   private final AzureTransport transport;
   private final AzureCredentials credentials;
   private final String container;
   private volatile String lastEndpoint;
 
   AzureOrigin(OriginSettings settings, OriginCounters counters) {
-    super(settings, counters);
+    super(settings, counters, "");
     String[] names = settings.location().bucket().split("/");
     this.usualEndpoint = "https://" + names[0] + ".blob.core.windows.net";
     this.givenEndpoint =
@@ -64,8 +63,7 @@ final class AzureOrigin extends CloudOrigin {
             : settings.endpoint().replaceFirst("/$", "")
                 + (settings.options().flag("pathStyle") ? "/" + names[0] : "");
     this.lastEndpoint = givenEndpoint.isEmpty() ? usualEndpoint : givenEndpoint;
-    this.network = HostNetwork.of(settings, "");
-    this.transport = new AzureTransport(new Http(network, settings.limits()));
+    this.transport = new AzureTransport(http);
     this.credentials = AzureCredentials.of(names[0], settings.credentials(), transport);
     this.container = names[1];
   }
@@ -191,11 +189,6 @@ final class AzureOrigin extends CloudOrigin {
   @Override
   public void delete(String key, @Nullable String tag) {
     send(HttpMethod.DELETE, blob(key), condition(tag), null).bytes();
-  }
-
-  @Override
-  public void close() {
-    transport.http().close();
   }
 
   private String blob(String key) {

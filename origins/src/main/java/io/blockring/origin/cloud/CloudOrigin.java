@@ -13,6 +13,7 @@ import io.blockring.origin.OriginWriter.Bytes;
 import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.remote.BucketOrigin;
 import io.blockring.origin.remote.Download;
+import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
@@ -53,10 +54,14 @@ public abstract class CloudOrigin extends BucketOrigin {
 
   private static final Pattern ETAG = Pattern.compile("\"(\\w{1,64})-1\"");
 
+  protected final HostNetwork network;
+  protected final Http http;
   private final boolean hasIdentities;
 
-  protected CloudOrigin(OriginSettings settings, OriginCounters counters) {
+  protected CloudOrigin(OriginSettings settings, OriginCounters counters, String caFile) {
     super(settings, counters, false);
+    this.network = HostNetwork.of(settings, caFile);
+    this.http = new Http(network, settings.limits());
     this.hasIdentities = settings.identityMode() != IdentityMode.NONE;
   }
 
@@ -218,11 +223,9 @@ public abstract class CloudOrigin extends BucketOrigin {
     return new CloudWriter(this, () -> {});
   }
 
-  /** The failure of a copy's upload has its route from the writer already. */
   @Override
-  public OriginException withRoute(OriginException e) {
-    OriginException routed = super.withRoute(e);
-    return routed.equals(e) || String.valueOf(e.getMessage()).contains(route()) ? e : routed;
+  public void close() {
+    http.close();
   }
 
   @Override

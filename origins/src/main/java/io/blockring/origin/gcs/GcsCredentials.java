@@ -37,7 +37,8 @@ final class GcsCredentials {
   private static final String SCOPE = "https://www.googleapis.com/auth/devstorage.read_write";
   private static final int MAX_ANSWER_BYTES = 1 << 20;
 
-  private final HttpTransport transport;
+  private final HttpTransport transport = new Transport();
+  private final HostNetwork network;
   private final String file;
   private final @Nullable KeyFile<GoogleCredentials> keyFile;
   private final AtomicBoolean isRefused = new AtomicBoolean();
@@ -49,7 +50,7 @@ final class GcsCredentials {
    * @param file empty for the Application Default Credentials
    */
   GcsCredentials(String file, HostNetwork network) {
-    this.transport = new Transport(network);
+    this.network = network;
     this.file = file;
     this.keyFile =
         file.isEmpty() ? null : new KeyFile<>(Path.of(file), this::parse, System::nanoTime);
@@ -119,13 +120,7 @@ final class GcsCredentials {
   }
 
   /** The library keeps its transport for ever, and asks once an hour. So no connection is kept. */
-  private static final class Transport extends HttpTransport {
-    private final HostNetwork network;
-
-    Transport(HostNetwork network) {
-      this.network = network;
-    }
-
+  private final class Transport extends HttpTransport {
     @Override
     protected LowLevelHttpRequest buildRequest(String method, String url) {
       Map<String, String> headers = new HashMap<>();

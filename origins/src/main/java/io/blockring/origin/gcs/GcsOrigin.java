@@ -64,15 +64,13 @@ final class GcsOrigin extends CloudOrigin {
 
   private final String bucket;
   private final String endpoint;
-  private final HostNetwork network;
-  private final Http http;
   private final @Nullable GcsCredentials credentials;
 
   /** Once anything was found in the bucket, Google's own 404 is about the key. */
   private volatile boolean isBucketKnown;
 
   GcsOrigin(OriginSettings settings, OriginCounters counters) {
-    super(settings, counters);
+    super(settings, counters, HostNetwork.variable("CLOUDSDK_CORE_CUSTOM_CA_CERTS_FILE"));
     String emulator =
         settings.endpoint().isEmpty() ? HostNetwork.variable("STORAGE_EMULATOR_HOST") : "";
     String file = settings.credentials().text("file");
@@ -90,9 +88,6 @@ final class GcsOrigin extends CloudOrigin {
                         .replaceFirst("(/storage/v1)?/?$", ""))
             .findFirst()
             .orElseThrow();
-    this.network =
-        HostNetwork.of(settings, HostNetwork.variable("CLOUDSDK_CORE_CUSTOM_CA_CERTS_FILE"));
-    this.http = new Http(network, settings.limits());
     // Google's libraries send an emulator no credentials either.
     boolean isAnonymous =
         settings.credentials().flag("anonymous") || (!emulator.isEmpty() && file.isEmpty());
@@ -295,7 +290,8 @@ final class GcsOrigin extends CloudOrigin {
     return page(folder, "/", "", "", MAX_BATCH_KEYS)
         .path("prefixes")
         .valueStream()
-        .map(name -> new Upload(key, name.asText().substring(folder.length()).replace("/", "")))
+        .map(name -> name.asText().substring(folder.length()).replace("/", ""))
+        .map(id -> new Upload(key, id, false))
         .toList();
   }
 
@@ -352,17 +348,10 @@ final class GcsOrigin extends CloudOrigin {
           sum.algorithm() == ObjectChecksum.Algorithm.MD5 ? "md5Hash" : "crc32c", sum.value());
     }
     String boundary = UUID.randomUUID().toString();
+    String head = "--" + boundary + "\r\nContent-Type: ";
+    String first = head + "application/json; charset=UTF-8\r\n\r\n" + resource + "\r\n";
     byte[] before =
-        ("--"
-                + boundary
-                + "\r\nContent-Type: application/json; charset=UTF-8\r\n\r\n"
-                + resource
-                + "\r\n--"
-                + boundary
-                + "\r\nContent-Type: "
-                + resource.path("contentType").asText()
-                + "\r\n\r\n")
-            .getBytes(UTF_8);
+        (first + head + resource.path("contentType").asText() + "\r\n\r\n").getBytes(UTF_8);
     byte[] after = ("\r\n--" + boundary + "--\r\n").getBytes(UTF_8);
     List<InputStream> pieces =
         List.of(new ByteArrayInputStream(before), bytes.stream(), new ByteArrayInputStream(after));
@@ -471,10 +460,5 @@ final class GcsOrigin extends CloudOrigin {
       credentials.refused();
     }
     return answer;
-  }
-
-  @Override
-  public void close() {
-    http.close();
   }
 }

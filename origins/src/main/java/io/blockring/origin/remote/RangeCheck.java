@@ -78,13 +78,13 @@ public record RangeCheck(
    *
    * @param given the value of that kind in the answer's headers
    */
-  public void requireIdentity(Identity wanted, @Nullable String given) throws OriginException {
+  public void requireIdentity(Identity wanted, String given) throws OriginException {
     requirePartial();
     if (wanted.value().equals(given)) {
       return;
     }
     String name = wanted.kind() == Identity.Kind.VERSION_ID ? "version id" : "ETag";
-    if (given == null || given.isEmpty()) {
+    if (given.isEmpty()) {
       throw broken("the answer has no " + name + ", " + wanted.value() + " was asked for");
     }
     if (given.startsWith("W/")) {

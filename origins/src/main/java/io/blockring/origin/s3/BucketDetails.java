@@ -131,28 +131,6 @@ public record BucketDetails(S3Origin origin) {
     return ownerOf(ask(question("LIST", prefix), deadlineNanos, send).root().first("Contents"));
   }
 
-  /** GetObjectTagging; of the current version without a version id. */
-  public Document tagging(String key, @Nullable String versionId, long deadlineNanos)
-      throws OriginException, Rejection {
-    return document(key, "tagging", versionId, Map.of(), deadlineNanos);
-  }
-
-  /**
-   * GetObjectAttributes.
-   *
-   * @param headers the request's headers, which select attributes and parts
-   */
-  public Document attributes(
-      String key, @Nullable String versionId, Map<String, String> headers, long deadlineNanos)
-      throws OriginException, Rejection {
-    return document(key, "attributes", versionId, headers, deadlineNanos);
-  }
-
-  /** GetBucketVersioning. */
-  public Document versioning(long deadlineNanos) throws OriginException, Rejection {
-    return document("", "versioning", null, Map.of(), deadlineNanos);
-  }
-
   /** ListObjectVersions. */
   public VersionPage versions(
       String prefix, String delimiter, Marker after, int maxKeys, long deadlineNanos)
@@ -212,7 +190,12 @@ public record BucketDetails(S3Origin origin) {
     return new Owner(object.first("Owner").text("ID"), object.first("Owner").text("DisplayName"));
   }
 
-  private Document document(
+  /**
+   * Asks for an object's {@code tagging} or {@code attributes}, or the bucket's {@code versioning}.
+   *
+   * @param versionId null for the current version
+   */
+  public Document document(
       String key,
       String kind,
       @Nullable String versionId,

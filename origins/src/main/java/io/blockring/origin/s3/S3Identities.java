@@ -9,7 +9,6 @@ import io.blockring.origin.remote.ResponseHead;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /** Takes identities from the headers of responses, as a volume's identity mode demands. */
 record S3Identities(IdentityMode mode) {
@@ -78,8 +77,8 @@ record S3Identities(IdentityMode mode) {
   }
 
   /** An ETag with quotes, which some stores leave out; empty when there is none. */
-  static String quoted(@Nullable String etag) {
-    if (etag == null || etag.isBlank() || etag.equals("\"\"")) {
+  static String quoted(String etag) {
+    if (etag.isBlank() || etag.equals("\"\"")) {
       return "";
     }
     String bare = etag.strip();

@@ -310,11 +310,6 @@ public final class S3Origin extends BucketOrigin {
     return null;
   }
 
-  /** Returns what S3 clients can ask the bucket besides bytes and current names. */
-  public BucketDetails details() {
-    return new BucketDetails(this);
-  }
-
   /** Returns the relay for clients' writes. */
   public S3Relay relay() {
     return new S3Relay(answers.connection());

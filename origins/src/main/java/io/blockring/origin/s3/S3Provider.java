@@ -1,7 +1,6 @@
 package io.blockring.origin.s3;
 
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginLocation;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.cloud.CloudProvider;
@@ -11,23 +10,13 @@ import java.util.Set;
 
 /** Provides {@code s3://}: Amazon S3 and the stores that speak its protocol. */
 public final class S3Provider extends CloudProvider {
-  @Override
-  public String urlForm() {
-    return "s3://bucket/prefix";
-  }
-
-  /** A prefix is a folder: {@code s3://b/prod} does not hold {@code production/x}. */
-  @Override
-  public OriginLocation locate(String url) {
-    String[] parts = url.substring("s3://".length()).split("/", 2);
-    String bucket = parts[0];
-    // This is looser than Amazon's rule (lower case, 3 to 63), because other stores allow more.
-    if (!bucket.matches("[A-Za-z0-9][A-Za-z0-9._-]{1,254}")) {
-      throw new IllegalArgumentException(
-          "url: '%s' is not a bucket's name (2 to 255 letters, digits, dots, dashes, underscores)"
-              .formatted(bucket));
-    }
-    return OriginLocation.folder("s3://" + bucket, bucket, parts.length == 1 ? "" : parts[1]);
+  public S3Provider() {
+    // The rule is looser than Amazon's (lower case, 3 to 63), because other stores allow more.
+    super(
+        "Amazon S3",
+        "s3://bucket/prefix",
+        "[A-Za-z0-9][A-Za-z0-9._-]{1,254}",
+        "a bucket's name (2 to 255 letters, digits, dots, dashes, underscores)");
   }
 
   @Override
@@ -64,11 +53,6 @@ public final class S3Provider extends CloudProvider {
   @Override
   public Set<String> secretKeys() {
     return Set.of("secretAccessKey", "sessionToken");
-  }
-
-  @Override
-  public String storeName() {
-    return "Amazon S3";
   }
 
   @Override

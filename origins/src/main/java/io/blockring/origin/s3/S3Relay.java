@@ -70,14 +70,10 @@ public final class S3Relay {
   @SuppressWarnings("ArrayRecordComponent") // Responses are not compared.
   public record Response(int status, Map<String, String> headers, byte[] body) {}
 
-  private final S3Connection connection;
+  final S3Connection connection;
 
   S3Relay(S3Connection connection) {
     this.connection = connection;
-  }
-
-  Storage storage() {
-    return connection.storage;
   }
 
   /** Returns an id that tells a write from every other write of its key: 16 hex digits. */
@@ -96,7 +92,7 @@ public final class S3Relay {
     Clock signedBy = connection.clock();
     Map<String, String> headers =
         request.beginsObject()
-            ? storage().addedTo(request.headers())
+            ? connection.storage.addedTo(request.headers())
             : new HashMap<>(request.headers());
     if (request.length() >= EXPECT_BYTES) {
       headers.put("expect", "100-continue");

@@ -57,9 +57,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
       throws OriginException {
     Call call = new Call("PUT", key).headers(headers, writeId).expect(expectedEtag).send(bytes);
     // A store without ETags can still hold copies.
-    return expectedEtag == null
-        ? call.stored(call.answered.getOrDefault("etag", ""))
-        : call.stored();
+    return expectedEtag == null ? call.stored(call.answer.header("etag")) : call.stored();
   }
 
   @Override
@@ -143,7 +141,8 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
     Call list = new Call("GET", null).query("uploads", "").query("prefix", prefix + key).send();
     return list.document.all("Upload").stream()
         .filter(one -> one.text("Key").startsWith(prefix + key))
-        .map(one -> new Upload(one.text("Key").substring(prefix.length()), one.text("UploadId")))
+        .map(
+            up -> new Upload(up.text("Key").substring(prefix.length()), up.text("UploadId"), false))
         .toList();
   }
 
@@ -156,17 +155,17 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
   public @Nullable Stored current(String key) throws OriginException {
     Call head = new Call("HEAD", key).mayMiss().send();
     // Some stores give the marker of a folder no ETag.
-    return head.status == NOT_FOUND ? null : head.stored(head.answered.getOrDefault("etag", ""));
+    return head.answer.status() == NOT_FOUND ? null : head.stored(head.answer.header("etag"));
   }
 
   @Override
   public Map<String, String> properties(String key) throws OriginException {
     Call head = new Call("HEAD", key).mayMiss().send();
-    if (head.status == NOT_FOUND) {
+    if (head.answer.status() == NOT_FOUND) {
       return Map.of();
     }
-    Map<String, String> kept = relay.storage().keptOf(head.answered);
-    if (!head.answered.getOrDefault("x-amz-tagging-count", "0").equals("0")) {
+    Map<String, String> kept = relay.connection.storage.keptOf(head.answer.headers());
+    if (!head.answer.headers().getOrDefault("x-amz-tagging-count", "0").equals("0")) {
       Element tags = new Call("GET", key).query("tagging", "").mayMiss().send().document;
       for (Element tag : tags.first("TagSet").all("Tag")) {
         String pair =
@@ -302,9 +301,8 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
     private final Map<String, String> query = new TreeMap<>();
     private final Map<String, String> headers = new TreeMap<>();
     private Element document = Element.NONE;
-    private Map<String, String> answered = Map.of();
+    private ResponseHead answer = new ResponseHead(0, Map.of());
     private boolean mayMiss;
-    private int status;
 
     /**
      * @param key null for the bucket itself
@@ -331,7 +329,7 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
     /** A store that ignores the source of a copy stores an empty part, and sends no document. */
     Call sendCopy() throws OriginException {
-      if (send().document.name().isEmpty() && answered.containsKey("etag")) {
+      if (send().document.name().isEmpty() && answer.headers().containsKey("etag")) {
         throw new OriginException(Kind.BROKEN, this + ": the answer is not that of a copy");
       }
       return this;
@@ -369,10 +367,9 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
         var request =
             new S3Relay.Request(method, key, query, headers, bytes.stream(), bytes.length());
         S3Relay.Response response = relay.send(request, _ -> onProgress.run());
-        status = response.status();
-        answered = response.headers();
+        answer = new ResponseHead(response.status(), response.headers());
         document = Element.parse(response.body());
-        if (status < 300
+        if (answer.status() < 300
             && document.name().isEmpty()
             && !new String(response.body(), StandardCharsets.UTF_8).isBlank()) {
           throw new IOException("the answer is no complete XML document");
@@ -381,15 +378,16 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
         throw new OriginException(Kind.UNAVAILABLE, this + ": no answer: " + e.getMessage(), e);
       }
       // A copy or a completion can fail with the status 200.
-      if ((status >= 300 || !document.text("Code").isEmpty())
-          && !(mayMiss && status == NOT_FOUND)) {
+      if ((answer.status() >= 300 || !document.text("Code").isEmpty())
+          && !(mayMiss && answer.status() == NOT_FOUND)) {
         throw refusal();
       }
       return this;
     }
 
     private OriginException refusal() {
-      S3Refusal refusal = new S3Refusal(new ResponseHead(status, answered), document);
+      S3Refusal refusal = new S3Refusal(answer, document);
+      int status = answer.status();
       String code = refusal.code;
       String text = this + ": " + status + " " + code;
       if (status == PRECONDITION_FAILED || code.equals("PreconditionFailed")) {
@@ -420,15 +418,15 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
     }
 
     Stored stored() throws OriginException {
-      return stored(answered.containsKey("etag") ? answered.get("etag") : required("ETag"));
+      return stored(answer.header("etag").isEmpty() ? required("ETag") : answer.header("etag"));
     }
 
     Stored stored(String etag) {
       return new Stored(
           S3Identities.quoted(etag),
-          answered.getOrDefault("x-amz-version-id", ""),
-          answered.getOrDefault(WRITE_ID, ""),
-          answered.getOrDefault(RECEIPTS, ""));
+          answer.header("x-amz-version-id"),
+          answer.header(WRITE_ID),
+          answer.header(RECEIPTS));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.blockring.origin.remote;
 
+import static io.blockring.origin.OriginContract.ended;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -98,7 +99,7 @@ class OriginCallsTest {
         .hasMessageContaining("10 of 100");
     assertThat(requestNanos).hasSize(7);
     read(BLOCK, true, range -> body(range, 5, -1));
-    assertThat(counters.requests()).as("it goes on while attempts bring bytes").isEqualTo(7 + 20);
+    assertThat(ended(counters)).as("it goes on while attempts bring bytes").isEqualTo(7 + 20);
     long before = now.get();
     read(BLOCK, true, range -> body(range, 100, -1));
     assertThat(now).hasValue(before);

@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import static io.blockring.origin.OriginContract.ended;
 import static io.blockring.origin.s3.ScriptedBucket.answer;
 import static io.blockring.origin.s3.ScriptedBucket.error;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -41,7 +42,7 @@ class HedgedRequestsTest extends ScriptedBucketTests {
       Thread.sleep(5);
     }
     assertThat(counters.abandoned.sum()).isEqualTo(2);
-    assertThat(counters.requests()).isEqualTo(3);
+    assertThat(ended(counters)).isEqualTo(3);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import static io.blockring.origin.OriginContract.ended;
 import static io.blockring.origin.s3.ScriptedBucket.error;
 import static io.blockring.origin.s3.ScriptedBucket.unmarked;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -49,7 +50,7 @@ class S3AnswersTest extends ScriptedBucketTests {
   }
 
   private List<String> methods() {
-    assertThat(counters.requests()).isEqualTo(bucket.requests().size());
+    assertThat(ended(counters)).isEqualTo(bucket.requests().size());
     return bucket.requests().stream()
         .map(one -> one.target().contains("list-type") ? "LIST" : one.method())
         .toList();
@@ -80,7 +81,7 @@ class S3AnswersTest extends ScriptedBucketTests {
     assertFails(Kind.UNAVAILABLE, () -> getRange(0, 5000));
     assertFails(Kind.UNAVAILABLE, () -> origin.list("", "/", null, 10, in(60_000)));
     var first = new BucketDetails.Marker("", "");
-    BucketDetails details = ((S3Origin) origin).details();
+    BucketDetails details = new BucketDetails((S3Origin) origin);
     assertFails(Kind.UNAVAILABLE, () -> details.versions("", "", first, 10, in(60_000)));
     assertFails(Kind.UNAVAILABLE, () -> details.part("key", ETAG, 1, in(60_000)));
     assertThat(counters.progress()).isZero();

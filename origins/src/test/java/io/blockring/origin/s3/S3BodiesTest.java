@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import static io.blockring.origin.OriginContract.ended;
 import static io.blockring.origin.s3.ScriptedBucket.answer;
 import static io.blockring.origin.s3.ScriptedBucket.answerAndDrop;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -146,7 +147,7 @@ class S3BodiesTest extends ScriptedBucketTests {
       assertFails(Kind.UNAVAILABLE, () -> readDirect(body), "1234 of 5000");
     }
     assertThat(counters.failed(Kind.UNAVAILABLE).sum()).isEqualTo(1);
-    assertThat(counters.requests()).isEqualTo(1);
+    assertThat(ended(counters)).isEqualTo(1);
   }
 
   @Test
@@ -222,7 +223,7 @@ class S3BodiesTest extends ScriptedBucketTests {
       assertThat(readDirect(body)).isEqualTo(slice(0, 5000));
     }
     assertThat(counters.retries.sum()).isEqualTo(1);
-    assertThat(counters.requests()).isEqualTo(2);
+    assertThat(ended(counters)).isEqualTo(2);
   }
 
   @Test

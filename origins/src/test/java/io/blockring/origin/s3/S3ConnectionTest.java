@@ -77,7 +77,7 @@ class S3ConnectionTest extends ScriptedBucketTests {
   @Test
   void an_empty_key_does_not_ask_for_the_tags_of_the_bucket() throws Exception {
     bucket.then(ScriptedBucket.text(200, "<Tagging/>"));
-    ((S3Origin) origin).details().tagging("", null, in(60_000));
+    new BucketDetails((S3Origin) origin).document("", "tagging", null, Map.of(), in(60_000));
     assertThat(bucket.requests().getFirst().target()).startsWith("/bucket/prod/?tagging");
   }
 

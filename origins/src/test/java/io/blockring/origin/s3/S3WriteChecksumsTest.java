@@ -59,7 +59,7 @@ class S3WriteChecksumsTest extends ScriptedBucketTests {
 
     assertFails(
         Kind.UNAVAILABLE,
-        () -> writer.copyPart(new OriginWriter.Upload("key", "id"), 1, "old", ETAG, 0, 9));
+        () -> writer.copyPart(new OriginWriter.Upload("key", "id", false), 1, "old", ETAG, 0, 9));
     assertThat(signs).hasValue(1);
   }
 

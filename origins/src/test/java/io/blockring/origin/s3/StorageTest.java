@@ -87,7 +87,7 @@ class StorageTest extends ScriptedBucketTests {
     for (int i = 0; i < 3; i++) {
       assertFails(
           OriginException.Kind.BROKEN,
-          () -> writer.copyPart(new OriginWriter.Upload("new", "1"), 1, "old", ETAG, 0, 9));
+          () -> writer.copyPart(new OriginWriter.Upload("new", "1", false), 1, "old", ETAG, 0, 9));
     }
   }
 

@@ -398,7 +398,7 @@ public final class Fills {
   private static Answer pourOpenBody(
       Origin.Body body, BlockRange range, ByteSink sink, TierName tier) throws IOException {
     try (body) {
-      Answer answer = OriginSource.pour(body, range.length(), sink, tier);
+      Answer answer = OriginSource.pour(body, range.length(), sink, tier, () -> TrafficClass.READ);
       return answer instanceof Answer.OriginTrouble trouble
           ? new Answer.Failed(trouble.reason())
           : answer;

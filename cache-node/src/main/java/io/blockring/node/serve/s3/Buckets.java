@@ -45,7 +45,7 @@ public interface Buckets {
         if (outage != null) {
           throw MetadataClient.refusal(info, "", outage);
         }
-        return bucket == null ? null : bucket.details();
+        return bucket == null ? null : new BucketDetails(bucket);
       }
     };
   }

@@ -54,17 +54,19 @@ record DetailHandler(Namespace namespace, Details details) {
   private static Details.Question<Document> question(S3Request request, long deadlineNanos)
       throws S3Exception {
     if (request.key().isEmpty()) {
-      return bucket -> bucket.versioning(deadlineNanos);
+      return bucket -> bucket.document("", "versioning", null, Map.of(), deadlineNanos);
     }
     String versionId = request.parameter("versionId");
     if (request.parameter("tagging") != null) {
-      return bucket -> bucket.tagging(request.key(), versionId, deadlineNanos);
+      return bucket ->
+          bucket.document(request.key(), "tagging", versionId, Map.of(), deadlineNanos);
     }
     Map<String, String> headers = new HashMap<>(Map.of(ATTRIBUTES, wanted(request)));
     for (String name : List.of("x-amz-max-parts", "x-amz-part-number-marker")) {
       headers.computeIfAbsent(name, request::header);
     }
-    return bucket -> bucket.attributes(request.key(), versionId, headers, deadlineNanos);
+    return bucket ->
+        bucket.document(request.key(), "attributes", versionId, headers, deadlineNanos);
   }
 
   private static String wanted(S3Request request) throws S3Exception {

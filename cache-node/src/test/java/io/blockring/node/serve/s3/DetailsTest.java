@@ -11,6 +11,7 @@ import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
+import io.blockring.origin.s3.BucketDetails;
 import io.blockring.origin.s3.S3Origin;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -59,7 +60,7 @@ class DetailsTest {
                     OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(minute, minute, minute)),
             new OriginCounters());
     namespace.buckets.put(
-        "models", Objects.requireNonNull(origin.unwrap(S3Origin.class)).details());
+        "models", new BucketDetails(Objects.requireNonNull(origin.unwrap(S3Origin.class))));
     namespace.put("models", "k", 100, "abc-3", "");
     endpoint = new S3Endpoint(LoopbackSettings.DEFAULT, null, namespace, namespace::details, null);
     http = new RawHttp(endpoint.listen("127.0.0.1", 0));
