@@ -174,4 +174,13 @@ class OriginSettingsTest {
         .hasMessageStartingWith(key + ": ")
         .hasMessageContaining(detail);
   }
+
+  @Test
+  void a_bucket_of_azure_has_two_names_and_one_of_google_has_one() {
+    assertThat(OriginLocation.parse("az://acme/models/a/b"))
+        .isEqualTo(new OriginLocation("az://acme/models/a/b/", "acme/models", "a/b/"));
+    assertThat(OriginLocation.parse("gs://acme"))
+        .isEqualTo(new OriginLocation("gs://acme/", "acme", ""));
+    assertRefused(() -> OriginLocation.parse("az://acme/"), "url", "ACCOUNT/CONTAINER");
+  }
 }
