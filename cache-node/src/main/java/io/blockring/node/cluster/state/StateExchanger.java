@@ -38,8 +38,8 @@ public final class StateExchanger implements AutoCloseable {
   private static final int MAX_NEWS = 4;
   private static final Duration FIRST_TALKS = Duration.ofSeconds(3);
 
-  /** A neighbour is in touch for this long after a talk. */
-  private static final Duration IN_TOUCH = GossipRounds.INTERVAL.multipliedBy(3);
+  /** A neighbour is in touch for this long after a talk, which outlasts one failed call. */
+  private static final Duration IN_TOUCH = GossipRounds.INTERVAL.multipliedBy(5);
 
   /** Changes come in bursts, and one round serves a whole burst. */
   private static final Duration ROUNDS_APART = Duration.ofMillis(20);

@@ -87,11 +87,15 @@ class GossipTest {
     try (SimulatedFleet fleet = new SimulatedFleet(5, directory)) {
       runFor(fleet, SECOND);
       long before = fleet.callsPerSecond().getSum();
-      for (int second = 0; second < 20; second++) {
-        runFor(fleet, SECOND);
-        assertThat(fleet.nodes).allMatch(node -> node.exchanger.isInTouch());
-      }
+      runFor(fleet, SECOND.multipliedBy(20));
       assertThat(fleet.callsPerSecond().getSum() - before).isEqualTo(5 * 10 * 2);
+
+      for (int second = 0; second < 12; second++) {
+        boolean isRoundLost = second < 2;
+        fleet.nodes.stream().skip(1).forEach(node -> node.isHanging = isRoundLost);
+        runFor(fleet, SECOND);
+        assertThat(fleet.nodes.getFirst().exchanger.isInTouch()).isTrue();
+      }
     }
   }
 
