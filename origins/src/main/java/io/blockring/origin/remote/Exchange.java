@@ -27,7 +27,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands one answer from an event loop to the thread that waits for it. The loop copies the body
+ * Hands one answer from an event loop to the thread that waits for it. The loop puts the body
  * straight into the reader's buffer, and wakes the reader when that is full. Without a buffer it
  * keeps a few pieces, and then stops reading from the socket.
  */
