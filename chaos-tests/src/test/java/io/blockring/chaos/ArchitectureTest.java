@@ -98,7 +98,7 @@ class ArchitectureTest {
                   "mount.serve.SmallFiles",
                   // See ADR 0030.
                   "client.cluster.TokenNegotiator",
-                  // See ADR 0032.
+                  // See ADR 0054.
                   "node.serve.http",
                   "node.admin.http.HttpServers",
                   // See ADR 0039.

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * credentials. A full port still accepts: it closes the oldest pending connection of the address
  * that has the most of them. So strangers displace only each other, and a health probe always finds
  * room. One holder may use the whole limit while no other needs its share. Members can always have
- * half of it, and so can readers. See ADRs 0032 and 0054.
+ * half of it, and so can readers. See ADR 0054.
  */
 public final class ConnectionLimit {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
