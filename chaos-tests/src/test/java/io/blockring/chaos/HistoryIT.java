@@ -54,7 +54,6 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "the firewall needs /proc and all of 127.0.0.0/8")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Tag("long")
 class HistoryIT {
   private static final Duration LENGTH =
       Duration.ofMinutes(Integer.getInteger("blockring.chaos.minutes", 0));
@@ -183,6 +182,7 @@ class HistoryIT {
 
   @Test
   @Order(2)
+  @Tag("long")
   void a_rolling_restart_loses_no_upload_of_boto3() throws Exception {
     assumeTrue(hasBoto3(), "python3 with boto3 is not on the PATH");
     awaitOneRing();

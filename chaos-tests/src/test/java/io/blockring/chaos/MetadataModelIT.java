@@ -36,7 +36,6 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,7 +48,6 @@ import org.junit.jupiter.api.io.TempDir;
  * repeats the changes and the requests, but not their timing.
  */
 @Timeout(600)
-@Tag("long")
 class MetadataModelIT {
   private static final Duration READY = Duration.ofSeconds(120);
   private static final Duration FRESHNESS = Duration.ofSeconds(1);
