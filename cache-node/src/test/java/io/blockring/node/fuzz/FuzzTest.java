@@ -12,6 +12,9 @@ import io.blockring.client.cluster.WireVersion;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Page;
 import io.blockring.node.TestedNode;
+import io.blockring.origin.OriginOptions;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.hub.Repository;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.PageReply;
@@ -21,6 +24,8 @@ import io.blockring.wire.v1.Version;
 import io.blockring.wire.v1.VolumeStatus;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import java.io.IOException;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,9 +45,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * Odd inputs on all four ports of a running node cause no internal error and no hang, and the node
- * serves right bytes afterwards. The build sends a few inputs of one seed, port after port. {@code
- * cache-node/fuzz} loads all ports at once; it also counts exceptions that only the log shows.
+ * Odd requests on every port of a running node, and odd answers of every kind of store, cause no
+ * internal error and no hang. The build sends a few inputs of one seed, door after door. {@code
+ * cache-node/fuzz} loads the doors of a test at once; it also counts exceptions that only the log
+ * shows.
  */
 class FuzzTest {
   static final String KEY = "sd/unet.safetensors";
@@ -65,35 +71,19 @@ class FuzzTest {
     Files.write(bucket.resolve(KEY), content);
     try (TestedNode node =
         new TestedNode(folder, "--volumes.models.origin.url=" + bucket.toUri())) {
-      ManagedChannel channel =
-          ManagedChannelBuilder.forAddress("127.0.0.1", node.control().port())
-              .usePlaintext()
-              .proxyDetector(_ -> null)
-              .build();
+      ManagedChannel channel = connect(node);
       try {
         Version version = open(channel);
         Map<String, Function<Mutator, Input>> ports =
-            new TreeMap<>(
-                Map.of(
-                    "S3", HttpInputs.s3(node.address.s3Port()),
-                    "admin", HttpInputs.admin(node.address.adminPort(), bucket.toUri()),
-                    "blocks", HttpInputs.blocks(node.address.blockPort(), version),
-                    "gRPC", new GrpcInputs(channel, version)));
-        if (SECONDS == 0) {
-          ports.forEach(this::fuzz);
-        } else {
-          fuzzConcurrently(ports);
-        }
+            Map.of(
+                "S3", HttpInputs.s3(node.address.s3Port()),
+                "admin", HttpInputs.admin(node.address.adminPort(), bucket.toUri()),
+                "blocks", HttpInputs.blocks(node.address.blockPort(), version),
+                "gRPC", new GrpcInputs(channel, version));
+        fuzz(ports);
       } finally {
         channel.shutdownNow();
       }
-      System.out.printf(
-          "fuzz: %d inputs of seed %d, %d findings%n", sent.sum(), SEED, findings.size());
-      findings.forEach(
-          (what, example) ->
-              System.out.printf(
-                  "finding: %s <- %.600s%n", what, example.replaceAll("\\p{Cntrl}+", "|")));
-      assertThat(findings.keySet()).as("seed %d", SEED).isEmpty();
       for (String endpoint :
           List.of("status", "nodes", "ring", "history", "warmups", "imports", "declared")) {
         assertThat(node.admin(endpoint)).isNotEmpty();
@@ -102,12 +92,98 @@ class FuzzTest {
     }
   }
 
+  @Test
+  void no_save_and_no_request_for_a_model_breaks_a_node(@TempDir Path folder) throws Exception {
+    try (OddServer bucket = new OddServer(Stores::s3);
+        OddServer hub = new OddServer(Stores::hub)) {
+      int hubPort = freePort(7174);
+      Path settings =
+          Files.writeString(
+              folder.resolve("node.yaml"),
+              """
+        ports: {hub: %d}
+        store: {disks: [{path: %s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
+        volumes:
+          saves: {origin: {url: 's3://bucket', endpoint: '%s', pathStyle: true, credentials: {anonymous: true}}, writable: true}
+          hf: {origin: {url: 'hf://', endpoint: '%s'}}
+        """
+                  .formatted(hubPort, folder, bucket.url(), hub.url()));
+      try (TestedNode node = new TestedNode(folder, "--config=" + settings)) {
+        ManagedChannel channel = connect(node);
+        String volumeId = volume(channel, "saves").getId();
+        channel.shutdownNow();
+        fuzz(
+            Map.of(
+                "saves",
+                new SaveInputs(node.address.blockPort(), volumeId, bucket),
+                "S3 writes",
+                HttpInputs.s3Writes(node.address.s3Port()),
+                "Hub",
+                HttpInputs.hub(hubPort)));
+      }
+    }
+  }
+
+  @Test
+  void no_answer_of_a_store_breaks_an_origin() throws Exception {
+    try (OddServer s3 = new OddServer(Stores::s3);
+        OddServer azure = new OddServer(Stores::azure);
+        OddServer google = new OddServer(Stores::google);
+        OddServer hub = new OddServer(Stores::hub)) {
+      String snapshot = new Repository(false, "acme/model").snapshot(Stores.COMMIT);
+      fuzz(
+          Map.of(
+              "s3://",
+              new OriginInputs(s3, anonymous("s3://bucket"), "sd/"),
+              "az://",
+              new OriginInputs(azure, anonymous("az://account/container"), "sd/"),
+              "gs://",
+              new OriginInputs(google, anonymous("gs://bucket"), "sd/"),
+              "hf://",
+              new OriginInputs(hub, OriginSettings.at("hf://"), snapshot + "sd/")));
+    }
+  }
+
+  /** A node does not tell its Hub port. The kernel gives so low a port to no other socket. */
+  private static int freePort(int from) {
+    try (ServerSocket socket = new ServerSocket(from)) {
+      return socket.getLocalPort();
+    } catch (IOException e) {
+      return freePort(from + 1);
+    }
+  }
+
+  @Test
+  void no_answer_of_a_node_to_a_hint_or_a_write_breaks_a_client() throws Exception {
+    try (OddServer node = new OddServer(PeerInputs::answer)) {
+      fuzz(Map.of("peer", new PeerInputs(node)));
+    }
+  }
+
+  private static OriginSettings anonymous(String url) {
+    return OriginSettings.at(url).withCredentials(OriginOptions.NONE.with("anonymous", true));
+  }
+
+  private static ManagedChannel connect(TestedNode node) {
+    return ManagedChannelBuilder.forAddress("127.0.0.1", node.control().port())
+        .usePlaintext()
+        .proxyDetector(_ -> null)
+        .build();
+  }
+
+  private static VolumeStatus volume(ManagedChannel channel, String name) {
+    return ControlGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(1, TimeUnit.MINUTES)
+        .getTopology(TopologyRequest.newBuilder().setWireVersion(WireVersion.CURRENT).build())
+        .getVolumesList()
+        .stream()
+        .filter(volume -> volume.getName().equals(name))
+        .findAny()
+        .orElseThrow();
+  }
+
   private static Version open(ManagedChannel channel) {
-    var control = ControlGrpc.newBlockingStub(channel).withDeadlineAfter(1, TimeUnit.MINUTES);
-    VolumeStatus volume =
-        control
-            .getTopology(TopologyRequest.newBuilder().setWireVersion(WireVersion.CURRENT).build())
-            .getVolumes(0);
+    VolumeStatus volume = volume(channel, "models");
     PageRequest request =
         PageRequest.newBuilder()
             .setVolumeId(volume.getId())
@@ -152,6 +228,21 @@ class FuzzTest {
     }
   }
 
+  private void fuzz(Map<String, Function<Mutator, Input>> doors) {
+    if (SECONDS == 0) {
+      new TreeMap<>(doors).forEach(this::fuzz);
+    } else {
+      fuzzConcurrently(doors);
+    }
+    System.out.printf(
+        "fuzz: %d inputs of seed %d, %d findings%n", sent.sum(), SEED, findings.size());
+    findings.forEach(
+        (what, example) ->
+            System.out.printf(
+                "finding: %s <- %.900s%n", what, example.replaceAll("\\p{Cntrl}+", "|")));
+    assertThat(findings.keySet()).as("seed %d", SEED).isEmpty();
+  }
+
   private void fuzz(String port, Function<Mutator, Input> inputs) {
     // A seed for each input: the folder and the identity differ in each run and must not shift
     // later inputs.
@@ -163,7 +254,8 @@ class FuzzTest {
       try {
         answers.merge(input.send().call(), 1, Integer::sum);
       } catch (Exception e) {
-        found(port, e, "input " + i + ": " + input.text());
+        Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+        found(port, cause, "input " + i + ": " + input.text() + " " + e.getMessage());
       }
       sent.increment();
       if (i % 20_000 == 19_999) {
@@ -173,7 +265,7 @@ class FuzzTest {
     System.out.printf("fuzz: %s answered %s%n", port, answers);
     assertThat(answers.keySet())
         .as("some inputs reach the core of %s", port)
-        .containsAnyOf("200", "OK");
+        .containsAnyOf("200", "OK", "DONE");
   }
 
   private void found(String where, Throwable e, String example) {

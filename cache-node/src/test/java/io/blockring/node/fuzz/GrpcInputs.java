@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.wire.v1.AuditGrpc;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.ControlGrpc;
@@ -12,6 +13,7 @@ import io.blockring.wire.v1.FactData;
 import io.blockring.wire.v1.ImportRecord;
 import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MirrorStatus;
+import io.blockring.wire.v1.MountsGrpc;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.Record;
@@ -20,6 +22,7 @@ import io.blockring.wire.v1.Version;
 import io.blockring.wire.v1.VolumeRecord;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WarmSetState;
+import io.blockring.wire.v1.WritesGrpc;
 import io.blockring.wire.v1.WrittenKey;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -43,7 +46,10 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
       Stream.of(
               ControlGrpc.getServiceDescriptor(),
               BlocksGrpc.getServiceDescriptor(),
-              NamesGrpc.getServiceDescriptor())
+              NamesGrpc.getServiceDescriptor(),
+              WritesGrpc.getServiceDescriptor(),
+              MountsGrpc.getServiceDescriptor(),
+              AuditGrpc.getServiceDescriptor())
           .flatMap(service -> service.getMethods().stream())
           .toList();
 
@@ -167,6 +173,7 @@ record GrpcInputs(Channel channel, Version version) implements Function<Mutator,
       case "volume_id", "volume_ids" -> version.getVolumeId();
       case "key" -> message instanceof WrittenKey.Builder ? "sd/none" : version.getKey();
       case "identity" -> version.getIdentity();
+      case "digest" -> "ab".repeat(16);
       case "cluster" -> "blockring";
       case "from_member", "node" -> "gpu-02";
       case "paths", "path" -> "/models/sd/";

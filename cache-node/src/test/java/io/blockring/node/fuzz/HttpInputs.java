@@ -44,6 +44,65 @@ record HttpInputs(int port, List<Request> corpus, List<String> parameters, List<
             "authorization: AWS4-HMAC-SHA256 Credential=a/20260101/r/s3/aws4_request, SignedHeaders=host, Signature=00"));
   }
 
+  static HttpInputs s3Writes(int port) {
+    String object = "/saves/sd/a";
+    List<String> chunked =
+        List.of(
+            "x-amz-content-sha256: STREAMING-UNSIGNED-PAYLOAD-TRAILER",
+            "x-amz-decoded-content-length: 5",
+            "x-amz-trailer: x-amz-checksum-crc32c");
+    String parts =
+        "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>e1</ETag></Part></CompleteMultipartUpload>";
+    return new HttpInputs(
+        port,
+        List.of(
+            new Request("PUT", object, List.of(), Stores.CONTENT),
+            new Request(
+                "PUT",
+                object,
+                chunked,
+                "5\r\nhello\r\n0\r\nx-amz-checksum-crc32c:mnG7TA==\r\n\r\n"),
+            new Request("PUT", object, List.of("x-amz-copy-source: /saves/sd/b"), ""),
+            new Request("POST", object + "?uploads", List.of(), ""),
+            new Request("PUT", object + "?uploadId=u1&partNumber=1", List.of(), Stores.CONTENT),
+            new Request("POST", object + "?uploadId=u1", List.of(), parts),
+            new Request(
+                "POST",
+                "/saves?delete",
+                List.of(),
+                "<Delete><Object><Key>sd/a</Key></Object></Delete>"),
+            new Request("DELETE", object, List.of(), "")),
+        words("uploadId=u1 partNumber=2 versionId=null x-id=PutObject"),
+        List.of(
+            "if-match: \"e1\"",
+            "if-none-match: *",
+            "content-md5: XUFAKrxLKna5cZ2REBfFkg==",
+            "x-amz-copy-source-range: bytes=0-4",
+            "x-amz-meta-blockring-owner: 1:1:700",
+            "content-disposition: attachment; filename=a"));
+  }
+
+  static HttpInputs hub(int port) {
+    String api = "/api/models/acme/model";
+    List<Request> corpus =
+        new ArrayList<>(
+            gets(
+                List.of(),
+                "/acme/model/resolve/main/sd/a",
+                "/datasets/acme/model/resolve/" + Stores.COMMIT + "/sd/a",
+                api,
+                api + "/refs",
+                api + "/commits/main",
+                api + "/tree/main/sd",
+                api + "/xet-read-token/main"));
+    corpus.add(new Request("POST", api + "/paths-info/main", List.of(), "paths=sd%2Fa"));
+    return new HttpInputs(
+        port,
+        corpus,
+        words("recursive=true expand=true cursor=c2Q limit=2 p=1 blobs=true include_prs=1"),
+        List.of("range: bytes=0-3", "authorization: Bearer hf_a", "if-none-match: \"a\""));
+  }
+
   static HttpInputs blocks(int port, Version version) {
     String named = BlockWire.PATH + version.getVolumeId() + "/0/" + version.getKey();
     String held = BlockWire.HELD_PATH + ControlWire.version(version).digest() + "/0";
@@ -65,6 +124,7 @@ record HttpInputs(int port, List<Request> corpus, List<String> parameters, List<
             BlockWire.RING + ": abc",
             BlockWire.MEMBER + ": gpu-02",
             BlockWire.SUSPECT + ": 1",
+            BlockWire.FURTHER + ": 1",
             BlockWire.TRACE + ": t1",
             BlockWire.TRAFFIC_CLASS + ": read"));
   }
@@ -88,7 +148,7 @@ record HttpInputs(int port, List<Request> corpus, List<String> parameters, List<
         port,
         corpus,
         words(
-            "limit=2 start-after=/models/a from=index name=*.bin larger=1 newer=1 depth=1 seconds=60 dry-run=true owner=platform"),
+            "limit=2 start-after=/models/a from=index name=*.bin larger=1 newer=1 depth=1 seconds=60 action=delete dry-run=true owner=platform"),
         List.of("range: bytes=0-99", "accept: */*", "accept-encoding: gzip", "if-match: \"a\""));
   }
 
