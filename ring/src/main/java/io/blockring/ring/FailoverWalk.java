@@ -35,7 +35,7 @@ final class FailoverWalk implements Iterator<RingMember> {
     if (!hasNext()) {
       throw new NoSuchElementException("every member with weight has been tried");
     }
-    RingMember member = ring.racers().member(next);
+    RingMember member = ring.race().member(next);
     next = NONE;
     return member;
   }

@@ -1,7 +1,8 @@
 package io.blockring.ring;
 
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.stream.IntStream;
+import java.util.List;
 
 /**
  * The winner and the runner-up of the race at every slot, before any cap. Caps do not matter here,
@@ -71,22 +72,40 @@ final class FirstChoices {
     return (char) Race.racerOf(winner);
   }
 
-  /** The same as {@link #of} would find, but for runners-up it would know and this leaves open. */
-  FirstChoices after(RacerChange change, Race after) {
+  /**
+   * The same as {@link #of} would find, but for runners-up it would know and this leaves open. A
+   * racer whose weight differs has left and arrived; its zone does not matter to the race.
+   */
+  FirstChoices after(Race after) {
+    char[] indexesAfter = new char[Race.MAX_RACERS + 1];
+    Arrays.fill(indexesAfter, UNKNOWN);
+    List<Integer> arrived = new ArrayList<>();
+    for (int racer = 0; racer < after.size(); racer++) {
+      int same = race.indexOf(after.member(racer).id());
+      if (same >= 0 && race.member(same).weight() == after.member(racer).weight()) {
+        indexesAfter[same] = (char) racer;
+      } else {
+        arrived.add(racer);
+      }
+    }
+    int left = race.size() - (after.size() - arrived.size());
+    // Where many left, many slots lose both their winner and their runner-up.
+    if (left + arrived.size() > Math.max(2, after.size() / 16)) {
+      return of(after);
+    }
     var next = new FirstChoices(after);
     next.latestTime = latestTime;
-    next.takeOver(this, change);
-    for (int racer : change.arrived()) {
-      next.enter(racer);
-    }
+    next.takeOver(this, indexesAfter);
+    // Nobody can displace a winner or runner-up by arriving later than the latest of them.
+    arrived.forEach(racer -> after.visitFavourites(racer, next.latestTime, next::enter));
     return next;
   }
 
   /** Where the winner is gone the runner-up wins; nobody knows who comes next. */
-  private void takeOver(FirstChoices before, RacerChange change) {
+  private void takeOver(FirstChoices before, char[] indexesAfter) {
     for (int slot = 0; slot < winners.length; slot++) {
-      char winner = change.indexAfter(before.winners[slot]);
-      char runnerUp = change.indexAfter(before.runnersUp[slot]);
+      char winner = indexesAfter[before.winners[slot]];
+      char runnerUp = indexesAfter[before.runnersUp[slot]];
       if (winner == UNKNOWN) {
         winner = runnerUp == UNKNOWN ? scanForWinner(slot) : runnerUp;
         runnerUp = UNKNOWN;
@@ -94,11 +113,6 @@ final class FirstChoices {
       winners[slot] = winner;
       runnersUp[slot] = runnerUp;
     }
-  }
-
-  /** Nobody can displace a winner or runner-up by arriving later than the latest of them. */
-  private void enter(int racer) {
-    race.visitFavourites(racer, latestTime, this::enter);
   }
 
   private void enter(int slot, long arrival) {
@@ -109,48 +123,6 @@ final class FirstChoices {
         && runnersUp[slot] != UNKNOWN
         && arrival < race.arrival(runnersUp[slot], slot)) {
       runnersUp[slot] = (char) Race.racerOf(arrival);
-    }
-  }
-
-  /**
-   * Which racers of one ring are in another, and which are not. A racer whose weight differs has
-   * left and arrived; its zone does not matter to the race.
-   */
-  static final class RacerChange {
-
-    private final char[] indexesAfter = new char[Race.MAX_RACERS + 1];
-    private final int[] arrived;
-    private final int left;
-
-    RacerChange(Racers before, Racers after) {
-      Arrays.fill(indexesAfter, FirstChoices.UNKNOWN);
-      boolean[] isKnown = new boolean[after.size()];
-      int stayed = 0;
-      for (int racer = 0; racer < before.size(); racer++) {
-        int same = after.indexOf(before.member(racer).id());
-        if (same >= 0 && after.member(same).weight() == before.member(racer).weight()) {
-          indexesAfter[racer] = (char) same;
-          isKnown[same] = true;
-          stayed++;
-        }
-      }
-      left = before.size() - stayed;
-      arrived = IntStream.range(0, after.size()).filter(racer -> !isKnown[racer]).toArray();
-    }
-
-    /** How many racers left or arrived. */
-    int size() {
-      return left + arrived.length;
-    }
-
-    /** Index of the racer after the change; {@link FirstChoices#UNKNOWN} if it left or is that. */
-    char indexAfter(char before) {
-      return indexesAfter[before];
-    }
-
-    /** Indexes after the change. */
-    int[] arrived() {
-      return arrived;
     }
   }
 }

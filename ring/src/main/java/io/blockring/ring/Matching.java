@@ -2,10 +2,13 @@ package io.blockring.ring;
 
 import java.math.BigInteger;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +30,7 @@ final class Matching {
   private final int[] counts;
 
   /** The heaps of the racers that are full or nearly full. Each has all slots of its racer. */
-  private final @Nullable HeldSlots[] held;
+  private final List<@Nullable PriorityQueue<Held>> held = new ArrayList<>();
 
   private final ArrayDeque<Integer> rejected = new ArrayDeque<>();
   private final Map<Integer, RaceOrder> orders = new HashMap<>();
@@ -38,7 +41,7 @@ final class Matching {
     this.owners = choices.winners();
     this.runnersUp = choices.runnersUp();
     this.counts = new int[race.size()];
-    this.held = new @Nullable HeldSlots[race.size()];
+    race.members().forEach(member -> held.add(null));
   }
 
   static Assignment of(Race race, int[] caps, FirstChoices choices) {
@@ -67,8 +70,8 @@ final class Matching {
     boolean isAny = false;
     boolean[] isCollected = new boolean[race.size()];
     for (int racer = 0; racer < isCollected.length; racer++) {
-      if (held[racer] == null && which.test(racer)) {
-        held[racer] = new HeldSlots(caps[racer] + 1);
+      if (held.get(racer) == null && which.test(racer)) {
+        held.set(racer, new PriorityQueue<>(caps[racer] + 1));
         isCollected[racer] = true;
         isAny = true;
       }
@@ -89,13 +92,13 @@ final class Matching {
 
   /** Racers without held slots count only; a later pass collects them if they are too many. */
   private void hold(int racer, int slot) {
-    HeldSlots slots = held[racer];
+    PriorityQueue<Held> slots = held.get(racer);
     if (slots == null) {
       return;
     }
-    slots.add(Race.timeOf(race.arrival(racer, slot)), slot);
+    slots.add(new Held(Race.timeOf(race.arrival(racer, slot)), slot));
     if (slots.size() > caps[racer]) {
-      rejected.add(slots.removeLatest());
+      rejected.add(slots.remove().slot);
       counts[racer]--;
     }
   }
@@ -117,9 +120,9 @@ final class Matching {
     long[] times = new long[race.size()];
     Arrays.fill(times, Race.NEVER);
     for (int racer = 0; racer < times.length; racer++) {
-      HeldSlots slots = held[racer];
+      PriorityQueue<Held> slots = held.get(racer);
       if (slots != null && slots.size() == caps[racer]) {
-        times[racer] = slots.latestTime();
+        times[racer] = slots.element().time;
       }
     }
     return times;
@@ -147,75 +150,11 @@ final class Matching {
     }
   }
 
-  /**
-   * The slots a full racer holds, the one it arrives at latest on top: a binary heap by time, then
-   * slot. Not thread-safe.
-   */
-  private static final class HeldSlots {
-
-    private long[] times;
-    private int[] slots;
-    private int size;
-
-    HeldSlots(int expectedSize) {
-      times = new long[expectedSize];
-      slots = new int[expectedSize];
-    }
-
-    int size() {
-      return size;
-    }
-
-    long latestTime() {
-      return times[0];
-    }
-
-    void add(long time, int slot) {
-      if (size == times.length) {
-        times = Arrays.copyOf(times, size * 2 + 1);
-        slots = Arrays.copyOf(slots, size * 2 + 1);
-      }
-      int at = size++;
-      while (at > 0 && isLater(time, slot, (at - 1) / 2)) {
-        move((at - 1) / 2, at);
-        at = (at - 1) / 2;
-      }
-      put(time, slot, at);
-    }
-
-    /** Lets go of the latest slot and returns it. */
-    int removeLatest() {
-      int removed = slots[0];
-      size--;
-      long time = times[size];
-      int slot = slots[size];
-      int at = 0;
-      for (int child = 1; child < size; child = 2 * at + 1) {
-        if (child + 1 < size && isLater(times[child + 1], slots[child + 1], child)) {
-          child++;
-        }
-        if (isLater(time, slot, child)) {
-          break;
-        }
-        move(child, at);
-        at = child;
-      }
-      put(time, slot, at);
-      return removed;
-    }
-
-    private boolean isLater(long time, int slot, int than) {
-      return time > times[than] || (time == times[than] && slot > slots[than]);
-    }
-
-    private void move(int from, int to) {
-      times[to] = times[from];
-      slots[to] = slots[from];
-    }
-
-    private void put(long time, int slot, int at) {
-      times[at] = time;
-      slots[at] = slot;
+  /** A slot that a racer holds. The one that it arrives at latest comes first. */
+  private record Held(long time, int slot) implements Comparable<Held> {
+    @Override
+    public int compareTo(Held other) {
+      return time == other.time ? other.slot - slot : Long.compare(other.time, time);
     }
   }
 

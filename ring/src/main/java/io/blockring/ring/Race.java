@@ -1,6 +1,12 @@
 package io.blockring.ring;
 
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * When every racer (a member with weight) arrives at every slot: weighted rendezvous as an
@@ -28,23 +34,59 @@ final class Race {
   private final long[] keys;
   private final long[] reciprocals;
   private final long totalWeight;
+  private final List<RingMember> members;
+  private final Map<String, Integer> indexes = new HashMap<>();
 
   /**
-   * @param keys one well-mixed number per racer, distinct; the order of racers is the caller's
-   * @param weights one per racer, above 0
+   * Numbers the racers in the order of their keys, which decides between equal times.
+   *
+   * @throws IllegalArgumentException when there are more racers than slots or than an index can
+   *     tell apart, or two have the same key
    */
-  Race(int slotBits, long[] keys, int[] weights) {
-    this.slotBits = slotBits;
+  Race(RingParameters parameters, Collection<RingMember> all) {
+    SortedMap<Long, RingMember> byKey = new TreeMap<>(Long::compareUnsigned);
+    for (RingMember member : all) {
+      long key = new Sha256().add(parameters.seed()).add(member.id()).first64();
+      RingMember other = member.weight() > 0 ? byKey.put(key, member) : null;
+      if (other != null) {
+        throw new IllegalArgumentException(
+            "members '%s' and '%s' have the same 64-bit key %016x: rename one of them"
+                .formatted(other.id(), member.id(), key));
+      }
+    }
+    int limit = Math.min(parameters.slotCount(), MAX_RACERS);
+    if (byKey.size() > limit) {
+      throw new IllegalArgumentException(
+          "%d members with weight, a ring of slotBits %d takes at most %d"
+              .formatted(byKey.size(), parameters.slotBits(), limit));
+    }
+    this.slotBits = parameters.slotBits();
     this.shuffle = new Shuffle(Math.min(slotBits, MAX_BLOCK_BITS));
     this.jitterBits = ExponentialQuantiles.QUANTILE_BITS - shuffle.bits();
-    this.keys = keys;
-    this.reciprocals = new long[weights.length];
-    long total = 0;
-    for (int racer = 0; racer < weights.length; racer++) {
-      reciprocals[racer] = (1L << RECIPROCAL_BITS) / weights[racer];
-      total += weights[racer];
-    }
-    this.totalWeight = total;
+    this.keys = byKey.keySet().stream().mapToLong(key -> key).toArray();
+    this.members = List.copyOf(byKey.values());
+    this.reciprocals =
+        members.stream().mapToLong(one -> (1L << RECIPROCAL_BITS) / one.weight()).toArray();
+    this.totalWeight = members.stream().mapToLong(RingMember::weight).sum();
+    members.forEach(member -> indexes.put(member.id(), indexes.size()));
+  }
+
+  RingMember member(int racer) {
+    return members.get(racer);
+  }
+
+  /** By index. */
+  List<RingMember> members() {
+    return members;
+  }
+
+  /** The racer with this member id, -1 if there is none. */
+  int indexOf(String memberId) {
+    return indexes.getOrDefault(memberId, -1);
+  }
+
+  int[] weights() {
+    return members.stream().mapToInt(RingMember::weight).toArray();
   }
 
   int size() {

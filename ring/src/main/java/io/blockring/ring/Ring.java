@@ -1,13 +1,12 @@
 package io.blockring.ring;
 
-import io.blockring.ring.FirstChoices.RacerChange;
 import io.blockring.ring.Matching.Assignment;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 import org.roaringbitmap.RoaringBitmapWriter;
@@ -28,54 +27,44 @@ public final class Ring {
 
   private final RingParameters parameters;
   private final List<RingMember> members;
-  private final Racers racers;
   private final Race race;
   private final @Nullable FirstChoices choices;
   private final Assignment assignment;
-  private final int slotShift;
   private final char[] owners;
 
   /** The results of {@link #ownerOf}, by racer. An empty ring has one empty entry. */
   private final List<Optional<RingMember>> answers;
 
-  private final int[] zones;
   private final int zoneCount;
   private final String fingerprint;
 
-  private Ring(RingParameters parameters, List<RingMember> members, @Nullable Ring before) {
+  private Ring(RingParameters parameters, List<RingMember> members, @Nullable FirstChoices before) {
     this.parameters = parameters;
     this.members = members;
-    this.slotShift = Long.SIZE - parameters.slotBits();
-    this.racers = new Racers(parameters, members);
-    int[] weights = racers.weights();
-    this.race = new Race(parameters.slotBits(), racers.keys(), weights);
-    if (weights.length == 0) {
+    this.race = new Race(parameters, members);
+    if (race.size() == 0) {
       this.choices = null;
       this.assignment = Assignment.empty(parameters.slotCount());
       this.answers = List.of(Optional.empty());
     } else {
-      int[] caps = Matching.caps(parameters.slotCount(), parameters.epsilonPpm(), weights);
-      this.choices = choicesAfter(before, racers, race);
+      int[] caps = Matching.caps(parameters.slotCount(), parameters.epsilonPpm(), race.weights());
+      this.choices = before == null ? FirstChoices.of(race) : before.after(race);
       this.assignment = Matching.of(race, caps, choices);
-      this.answers = racers.members().stream().map(Optional::of).toList();
+      this.answers = race.members().stream().map(Optional::of).toList();
     }
     this.owners = assignment.owners();
-    this.zones = racers.zones();
-    this.zoneCount = (int) Arrays.stream(zones).distinct().count();
+    this.zoneCount = (int) race.members().stream().map(RingMember::zone).distinct().count();
     this.fingerprint = fingerprintOf(parameters, members);
   }
 
   private Ring(Ring other) {
     this.parameters = other.parameters;
     this.members = other.members;
-    this.slotShift = other.slotShift;
-    this.racers = other.racers;
     this.race = other.race;
     this.choices = null;
     this.assignment = other.assignment;
     this.answers = other.answers;
     this.owners = other.owners;
-    this.zones = other.zones;
     this.zoneCount = other.zoneCount;
     this.fingerprint = other.fingerprint;
   }
@@ -102,17 +91,7 @@ public final class Ring {
    * @throws IllegalArgumentException as {@link #of}
    */
   public Ring with(Collection<RingMember> members) {
-    return new Ring(parameters, sortedById(members), this);
-  }
-
-  private static FirstChoices choicesAfter(@Nullable Ring before, Racers racers, Race race) {
-    if (before == null || before.choices == null) {
-      return FirstChoices.of(race);
-    }
-    var change = new RacerChange(before.racers, racers);
-    // Where many left, many slots lose both their winner and their runner-up.
-    boolean isSmall = change.size() <= Math.max(2, racers.size() / 16);
-    return isSmall ? before.choices.after(change, race) : FirstChoices.of(race);
+    return new Ring(parameters, sortedById(members), choices);
   }
 
   private static List<RingMember> sortedById(Collection<RingMember> members) {
@@ -143,7 +122,7 @@ public final class Ring {
 
   /** The slot of a well-mixed 64-bit hash: its top bits. Other uses of the hash take others. */
   public int slotOf(long placementHash) {
-    return (int) (placementHash >>> slotShift);
+    return (int) (placementHash >>> (Long.SIZE - parameters.slotBits()));
   }
 
   /** The slot's first owner; empty in an empty ring. No allocation. */
@@ -156,7 +135,7 @@ public final class Ring {
    * a slot to callers who keep something per member, say a connection, in an array.
    */
   public List<RingMember> owningMembers() {
-    return racers.members();
+    return race.members();
   }
 
   /**
@@ -178,10 +157,23 @@ public final class Ring {
       throw new IllegalArgumentException("replicas is " + replicas + ", must be at least 1");
     }
     List<RingMember> chosen = new ArrayList<>();
-    for (int racer : ReplicaChoice.of(this, slot, replicas)) {
-      chosen.add(racers.member(racer));
-    }
+    ownerOf(slot).ifPresent(chosen::add);
+    // Members at their cap are not skipped: the cap bounds first owners only, and skipping here
+    // would change lists far beyond the members that changed.
+    choose(slot, Math.min(replicas, zoneCount), RingMember::zone, chosen);
+    choose(slot, Math.min(replicas, race.size()), RingMember::id, chosen);
     return List.copyOf(chosen);
+  }
+
+  /** Adds members in race order whose label no chosen member has, until there are this many. */
+  private void choose(
+      int slot, int count, Function<RingMember, String> label, List<RingMember> chosen) {
+    for (RaceOrder order = raceOrder(slot); chosen.size() < count; ) {
+      RingMember next = race.member(Race.racerOf(order.nextLong()));
+      if (chosen.stream().map(label).noneMatch(label.apply(next)::equals)) {
+        chosen.add(next);
+      }
+    }
   }
 
   /**
@@ -198,7 +190,7 @@ public final class Ring {
   /** Returns a new bitmap of the slots that the member owns first; empty for an unknown id. */
   public RoaringBitmap slotsOf(String memberId) {
     RoaringBitmapWriter<RoaringBitmap> slots = RoaringBitmapWriter.writer().get();
-    int racer = racers.indexOf(memberId);
+    int racer = race.indexOf(memberId);
     for (int slot = 0; racer >= 0 && slot < owners.length; slot++) {
       if (owners[slot] == racer) {
         slots.add(slot);
@@ -214,7 +206,7 @@ public final class Ring {
   }
 
   private MemberLoad loadOf(RingMember member, long totalWeight) {
-    int racer = racers.indexOf(member.id());
+    int racer = race.indexOf(member.id());
     if (racer < 0) {
       return new MemberLoad(member, 0, 0, 0);
     }
@@ -244,8 +236,8 @@ public final class Ring {
     return owners;
   }
 
-  Racers racers() {
-    return racers;
+  Race race() {
+    return race;
   }
 
   /** The arrivals at a slot, earliest first. */
@@ -255,14 +247,6 @@ public final class Ring {
 
   boolean wouldRefuse(long arrival) {
     return assignment.wouldRefuse(arrival);
-  }
-
-  int zoneOf(int racer) {
-    return zones[racer];
-  }
-
-  int zoneCount() {
-    return zoneCount;
   }
 
   @Override

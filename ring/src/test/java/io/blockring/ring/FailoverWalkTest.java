@@ -50,7 +50,7 @@ final class FailoverWalkTest {
       Iterator<RingMember> walk = ring.failoverWalk(slot).iterator();
       assertThat(ring.ownerOf(slot)).contains(walk.next());
       while (walk.hasNext()) {
-        boolean refuses = isRefusing[ring.racers().indexOf(walk.next().id())];
+        boolean refuses = isRefusing[ring.race().indexOf(walk.next().id())];
         assertThat(refuses || !isLast).isTrue();
         isLast = refuses;
         refusing += refuses ? 1 : 0;

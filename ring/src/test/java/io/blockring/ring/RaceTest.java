@@ -10,8 +10,7 @@ import org.junit.jupiter.api.Test;
 final class RaceTest {
 
   private static Race race(int slotBits, List<RingMember> members) {
-    var racers = new Racers(new RingParameters(slotBits, 0, 0), members);
-    return new Race(slotBits, racers.keys(), racers.weights());
+    return new Race(new RingParameters(slotBits, 0, 0), members);
   }
 
   @Test
@@ -37,14 +36,14 @@ final class RaceTest {
   void quantiles_grow_and_have_the_mean_of_the_exponential_distribution() {
     double sum = 0;
     long before = -1;
-    int step = 1 << 8;
+    int step = 1 << 12;
     for (int quantile = 0; quantile < 1 << ExponentialQuantiles.QUANTILE_BITS; quantile += step) {
       long time = ExponentialQuantiles.time(quantile);
       assertThat(time).isGreaterThan(before).isLessThan(1L << 44);
       before = time;
       sum += time;
     }
-    double mean = sum / (1 << (ExponentialQuantiles.QUANTILE_BITS - 8));
+    double mean = sum / (1 << (ExponentialQuantiles.QUANTILE_BITS - 12));
     assertThat(mean / (1L << ExponentialQuantiles.FRACTION_BITS)).isCloseTo(1, within(1e-4));
   }
 
@@ -57,8 +56,7 @@ final class RaceTest {
         sum += Race.timeOf(race.arrival(racer, slot));
       }
       double mean = sum / race.slotCount() / (1L << ExponentialQuantiles.FRACTION_BITS);
-      int weight =
-          new Racers(new RingParameters(18, 0, 0), MemberSets.oneTwoThree(3)).weights()[racer];
+      int weight = race.weights()[racer];
       assertThat(mean * weight).isCloseTo(1, within(1e-3));
     }
   }

@@ -40,7 +40,7 @@ final class ReplicasTest {
       RaceOrder order = ring.raceOrder(slot);
       List<RingMember> race =
           IntStream.range(0, 5)
-              .mapToObj(i -> ring.racers().member(Race.racerOf(order.nextLong())))
+              .mapToObj(i -> ring.race().member(Race.racerOf(order.nextLong())))
               .filter(member -> !member.equals(owner))
               .toList();
       assertThat(ring.owners(slot, 5).subList(1, 5)).isEqualTo(race);

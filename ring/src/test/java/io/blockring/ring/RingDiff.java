@@ -75,8 +75,8 @@ public final class RingDiff {
     if (before.isEmpty()) {
       return new int[] {after.isEmpty() ? 0 : STRANGER};
     }
-    return before.racers().members().stream()
-        .mapToInt(member -> after.racers().indexOf(member.id()))
+    return before.race().members().stream()
+        .mapToInt(member -> after.race().indexOf(member.id()))
         .toArray();
   }
 
@@ -85,12 +85,12 @@ public final class RingDiff {
     if (ring.isEmpty()) {
       return byMember;
     }
-    RoaringBitmap[] byRacer = new RoaringBitmap[ring.racers().size()];
+    RoaringBitmap[] byRacer = new RoaringBitmap[ring.race().size()];
     Arrays.setAll(byRacer, racer -> new RoaringBitmap());
     slots.forEach((int slot) -> byRacer[ring.ownerTable()[slot]].add(slot));
     for (int racer = 0; racer < byRacer.length; racer++) {
       if (!byRacer[racer].isEmpty()) {
-        byMember.put(ring.racers().member(racer).id(), byRacer[racer]);
+        byMember.put(ring.race().member(racer).id(), byRacer[racer]);
       }
     }
     return byMember;

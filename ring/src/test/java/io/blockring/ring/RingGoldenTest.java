@@ -66,4 +66,22 @@ final class RingGoldenTest {
     }
     return hash.hex();
   }
+
+  /** Nodes of two versions must agree on these too. */
+  @Test
+  void replicas_failover_and_fingerprints_do_not_change() {
+    var hash = new Sha256();
+    for (int epsilonPpm : new int[] {0, 20_000}) {
+      Ring ring =
+          Ring.of(new RingParameters(10, epsilonPpm, 3), MemberSets.logNormal(30, 1)).compact();
+      hash.add(ring.fingerprint()).add(ring.toString()).add(ring.loads().toString());
+      for (int slot = 0; slot < 1024; slot++) {
+        hash.add(ring.owningMembers().get(ring.ownerIndex(slot)).id());
+        ring.owners(slot, 1 + slot % 8).forEach(member -> hash.add(member.id()));
+        ring.failoverWalk(slot).forEach(member -> hash.add(member.id()));
+      }
+    }
+    assertThat(hash.hex())
+        .isEqualTo("6a5df5155fbaf105da49dbc65c06dc22b38d182a4e2b5d410d49e938a312e400");
+  }
 }

@@ -49,9 +49,8 @@ final class RingOracleTest {
   }
 
   private static char[] walk(RingParameters parameters, List<RingMember> members) {
-    var racers = new Racers(parameters, members);
-    var race = new Race(parameters.slotBits(), racers.keys(), racers.weights());
-    int[] places = Matching.caps(parameters.slotCount(), parameters.epsilonPpm(), racers.weights());
+    var race = new Race(parameters, members);
+    int[] places = Matching.caps(parameters.slotCount(), parameters.epsilonPpm(), race.weights());
     char[] owners = new char[parameters.slotCount()];
     Arrays.fill(owners, (char) Race.MAX_RACERS);
     for (Pair pair : sortedPairs(race)) {
