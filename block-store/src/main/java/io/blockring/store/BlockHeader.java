@@ -1,6 +1,7 @@
 package io.blockring.store;
 
 import static io.blockring.client.names.Blocks.CELL_BYTES;
+import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
@@ -30,7 +31,7 @@ final class BlockHeader {
   private static final int TABLE_CRC_AT = 88;
   private static final int CRC_AT = 92;
 
-  private final BlockKey key;
+  final BlockKey key;
   private final Place place;
   private final ByteBuffer bytes;
 
@@ -76,7 +77,7 @@ final class BlockHeader {
 
   /** Returns where the block belongs in the cluster. */
   BlockHome home() {
-    return home(bytes);
+    return new BlockHome(bytes.getLong(HOME_AT), bytes.getLong(HOME_AT + Long.BYTES));
   }
 
   /**
@@ -160,29 +161,16 @@ final class BlockHeader {
   /**
    * Checks that a header is intact and belongs to this block.
    *
-   * @param header a buffer with the header at position 0
+   * @param header a buffer with the whole header at position 0
    * @param place where the index has the block
-   * @param extentBytes bounds what a header may claim to be stored
    * @return what is wrong, with the found and the expected values; null when nothing is
    */
-  static @Nullable String flaw(ByteBuffer header, BlockKey key, Place place, int extentBytes) {
+  static @Nullable String flaw(ByteBuffer header, BlockKey key, Place place) {
     int length = place.length();
     int wanted = bytes(length);
-    if (header.limit() < wanted) {
-      return "header is cut off after " + header.limit() + " of " + wanted + " bytes";
-    }
-    if (header.getInt(0) != MAGIC || header.get(4) != VERSION) {
-      return "no header of format "
-          + VERSION
-          + ", it starts with 0x"
-          + Integer.toHexString(header.getInt(0));
-    }
-    if (crc(header.duplicate().rewind(), CRC_AT) != header.getInt(CRC_AT)) {
-      return "header checksum differs";
-    }
-    BlockKey found = keyOf(header);
-    if (!found.equals(key)) {
-      return "header is of block " + found;
+    BlockKey found = key(header);
+    if (!key.equals(found)) {
+      return found == null ? "header is damaged" : "header is of block " + found;
     }
     if (header.get(5) != place.encoding().number()) {
       return "encoding is " + header.get(5) + ", index says " + place.encoding().number();
@@ -190,7 +178,7 @@ final class BlockHeader {
     if (header.getInt(28) != length || header.getInt(36) != CELL_BYTES) {
       return "header says " + header.getInt(28) + " bytes, index says " + length;
     }
-    int most = place.encoding() == Encoding.PLAIN ? length : extentBytes - place.offset() - wanted;
+    int most = place.encoding() == Encoding.PLAIN ? length : EXTENT_BYTES - place.offset() - wanted;
     int least = place.encoding() == Encoding.PLAIN ? length : 1;
     int stored = header.getInt(STORED_AT);
     if (stored < least || stored > most) {
@@ -207,26 +195,22 @@ final class BlockHeader {
     boolean isRight =
         header.limit() >= FIXED_BYTES
             && header.getInt(0) == MAGIC
+            && header.get(4) == VERSION
             && crc(header.duplicate().rewind(), CRC_AT) == header.getInt(CRC_AT);
-    return isRight ? keyOf(header) : null;
+    return isRight
+        ? new BlockKey(new Digest(header.getLong(8), header.getLong(16)), header.getInt(24))
+        : null;
   }
 
-  /** Changes the key in the fixed part of a header. */
-  static ByteBuffer withKey(ByteBuffer header, BlockKey key) {
+  /** Copies the fixed part into an empty buffer, with another key. */
+  ByteBuffer withKey(BlockKey key, ByteBuffer header) {
     header
+        .limit(FIXED_BYTES)
+        .put(0, bytes, 0, FIXED_BYTES)
         .putLong(8, key.version().high())
         .putLong(16, key.version().low())
         .putInt(24, key.index());
     return header.putInt(CRC_AT, crc(header.duplicate().rewind(), CRC_AT));
-  }
-
-  private static BlockKey keyOf(ByteBuffer header) {
-    return new BlockKey(new Digest(header.getLong(8), header.getLong(16)), header.getInt(24));
-  }
-
-  /** Reads a block's home from a header that has been verified. */
-  static BlockHome home(ByteBuffer header) {
-    return new BlockHome(header.getLong(HOME_AT), header.getLong(HOME_AT + Long.BYTES));
   }
 
   /** CRC32C of the next bytes, which are consumed. */

@@ -62,7 +62,7 @@ final class BlockLoad {
       refuse("it is closed");
     } else if (!disk.readers.tryRun(
         () -> run(offset, length, isVerified), () -> refuse(disk.health.trouble()))) {
-      refuse("read queue is full, " + disk.settings.queueBound() + " wait already");
+      refuse("read queue is full, " + Disk.MAX_QUEUED + " wait already");
     }
     return done;
   }
@@ -100,9 +100,13 @@ final class BlockLoad {
         disk.readers.cameTooLate();
         return;
       }
-      ByteBuffer room = loan == null ? disk.buffers.take() : loan.buffer();
+      ByteBuffer room;
       if (loan == null) {
-        release = () -> disk.buffers.giveBack(room);
+        Scratch scratch = Scratch.take();
+        release = scratch::close;
+        room = scratch.bytes();
+      } else {
+        room = loan.buffer();
       }
       beganNanos = reads.waitedNanos();
       int fitting = fitting(length, room);

@@ -1,5 +1,7 @@
 package io.blockring.store;
 
+import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockStore.KeepCounts;
@@ -14,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class BlockTable {
 
   /** The heat of a pinned extent, which is higher than any use count. */
-  static final int PINNED_HEAT = Byte.MAX_VALUE;
+  static final int PINNED_HEAT = Eviction.MAX_USES + 2;
 
   private static final int EXPIRED_PER_BATCH = 512;
 
@@ -40,8 +41,7 @@ final class BlockTable {
   /** Bounds the work for one new block. */
   private static final int MAX_EVICTED = 64;
 
-  private final int extentBytes;
-  private final IndexLimits most;
+  private final int maxBlocks;
 
   /** Gets the index record of every removal, and of every change to a committed block. */
   private final Consumer<IndexRecord> changes;
@@ -76,29 +76,23 @@ final class BlockTable {
 
   BlockTable(
       long capacityBytes,
-      int extentBytes,
-      IndexLimits most,
+      int maxBlocks,
       double copyFraction,
       Tenants tenants,
       StoreCounters counters,
       Consumer<IndexRecord> changes) {
-    int extentRoom = ExtentFiles.room(extentBytes, extentBytes);
-    int fullExtents = (int) (capacityBytes / extentRoom);
+    int fullExtents = (int) (capacityBytes / ExtentFiles.FULL_ROOM);
     this.capacityBytes = capacityBytes;
     this.limitBytes = capacityBytes;
-    this.extentBytes = extentBytes;
-    this.most = most;
+    this.maxBlocks = maxBlocks;
     this.changes = changes;
     this.tenants = tenants;
     this.counters = counters;
+    int entries = Math.min(fullExtents, maxBlocks);
     this.eviction =
         new Eviction(
-            Math.min(fullExtents, most.extents()),
-            extentRoom,
-            tenants.shares(),
-            copyFraction,
-            this::identity);
-    this.extents = new ExtentTable(fullExtents, most.extents(), extentBytes, eviction::growTo);
+            entries, ExtentFiles.FULL_ROOM, tenants.shares(), copyFraction, this::identity);
+    this.extents = new ExtentTable(fullExtents, maxBlocks, eviction::growTo);
     Arrays.fill(openRegions, ExtentTable.NONE);
   }
 
@@ -118,11 +112,8 @@ final class BlockTable {
 
   /** The room that new blocks can take before anything is evicted. */
   synchronized long leftBytes() {
-    long leftBlocks = Math.min(most.blocks() - blocks, most.extents() - (blocks - small.count()));
-    return Math.max(
-        0,
-        Math.min(
-            limitBytes - usedBytes(), leftBlocks * ExtentFiles.room(extentBytes, extentBytes)));
+    long ofIndex = (maxBlocks - blocks) * ExtentFiles.FULL_ROOM;
+    return Math.max(0, Math.min(limitBytes - usedBytes(), ofIndex));
   }
 
   /** See {@link BlockStore#roomFor}. */
@@ -157,16 +148,12 @@ final class BlockTable {
 
   /** Whether the file system, not the budget, keeps the store from growing. */
   synchronized boolean isOutOfSpace() {
-    return limitBytes < capacityBytes && limitBytes - usedBytes() < 2L * extentBytes;
+    return limitBytes < capacityBytes && limitBytes - usedBytes() < 2L * EXTENT_BYTES;
   }
 
   /** Whether the index is nearly full although the disk has much room. */
   synchronized boolean isIndexFull() {
-    boolean isNearlyFull =
-        blocks >= 0.9 * most.blocks()
-            || blocks - small.count() >= 0.9 * most.extents()
-            || small.count() >= 0.9 * most.smallBlocks();
-    return isNearlyFull && usedBytes() < 0.8 * limitBytes;
+    return blocks >= 0.9 * maxBlocks && usedBytes() < 0.8 * limitBytes;
   }
 
   long leases() {
@@ -243,8 +230,8 @@ final class BlockTable {
       return true;
     }
     int share = tenants.shareOf(volume);
-    long room = ExtentFiles.room(extentBytes, extentBytes);
-    long unpinned = Math.min((limitBytes - bytesOf(Tenants.PINNED)) / room, most.extents());
+    long room = ExtentFiles.FULL_ROOM;
+    long unpinned = Math.min((limitBytes - bytesOf(Tenants.PINNED)) / room, maxBlocks);
     boolean hasRoom =
         2L * unread.count() < unpinned
             && 2 * room * unread.count(share) < roomFor(List.of(share), false);
@@ -362,13 +349,13 @@ final class BlockTable {
    */
   synchronized @Nullable Place take(int share, boolean isCopy, int length, int storedBytes) {
     countUses();
-    if (storedBytes < length || Place.isSmall(length, extentBytes)) {
+    if (storedBytes < length || Place.isSmall(length)) {
       return takeInRegion(share, isCopy, length, storedBytes);
     }
-    if (!makeRoom(share, isCopy, ExtentFiles.room(length, extentBytes), true, false)) {
+    if (!makeRoom(share, isCopy, ExtentFiles.room(length), true)) {
       return null;
     }
-    int extent = extents.take(length == extentBytes);
+    int extent = extents.take(length == EXTENT_BYTES);
     extents.setLength(extent, length);
     return Place.large(extent, length);
   }
@@ -380,7 +367,7 @@ final class BlockTable {
     if (place.isSmall()) {
       release(place);
     } else {
-      extents.giveBack(place.extent(), isWritten || place.length() == extentBytes);
+      extents.giveBack(place.extent(), isWritten || place.length() == EXTENT_BYTES);
     }
   }
 
@@ -421,7 +408,8 @@ final class BlockTable {
     int share = eviction.share(place.extent());
     int filled = tenants.filledSeconds(tenants.ttl(share), eviction.mark(place.extent()));
     int regionBytes = place.isSmall() ? extents.room(place.extent()) : 0;
-    return IndexRecord.added(
+    return new IndexRecord(
+        place.isSmall() ? IndexRecord.Kind.SMALL : IndexRecord.Kind.LARGE,
         fingerprintOf(reference),
         place,
         slot,
@@ -429,16 +417,6 @@ final class BlockTable {
         isCopyAt(reference),
         tenants.tag(share),
         filled);
-  }
-
-  /** Notes the slot of a block whose record had none. The next rewrite of the index stores it. */
-  synchronized void learnSlot(long fingerprint, int slot) {
-    int reference = map.find(fingerprint);
-    if (reference < 0) {
-      small.setSlot(entry(reference), slot);
-    } else if (reference > 0) {
-      extents.setSlot(reference - 1, slot);
-    }
   }
 
   /**
@@ -567,11 +545,10 @@ final class BlockTable {
     if (place.isSmall()) {
       removeSmall(fingerprint, extent);
       changes.accept(IndexRecord.forgotten(fingerprint, place));
+      settle(extent);
     } else {
-      empty(extent);
-      extents.setState(extent, State.DYING);
+      discard(extent);
     }
-    settle(extent);
     return true;
   }
 
@@ -615,7 +592,7 @@ final class BlockTable {
 
   /** Sizes the table for at most this many blocks. Call it before the first {@link #restore}. */
   synchronized void sizeFor(long blocks) {
-    map.expect(Math.min(blocks, most.blocks()));
+    map.expect(Math.min(blocks, maxBlocks));
   }
 
   /** Applies a record of the index as it is read at start. */
@@ -678,18 +655,16 @@ final class BlockTable {
     countUses();
     byte[] heat = new byte[highWater()];
     for (int from = 0; from < heat.length; from += EXTENTS_PER_BATCH) {
-      addHeat(from, Math.min(heat.length, from + EXTENTS_PER_BATCH), heat);
-    }
-    return heat;
-  }
-
-  private synchronized void addHeat(int from, int end, byte[] heat) {
-    for (int extent = from; extent < end; extent++) {
-      if (isFilled(extent)) {
-        boolean isPinned = eviction.share(extent) == Tenants.PINNED;
-        heat[extent] = (byte) (isPinned ? PINNED_HEAT : 1 + eviction.uses(extent));
+      synchronized (this) {
+        for (int at = from; at < Math.min(heat.length, from + EXTENTS_PER_BATCH); at++) {
+          if (isFilled(at)) {
+            heat[at] =
+                (byte) (eviction.share(at) == Tenants.PINNED ? PINNED_HEAT : 1 + eviction.uses(at));
+          }
+        }
       }
     }
+    return heat;
   }
 
   /**
@@ -709,6 +684,10 @@ final class BlockTable {
     return reference < 0 ? small.fingerprint(entry(reference)) : extents.word(reference - 1);
   }
 
+  private long identity(int extent) {
+    return extents.identity(extent);
+  }
+
   private boolean mayGo(int extent) {
     return !leases.isHeld(extent) && !isOpen(extent);
   }
@@ -723,20 +702,16 @@ final class BlockTable {
   @GuardedBy("this")
   private int discard(int extent) {
     int before = blocks;
+    forget(extent);
+    changes.accept(IndexRecord.freed(extent));
     if (extents.state(extent) == State.REGION) {
       Arrays.setAll(openRegions, i -> openRegions[i] == extent ? ExtentTable.NONE : openRegions[i]);
-      forget(extent);
-      changes.accept(IndexRecord.freed(extent));
     } else {
-      empty(extent);
+      eviction.remove(extent, extents.room(extent));
       extents.setState(extent, State.DYING);
     }
     settle(extent);
     return before - blocks;
-  }
-
-  private long identity(int extent) {
-    return extents.identity(extent);
   }
 
   @GuardedBy("this")
@@ -747,14 +722,14 @@ final class BlockTable {
     // The blocks of a region have one age, so that the region can expire.
     boolean isNew =
         extent == ExtentTable.NONE
-            || extents.length(extent) + recordBytes > extentBytes
+            || extents.length(extent) + recordBytes > EXTENT_BYTES
             || eviction.mark(extent) != tenants.markNow(share);
     if (isNew) {
       seal(index);
     }
     int offset = isNew ? 0 : extents.length(extent);
     int room = ExtentFiles.wholePages(offset + recordBytes) - ExtentFiles.wholePages(offset);
-    if (!makeRoom(share, isCopy, room, isNew, true)) {
+    if (!makeRoom(share, isCopy, room, isNew)) {
       return null;
     }
     if (isNew) {
@@ -778,16 +753,13 @@ final class BlockTable {
   }
 
   @GuardedBy("this")
-  private boolean makeRoom(
-      int share, boolean isCopy, int room, boolean needsExtent, boolean isSmall) {
+  private boolean makeRoom(int share, boolean isCopy, int room, boolean needsExtent) {
     long before = extents.usedBytes();
     for (int evicted = 0; evicted < MAX_EVICTED; evicted++) {
-      boolean needsRegion = isSmall && small.count() >= most.smallBlocks();
       // A store above its limit only stops growing here. Upkeep shrinks it.
       boolean isFull =
           extents.usedBytes() + room > Math.max(limitBytes, before)
-              || blocks >= most.blocks()
-              || needsRegion
+              || blocks >= maxBlocks
               || (needsExtent && !extents.hasEmpty());
       // A share above a lowered ceiling gives twice what it takes.
       boolean mustGive =
@@ -796,9 +768,7 @@ final class BlockTable {
         eviction.admitted(room);
         return true;
       }
-      IntPredicate helps =
-          one -> mayGo(one) && (!needsRegion || extents.state(one) == State.REGION);
-      if (!evict(eviction.victim(share, isCopy, room, helps))) {
+      if (!evict(eviction.victim(share, isCopy, room, this::mayGo))) {
         if (share != Tenants.PINNED) {
           // The open regions may be all that this share could evict.
           seal(regionIndex(share, false));
@@ -840,17 +810,10 @@ final class BlockTable {
       return;
     }
     if (isEmptyRegion) {
-      empty(extent);
+      eviction.remove(extent, extents.room(extent));
+      changes.accept(IndexRecord.freed(extent));
     }
     extents.giveBack(extent, true);
-  }
-
-  /** Forgets all blocks of an extent, and logs that. */
-  @GuardedBy("this")
-  private void empty(int extent) {
-    forget(extent);
-    eviction.remove(extent, extents.room(extent));
-    changes.accept(IndexRecord.freed(extent));
   }
 
   @GuardedBy("this")
@@ -925,7 +888,7 @@ final class BlockTable {
 
   private boolean isPossible(Place place) {
     boolean isInDisk = extents.isExtent(place.extent());
-    boolean isInExtent = place.length() >= 0 && place.length() <= extentBytes;
+    boolean isInExtent = place.length() >= 0 && place.length() <= EXTENT_BYTES;
     if (!isInDisk || !isInExtent || !place.isSmall()) {
       return isInDisk && isInExtent && place.encoding() == Encoding.PLAIN;
     }
@@ -935,7 +898,7 @@ final class BlockTable {
     return (isPacked || place.length() < SmallBlocks.LENGTH_LIMIT)
         && place.offset() >= 0
         && place.offset() % Place.UNIT_BYTES == 0
-        && place.offset() <= extentBytes - leastBytes;
+        && place.offset() <= EXTENT_BYTES - leastBytes;
   }
 
   /** A later record wins over whatever was in its extent, or elsewhere under its fingerprint. */
@@ -950,7 +913,7 @@ final class BlockTable {
       restoreEmpty(known.extent());
     }
     int extent = place.extent();
-    while (blocks >= most.blocks()) {
+    while (blocks >= maxBlocks) {
       hasRestoredAll = false;
       int victim = eviction.anyVictim(_ -> true);
       if (victim == Eviction.NONE) {
@@ -959,10 +922,6 @@ final class BlockTable {
       restoreEmpty(victim);
     }
     int share = tenants.shareOf(record.tenant());
-    if (place.isSmall() && small.count() >= most.smallBlocks() && share != Tenants.PINNED) {
-      hasRestoredAll = false;
-      return;
-    }
     boolean isInRegion = place.isSmall() && extents.state(extent) == State.REGION;
     if (isInRegion && eviction.share(extent) != share) {
       move(extent, share, false);
@@ -980,7 +939,7 @@ final class BlockTable {
     }
     insert(fingerprint, place, record.slot(), record.isCopy());
     if (place.isSmall()) {
-      extend(extent, Math.min(record.regionBytes(), extentBytes));
+      extend(extent, Math.min(record.regionBytes(), EXTENT_BYTES));
       small.commit(extents.first(extent));
     } else {
       extents.commit(extent);

@@ -1,23 +1,22 @@
 package io.blockring.store;
 
+import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
+
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
-import io.blockring.client.read.ByteBudget;
-import io.blockring.client.read.StoredBytes;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
+import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.disk.Directory;
 import io.blockring.store.disk.DiskQueue;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +31,9 @@ final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CLOSE_TIMEOUT_IN_TROUBLE = Duration.ofSeconds(1);
+
+  /** How many reads, and how many writes, may wait for a disk. More are refused. */
+  static final int MAX_QUEUED = 256;
 
   final StoreSettings settings;
   final StoreCounters counters;
@@ -50,19 +52,19 @@ final class Disk implements AutoCloseable {
 
   final DiskHealth health;
   final DiskWatch watch;
-  final ScratchBuffers buffers = ScratchBuffers.OF_ALL_DISKS;
   final BlockHeader.Recent headers = new BlockHeader.Recent();
   final VerifiedCells verifiedCells = new VerifiedCells();
 
   final DirectReads directReads;
 
-  final BlockWriter writer;
   final DiskPins pins;
   final Upkeep upkeep;
   final Scrub scrub;
 
+  /** The taken extents that still have their old pages, each with a lock for its first writers. */
+  final Map<Integer, Object> undetached = new ConcurrentHashMap<>();
+
   private final DiskFormat format;
-  private volatile Map<VolumeId, VolumeKeeping> volumes;
 
   /** Whether the files are closed. Only the closing thread uses this field. */
   private boolean isLeft;
@@ -83,57 +85,46 @@ final class Disk implements AutoCloseable {
       LongSupplier nanoTime,
       String name)
       throws IOException {
-    int extentBytes = settings.extentBytes();
+
     this.settings = settings;
     this.counters = counters;
-    this.volumes = settings.volumes();
     this.directory = directory;
     this.capacity = Capacity.of(disk, settings, fileStore.getTotalSpace());
     this.format =
         DiskFormat.openOrReset(
-            directory, extentBytes, Math.max(capacity.budgetBytes(), fileStore.getTotalSpace()));
+            directory, Math.max(capacity.budgetBytes(), fileStore.getTotalSpace()));
     this.health = new DiskHealth(directory.path(), settings.retryAfter(), nanoTime);
-    IndexLimits limits =
-        IndexLimits.forDisk(
-            directory, format, capacity, settings.indexMemoryBytes() / settings.disks().size());
-    this.files =
-        new ExtentFiles(
-            directory, format, ExtentTable.maxExtents(capacity.extents(), limits.extents()));
-    this.tenants =
-        new Tenants(
-            volumes,
-            capacity.extents(),
-            ExtentFiles.room(extentBytes, extentBytes),
-            clock(nanoTime));
+    int maxBlocks = capacity.maxBlocks();
+    int maxExtents = ExtentTable.maxExtents(capacity.extents(), maxBlocks);
+    this.files = new ExtentFiles(directory, format, maxExtents);
+    this.tenants = new Tenants(settings.volumes(), capacity.extents(), clock(nanoTime));
     this.table =
         new BlockTable(
-            capacity.bytes(),
-            extentBytes,
-            limits,
-            settings.localCopies(),
-            tenants,
-            counters,
-            this::changed);
+            capacity.bytes(), maxBlocks, settings.localCopies(), tenants, counters, this::changed);
     table.sizeFor(IndexLog.maxBlocks(directory));
     this.log = IndexLog.open(directory, format, table, table::restore);
-    directory.sync();
     if (!table.restored()) {
       LOG.warn(
           "{}: some blocks are evicted, because the budget or the heap is smaller than before; the"
-              + " index has room for {} extents and {} small blocks, and loses even pinned blocks in later extents",
+              + " index has room for {} extents and {} blocks, and loses even pinned blocks in later extents",
           this,
-          limits.extents(),
-          limits.smallBlocks());
+          maxExtents,
+          maxBlocks);
       log.markIncomplete();
     }
-    files.open(table.highWater());
+    try {
+      files.open(table.highWater());
+      directory.sync();
+    } catch (IOException e) {
+      release(true); // The bay tries again every few seconds.
+      throw e;
+    }
     this.commits = new GroupCommit(table, files, log);
-    this.readers = new DiskQueue(name + "-read-", settings.readThreads(), settings.queueBound());
-    this.writers = new DiskQueue(name + "-write-", settings.writeThreads(), settings.queueBound());
+    this.readers = new DiskQueue(name + "-read-", settings.readThreads(), MAX_QUEUED);
+    this.writers = new DiskQueue(name + "-write-", settings.writeThreads(), MAX_QUEUED);
     writers.start();
     this.directReads = new DirectReads(nanoTime);
     this.watch = new DiskWatch(this);
-    this.writer = new BlockWriter(this);
     this.pins = new DiskPins(this);
     this.upkeep = new Upkeep(this, fileStore, disk.freeFloorBytes(), nanoTime, name + "-flush");
     this.scrub = new Scrub(this, name + "-scrub");
@@ -204,15 +195,49 @@ final class Disk implements AutoCloseable {
 
   BlockStore.@Nullable Reservation reserve(
       BlockKey key, VolumeId volume, long placementHash, int length, boolean isCopy) {
-    return writer.reserve(
-        new BlockWriter.Incoming(
-            key,
-            BlockHome.of(volume, placementHash),
-            FingerprintMap.of(key),
-            length,
-            volumes.getOrDefault(volume, VolumeKeeping.DEFAULT).compression(),
-            tenants.shareOf(volume),
-            isCopy));
+    BlockHome home = BlockHome.of(volume, placementHash);
+    Compression compression = tenants.compression(volume);
+    var write =
+        new BlockWrite(this, key, home, length, compression, tenants.shareOf(volume), isCopy);
+    return write.reserve() ? write : null;
+  }
+
+  /** Whether so many bytes wait for their flush that new blocks are refused. */
+  boolean isBehind() {
+    synchronized (table) {
+      return commits.dirtyBytes() > settings.maxDirtyBytes();
+    }
+  }
+
+  /** See {@link SsdBlockStore#rename}. */
+  boolean rename(BlockKey from, BlockKey to, int length) {
+    Place place;
+    synchronized (table) {
+      place = table.find(FingerprintMap.of(from));
+      if (place == null || place.length() != length) {
+        return false;
+      }
+      table.hold(place);
+    }
+    try (Scratch room = Scratch.take()) {
+      BlockHeader header = files.header(FingerprintMap.of(from), place, false);
+      if (header == null || !header.key.equals(from)) {
+        return false;
+      }
+      files.of(place.extent()).write(header.withKey(to, room.bytes()), files.headerPosition(place));
+      synchronized (table) {
+        boolean isRenamed = table.rename(FingerprintMap.of(from), FingerprintMap.of(to), place);
+        if (isRenamed) {
+          commits.written(FingerprintMap.of(to), place, BlockHeader.FIXED_BYTES);
+        }
+        return isRenamed;
+      }
+    } catch (IOException e) {
+      upkeep.writeFailed(e);
+      return false;
+    } finally {
+      table.release(place);
+    }
   }
 
   void drop(long fingerprint, BlockStore.DropReason reason) {
@@ -232,12 +257,6 @@ final class Disk implements AutoCloseable {
     synchronized (table) {
       counters.corruptBlocks.add(table.remove(fingerprint, place) ? 1 : 0);
     }
-  }
-
-  /** Applies new settings of the volumes. */
-  void keep(Map<VolumeId, VolumeKeeping> other) {
-    table.keep(other);
-    volumes = Map.copyOf(other);
   }
 
   int queuedTasks() {
@@ -343,31 +362,6 @@ final class Disk implements AutoCloseable {
   }
 
   /**
-   * A pool of direct buffers for headers and pieces. Virtual threads are too many for a buffer
-   * each. A buffer is made only when none is here, so the threads and connections bound their
-   * number.
-   */
-  static final class ScratchBuffers {
-    /** Holds a piece or the largest header, and is a multiple of a cell. */
-    static final int BYTES = StoredBytes.PIECE_BYTES + BlockLoad.MARGIN_BYTES;
-
-    private static final ScratchBuffers OF_ALL_DISKS = new ScratchBuffers();
-
-    /** Takes no lock, because hits pass here. The last buffer is still in the processor's cache. */
-    private final Deque<ByteBuffer> pool = new ConcurrentLinkedDeque<>();
-
-    /** A cleared buffer, the caller's until {@link #giveBack}. */
-    ByteBuffer take() {
-      ByteBuffer last = pool.pollLast();
-      return last == null ? ByteBudget.allocateAligned(BYTES) : last.clear();
-    }
-
-    void giveBack(ByteBuffer buffer) {
-      pool.addLast(buffer);
-    }
-  }
-
-  /**
    * How a disk's budget is divided among the extents, their headers and the index.
    *
    * @param indexBytes the room that is set aside for the index, which exists twice while it is
@@ -393,6 +387,12 @@ final class Disk implements AutoCloseable {
 
     private static final int MIN_EXTENTS = 4;
 
+    /** The most memory that a small block takes in {@link SmallBlocks} and in the map. */
+    private static final int BLOCK_MEMORY = 32;
+
+    /** The most memory that an extent takes in the {@link ExtentTable} and in the eviction. */
+    private static final int EXTENT_MEMORY = 28;
+
     /** An index of few blocks is rewritten at this length, because each start reads all of it. */
     private static final long MAX_HISTORY_BYTES = 64 << 20;
 
@@ -405,10 +405,9 @@ final class Disk implements AutoCloseable {
             case Budget.Bytes given -> given.bytes();
             case Budget.Percent share -> totalBytes / 100 * share.percent();
           };
-      long perExtent = ExtentFiles.room(settings.extentBytes(), settings.extentBytes());
+      long perExtent = ExtentFiles.FULL_ROOM;
       long inMemory =
-          IndexLimits.blocksWithin(
-              settings.indexMemoryBytes() / settings.disks().size(), budget / perExtent);
+          blocksWithin(settings.indexMemoryBytes() / settings.disks().size(), budget / perExtent);
       long maxIndex = Math.max(budget / INDEX_SHARE, MIN_INDEX_BYTES);
       long index = Math.min(maxIndex, MIN_INDEX_BYTES + INDEX_BYTES_PER_BLOCK * RESERVED_BLOCKS);
       long bytes = Math.min(budget - index, perExtent * (SmallBlocks.EXTENT_LIMIT - 1));
@@ -421,10 +420,18 @@ final class Disk implements AutoCloseable {
                     budget,
                     MIN_EXTENTS * perExtent + MIN_INDEX_BYTES,
                     MIN_EXTENTS,
-                    settings.extentBytes()));
+                    EXTENT_BYTES));
       }
       long maxBlocks = Math.min(inMemory, maxIndex / INDEX_BYTES_PER_BLOCK);
       return new Capacity(budget, index, bytes, (int) extents, (int) maxBlocks);
+    }
+
+    /** Returns how many blocks of any size fit into this memory. No part of a table shrinks. */
+    static int blocksWithin(long memoryBytes, long fullExtents) {
+      long ofExtents = (long) EXTENT_MEMORY * ExtentTable.maxExtents(fullExtents, Long.MAX_VALUE);
+      long besideAll = (memoryBytes - ofExtents) / BLOCK_MEMORY;
+      long withOneEach = memoryBytes / (BLOCK_MEMORY + EXTENT_MEMORY);
+      return Math.clamp(Math.max(besideAll, withOneEach), 1, SmallBlocks.COUNT_LIMIT);
     }
 
     /** Returns the room for blocks and their headers while the index names this many blocks. */

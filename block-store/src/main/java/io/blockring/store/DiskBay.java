@@ -2,7 +2,6 @@ package io.blockring.store;
 
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.VolumeId;
-import io.blockring.store.DiskWatch.DiskTrial;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
@@ -78,7 +77,7 @@ final class DiskBay implements AutoCloseable {
     Disk opened = Disk.open(settings, storeSettings, counters, name, nanoTime);
     device = device();
     synchronized (this) {
-      opened.keep(storeSettings.volumes());
+      opened.table.keep(storeSettings.volumes());
       disk = opened;
       trouble = "";
     }
@@ -89,7 +88,9 @@ final class DiskBay implements AutoCloseable {
   /** Notes that the first opening failed. After {@link #start} the bay keeps trying. */
   void failedToOpen(IOException cause) {
     LOG.error(
-        "{} cannot be opened, its blocks are misses until it can: {}", settings.path(), cause);
+        "{} cannot be opened, its blocks are misses until it can: {}",
+        settings.path(),
+        cause.toString());
     synchronized (this) {
       trouble = String.valueOf(cause.getMessage());
     }
@@ -99,7 +100,7 @@ final class DiskBay implements AutoCloseable {
   synchronized void keep(Map<VolumeId, VolumeKeeping> volumes) {
     Disk open = disk;
     if (open != null) {
-      open.keep(volumes);
+      open.table.keep(volumes);
     }
     storeSettings = storeSettings.withVolumes(volumes);
   }
@@ -171,8 +172,7 @@ final class DiskBay implements AutoCloseable {
     try {
       if (device != null) {
         requireSomethingThere();
-        new DiskTrial(settings.path())
-            .readWithin(DiskWatch.trialLimit(storeSettings), nanoTime, lastFailedRead);
+        DiskWatch.tryReads(settings.path(), lastFailedRead, storeSettings, nanoTime);
       }
       open();
       LOG.info("{} is back", settings.path());

@@ -94,9 +94,8 @@ final class DiskPins {
       return false;
     }
     Compression compression = place.encoding() == Encoding.LZ4 ? Compression.LZ4 : Compression.NONE;
-    BlockWriter.Incoming block =
-        new BlockWriter.Incoming(key, home, fingerprint, place.length(), compression, share, false);
-    try (BlockStore.Reservation room = disk.writer.replace(block, place)) {
+    try (var room = new BlockWrite(disk, key, home, place.length(), compression, share, false)) {
+      room.former = place;
       return room.commit(bytes.flip())
           .get(disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -109,8 +108,8 @@ final class DiskPins {
 
   private String whyNot(int share, Place place) {
     long held = table.bytesOf(share);
-    long most = disk.tenants.shares().get(share).ceiling();
-    return held + ExtentFiles.room(place.length(), disk.settings.extentBytes()) > most
+    long most = disk.tenants.ceiling(share);
+    return held + ExtentFiles.room(place.length()) > most
         ? "%s: %d of at most %d bytes are pinned, and the block has %d"
             .formatted(disk, held, most, place.length())
         : disk + ": no room could be taken, or the disk failed";

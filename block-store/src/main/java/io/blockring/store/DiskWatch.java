@@ -35,7 +35,6 @@ final class DiskWatch {
   volatile boolean isEnded;
 
   private final Disk disk;
-  private final DiskTrial trial;
   private final DeviceCalls trials = new DeviceCalls();
 
   /** The read that made the disk suspect. Trials repeat it until one of them succeeds. */
@@ -43,7 +42,6 @@ final class DiskWatch {
 
   DiskWatch(Disk disk) {
     this.disk = disk;
-    this.trial = new DiskTrial(disk.directory.path());
   }
 
   /** Counts a failed read. The next trial reads the same bytes. */
@@ -120,24 +118,16 @@ final class DiskWatch {
     if (disk.health.isReadable()) {
       // This read is not timed, because a disk that is busy with our own writes is healthy. It does
       // not clear a suspicion that arises meanwhile: only a later trial can.
-      trial.read(null);
+      tryRead(disk.directory.path().resolve(DiskFormat.FILE), 0, 1);
       disk.health.reads.succeeded();
       lastFailedRead.compareAndSet(failed, null);
     } else if (disk.health.reads.isTrialDue()) {
-      trial.readWithin(trialLimit(disk.settings), trials::waitedNanos, failed);
+      tryReads(disk.directory.path(), failed, disk.settings, trials::waitedNanos);
       if (!isLonger(disk.readers.calls.longest(), disk.settings.readDeadline())) {
         lastFailedRead.compareAndSet(failed, null);
         disk.health.reads.recovered();
       }
     }
-  }
-
-  /**
-   * How long a trial read may take. A disk is used again only if it answers well before readers
-   * would give up.
-   */
-  static Duration trialLimit(StoreSettings settings) {
-    return settings.slowReadLimit().dividedBy(2);
   }
 
   private void checkWrites() {
@@ -151,7 +141,7 @@ final class DiskWatch {
       return;
     }
     try {
-      trial.write();
+      tryWrite();
       if (!areWritesHanging()) {
         disk.health.writes.recovered();
       }
@@ -179,69 +169,50 @@ final class DiskWatch {
   record FailedRead(Path file, long position, int length) {}
 
   /**
-   * Tries out whether a disk reads and writes: on the device, not in the page cache, and only a few
-   * pages. May hang as long as the disk does. Not thread-safe.
+   * Reads a disk's format, and what it could not read the last time. May hang as long as the disk
+   * does.
+   *
+   * @throws IOException also unless the disk answers well before readers would give up
    */
-  static final class DiskTrial {
-    private static final String PROBE = "probe";
-    private static final int PAGE_BYTES = 4096;
-    private static final int PIECE_BYTES = 128 * 1024;
-
-    private final Path directory;
-    private final ByteBuffer buffer = ByteBuffer.allocateDirect(PIECE_BYTES);
-
-    DiskTrial(Path directory) {
-      this.directory = directory;
+  static void tryReads(
+      Path directory, @Nullable FailedRead last, StoreSettings settings, LongSupplier clock)
+      throws IOException {
+    long begun = clock.getAsLong();
+    tryRead(directory.resolve(DiskFormat.FILE), 0, 1);
+    if (last != null) {
+      tryRead(last.file(), last.position(), last.position() + last.length());
     }
+    long took = (clock.getAsLong() - begun) / 1_000_000;
+    long limit = settings.slowReadLimit().toMillis() / 2;
+    if (took > limit) {
+      throw new IOException("a trial read took %d ms, the limit is %d ms".formatted(took, limit));
+    }
+  }
 
-    /** Reads the disk's format, and what it could not read the last time. */
-    void read(@Nullable FailedRead last) throws IOException {
-      read(directory.resolve(DiskFormat.FILE), 0, PAGE_BYTES);
-      if (last != null) {
-        read(last.file(), last.position(), last.length());
+  /** Reads from the device, not from the page cache. */
+  private static void tryRead(Path path, long start, long end) throws IOException {
+    try (DiskFile file = DiskFile.openDirect(path);
+        Scratch scratch = Scratch.take()) {
+      ByteBuffer room = scratch.bytes();
+      for (long at = start - start % ExtentFiles.PAGE_BYTES; at < end; at += room.limit()) {
+        file.read(room, at, ExtentFiles.wholePages((int) Math.min(room.limit(), end - at)), false);
+      }
+    } catch (KernelException e) {
+      // A file that is gone, or cannot be read directly, says nothing of the device.
+      if (!e.isNoSuchFile() && !e.isInvalidArgument()) {
+        throw e;
       }
     }
+  }
 
-    /**
-     * Like {@link #read}, with a time limit.
-     *
-     * @throws IOException also when it took longer: to readers a slow disk is as good as none
-     */
-    void readWithin(Duration limit, LongSupplier clock, @Nullable FailedRead last)
-        throws IOException {
-      long begun = clock.getAsLong();
-      read(last);
-      Duration took = Duration.ofNanos(clock.getAsLong() - begun);
-      if (took.compareTo(limit) > 0) {
-        throw new IOException(
-            "a trial read took %d ms, the limit is %d ms"
-                .formatted(took.toMillis(), limit.toMillis()));
-      }
-    }
-
-    /** Writes a page and flushes it. A full disk is a disk that works. */
-    void write() throws IOException {
-      Path probe = directory.resolve(PROBE);
-      try (DiskFile file = DiskFile.open(probe)) {
-        file.write(buffer.clear().limit(PAGE_BYTES), 0);
-        file.sync();
-      } catch (KernelException e) {
-        if (!KernelException.isOutOfSpace(e)) {
-          throw e;
-        }
-      }
-    }
-
-    private void read(Path file, long start, int length) throws IOException {
-      try (DiskFile opened = DiskFile.openDirect(file)) {
-        for (int done = 0; done < length; done += PIECE_BYTES) {
-          opened.read(buffer.clear().limit(Math.min(PIECE_BYTES, length - done)), start + done);
-        }
-      } catch (KernelException e) {
-        // A file that is gone, or cannot be read directly, says nothing of the device.
-        if (!e.isNoSuchFile() && !e.isInvalidArgument()) {
-          throw e;
-        }
+  /** Writes a page and flushes it. A full disk is a disk that works. */
+  private void tryWrite() throws IOException {
+    try (DiskFile file = DiskFile.open(disk.directory.path().resolve("probe"))) {
+      file.write(ByteBuffer.allocateDirect(ExtentFiles.PAGE_BYTES), 0);
+      file.sync();
+    } catch (KernelException e) {
+      if (!KernelException.isOutOfSpace(e)) {
+        throw e;
       }
     }
   }

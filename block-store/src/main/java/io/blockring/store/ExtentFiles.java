@@ -1,12 +1,16 @@
 package io.blockring.store;
 
+import io.blockring.client.names.BlockKey;
 import io.blockring.store.disk.Directory;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The segment files of a disk, and the positions of the extents in them. A file has the headers in
@@ -17,13 +21,19 @@ final class ExtentFiles {
 
   static final int PAGE_BYTES = 4096;
 
+  /** The size of an extent, and so of the largest block. */
+  static final int EXTENT_BYTES = 4 << 20;
+
+  /** What the header of a large block takes. */
+  static final int HEADER_BYTES = wholePages(BlockHeader.bytes(EXTENT_BYTES));
+
+  static final long FULL_ROOM = room(EXTENT_BYTES);
+
   /** A file grows by a hole of so many extents, because growing waits for its direct writes. */
   private static final int GROWTH_EXTENTS = 16;
 
   private final Directory directory;
-  private final int extentBytes;
   private final int segmentExtents;
-  private final int headerBytes;
   private final long dataStart;
   private final AtomicReferenceArray<DiskFile> files;
 
@@ -34,37 +44,31 @@ final class ExtentFiles {
 
   ExtentFiles(Directory directory, DiskFormat format, int extents) {
     this.directory = directory;
-    this.extentBytes = format.extentBytes();
     this.segmentExtents = format.segmentExtents();
-    this.headerBytes = headerBytes(extentBytes);
-    this.dataStart = roundUp((long) segmentExtents * headerBytes, extentBytes);
+    this.dataStart = (long) segmentExtents * HEADER_BYTES;
     this.files = new AtomicReferenceArray<>(Math.ceilDiv(extents, segmentExtents));
   }
 
-  /** What the header of a large block takes, in whole pages. */
-  static int headerBytes(int extentBytes) {
-    return wholePages(BlockHeader.bytes(extentBytes));
-  }
-
   static int wholePages(int bytes) {
-    return (int) roundUp(bytes, PAGE_BYTES);
+    return Math.ceilDiv(bytes, PAGE_BYTES) * PAGE_BYTES;
   }
 
   /** The room that a large block takes on the SSD, with its header. */
-  static int room(int length, int extentBytes) {
-    return wholePages(length) + headerBytes(extentBytes);
+  static int room(int length) {
+    return wholePages(length) + HEADER_BYTES;
   }
 
   /** Opens the files of the first extents, and gives back the space of all later extents. */
   void open(int extentsInUse) throws IOException {
     for (int extent = 0; extent < extentsInUse; extent += segmentExtents) {
-      openForWriting(extent);
+      files.set(segment(extent), DiskFile.open(path(segment(extent))));
     }
+    DiskFile.disableReadAhead(directory.path());
     if (extentsInUse % segmentExtents > 0) {
       of(extentsInUse).setSize(extentPosition(extentsInUse));
     }
     int surplus = Math.ceilDiv(extentsInUse, segmentExtents);
-    while (Files.deleteIfExists(directory.path().resolve(name(surplus)))) {
+    while (Files.deleteIfExists(path(surplus))) {
       surplus++;
     }
   }
@@ -78,24 +82,44 @@ final class ExtentFiles {
   private synchronized DiskFile openForWriting(int extent) throws IOException {
     DiskFile file = files.get(segment(extent));
     if (file == null) {
-      file = DiskFile.open(directory.path().resolve(name(segment(extent))));
-      file.disableReadAhead();
-      if (file.size() == 0) {
+      file = DiskFile.open(path(segment(extent)));
+      try {
+        DiskFile.disableReadAhead(file.path());
         directory.sync();
+      } catch (IOException e) {
+        file.close();
+        throw e;
       }
       files.set(segment(extent), file);
     }
     return file;
   }
 
-  int segment(int extent) {
+  /**
+   * Reads a header without its cell checksums, because the index has only fingerprints.
+   *
+   * @return null when it is damaged, or of another block
+   */
+  @Nullable BlockHeader header(long fingerprint, Place place, boolean isDirect) throws IOException {
+    try (Scratch scratch = Scratch.take()) {
+      DiskFile file = of(place.extent());
+      ByteBuffer bytes =
+          file.read(scratch.bytes(), headerPosition(place), BlockHeader.FIXED_BYTES, isDirect);
+      BlockKey key = BlockHeader.key(bytes);
+      return key != null && FingerprintMap.of(key) == fingerprint
+          ? new BlockHeader(key, place, bytes)
+          : null;
+    }
+  }
+
+  private int segment(int extent) {
     return extent / segmentExtents;
   }
 
   long headerPosition(Place place) {
     return place.isSmall()
         ? extentPosition(place.extent()) + place.offset()
-        : (long) (place.extent() % segmentExtents) * headerBytes;
+        : (long) (place.extent() % segmentExtents) * HEADER_BYTES;
   }
 
   long dataPosition(Place place) {
@@ -117,17 +141,17 @@ final class ExtentFiles {
       if (!sized.get(first.extent())) {
         int from = segment(first.extent()) * segmentExtents;
         int to = Math.min(first.extent() + GROWTH_EXTENTS, from + segmentExtents);
-        long size = extentPosition(to - 1) + extentBytes;
+        long size = extentPosition(to - 1) + EXTENT_BYTES;
         if (file.size() < size) {
           file.setSize(size);
         }
         sized.set(from, to);
       }
     }
-    if (!first.isSmall() && first.length() == extentBytes) {
-      file.detach(start, extentBytes);
+    if (!first.isSmall() && first.length() == EXTENT_BYTES) {
+      file.detach(start, EXTENT_BYTES);
     } else {
-      file.punch(start, extentBytes);
+      file.punch(start, EXTENT_BYTES);
     }
   }
 
@@ -135,13 +159,9 @@ final class ExtentFiles {
   void punch(int extent) throws IOException {
     DiskFile file = files.get(segment(extent));
     if (file != null) {
-      file.punch(extentPosition(extent), extentBytes);
-      file.punch(headerPosition(Place.large(extent, 0)), headerBytes);
+      file.punch(extentPosition(extent), EXTENT_BYTES);
+      file.punch(headerPosition(Place.large(extent, 0)), HEADER_BYTES);
     }
-  }
-
-  void sync(int segment) throws IOException {
-    Objects.requireNonNull(files.get(segment)).sync();
   }
 
   /** Closes all files. No lease may be open: a descriptor's number is soon another file's. */
@@ -155,14 +175,10 @@ final class ExtentFiles {
   }
 
   private long extentPosition(int extent) {
-    return dataStart + (long) (extent % segmentExtents) * extentBytes;
+    return dataStart + (long) (extent % segmentExtents) * EXTENT_BYTES;
   }
 
-  private static String name(int segment) {
-    return "%s%06d".formatted(DiskFormat.SEGMENTS, segment);
-  }
-
-  private static long roundUp(long value, int unit) {
-    return (value + unit - 1) / unit * unit;
+  private Path path(int segment) {
+    return directory.path().resolve("%s%06d".formatted(DiskFormat.SEGMENTS, segment));
   }
 }

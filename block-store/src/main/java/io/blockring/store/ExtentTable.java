@@ -45,7 +45,6 @@ final class ExtentTable {
   private static final long FIRST_MASK = (1L << OWNED_SHIFT) - 1;
   private static final long OWNED_MASK = (1L << SERIAL_SHIFT) - 1 - FIRST_MASK;
 
-  private final int extentBytes;
   private final int fullExtents;
   private final int maxExtents;
   private final IntConsumer grown;
@@ -71,8 +70,7 @@ final class ExtentTable {
    * @param fullExtents how many full extents the disk has room for
    * @param grown gets the new number of extents when the table grows
    */
-  ExtentTable(int fullExtents, int maxBlocks, int extentBytes, IntConsumer grown) {
-    this.extentBytes = extentBytes;
+  ExtentTable(int fullExtents, int maxBlocks, IntConsumer grown) {
     this.fullExtents = fullExtents;
     this.maxExtents = maxExtents(fullExtents, maxBlocks);
     this.grown = grown;
@@ -95,7 +93,7 @@ final class ExtentTable {
   int room(int extent) {
     return state(extent) == State.REGION || length(extent) == 0
         ? ExtentFiles.wholePages(length(extent))
-        : ExtentFiles.room(length(extent), extentBytes);
+        : ExtentFiles.room(length(extent));
   }
 
   /** The room of all extents but the free ones. */
@@ -105,7 +103,7 @@ final class ExtentTable {
 
   /** An upper bound of what is allocated: a free extent counts as full. */
   long allocatedBytes() {
-    return usedBytes + (long) freeExtents * ExtentFiles.room(extentBytes, extentBytes);
+    return usedBytes + (long) freeExtents * ExtentFiles.FULL_ROOM;
   }
 
   /** Turns an empty extent into a region. */

@@ -1,7 +1,7 @@
 package io.blockring.store;
 
+import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
-import java.util.BitSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -25,7 +25,6 @@ final class GroupCommit {
   /** The blocks that were written since the last flush began, by fingerprint, oldest first. */
   private SequencedMap<Long, Place> batch = new LinkedHashMap<>();
 
-  private final BitSet touchedSegments = new BitSet();
   private long dirtyBytes;
   private final AtomicLong spilledBytes = new AtomicLong();
 
@@ -38,7 +37,6 @@ final class GroupCommit {
   /** Notes a block that was written and published. The caller holds the table's monitor. */
   void written(long fingerprint, Place place, int bytes) {
     batch.putLast(fingerprint, place);
-    touchedSegments.set(files.segment(place.extent()));
     dirtyBytes += bytes;
   }
 
@@ -63,17 +61,15 @@ final class GroupCommit {
    */
   synchronized boolean flush() throws IOException {
     Map<Long, Place> flushed;
-    BitSet segments;
     synchronized (table) {
       flushed = batch;
-      segments = (BitSet) touchedSegments.clone();
       batch = new LinkedHashMap<>();
-      touchedSegments.clear();
       dirtyBytes = 0;
     }
     try {
-      for (int s = segments.nextSetBit(0); s >= 0; s = segments.nextSetBit(s + 1)) {
-        files.sync(s);
+      for (DiskFile file :
+          flushed.values().stream().map(at -> files.of(at.extent())).distinct().toList()) {
+        file.sync();
         spilledBytes.set(0);
       }
       Iterator<Map.Entry<Long, Place>> blocks = flushed.entrySet().iterator();

@@ -1,5 +1,7 @@
 package io.blockring.store;
 
+import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.store.disk.Directory;
 import io.blockring.store.disk.DiskFile;
@@ -28,7 +30,6 @@ final class IndexLog {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(IndexLog.class);
-  private static final int BUFFER_BYTES = 256 * IndexPage.BYTES;
 
   /** The blocks that are copied in one hold of the table's monitor, in tens of microseconds. */
   private static final int COPIED_PER_BATCH = 2048;
@@ -36,7 +37,6 @@ final class IndexLog {
   private final Directory directory;
   private final DiskFormat format;
   private final Object table;
-  private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
   private final List<IndexRecord> pending = new ArrayList<>();
 
@@ -161,12 +161,15 @@ final class IndexLog {
   private void readAll(Consumer<IndexRecord> records) throws IOException {
     long size = file.size();
     long damaged = 0;
-    for (long at = 0; at + IndexPage.BYTES <= size; at += BUFFER_BYTES) {
-      int length = file.read(buffer.clear(), at);
-      for (int page = 0; page + IndexPage.BYTES <= length; page += IndexPage.BYTES) {
-        long number = (at + page) / IndexPage.BYTES;
-        if (!IndexPage.read(buffer.slice(page, IndexPage.BYTES), number, format, records)) {
-          damaged++;
+    try (Scratch scratch = Scratch.take()) {
+      ByteBuffer buffer = scratch.bytes();
+      for (long at = 0; at + IndexPage.BYTES <= size; at += buffer.capacity()) {
+        int length = file.read(buffer.clear(), at);
+        for (int page = 0; page + IndexPage.BYTES <= length; page += IndexPage.BYTES) {
+          long number = (at + page) / IndexPage.BYTES;
+          if (!IndexPage.read(buffer.slice(page, IndexPage.BYTES), number, format, records)) {
+            damaged++;
+          }
         }
       }
     }
@@ -229,17 +232,9 @@ final class IndexLog {
   private long append(DiskFile target, long from, Iterator<IndexRecord> records)
       throws IOException {
     long end = from;
-    while (records.hasNext()) {
-      // Ordinary writes and a rewrite into a new file share the buffer.
-      synchronized (buffer) {
-        buffer.clear();
-        while (records.hasNext() && buffer.hasRemaining()) {
-          IndexPage.write(
-              records, buffer, end / IndexPage.BYTES + buffer.position() / IndexPage.BYTES, format);
-        }
-        int bytes = buffer.flip().limit();
-        target.write(buffer, end);
-        end += bytes;
+    try (Scratch page = Scratch.take()) {
+      for (; records.hasNext(); end += IndexPage.BYTES) {
+        target.write(IndexPage.write(records, page.bytes(), end / IndexPage.BYTES, format), end);
       }
     }
     return end;
@@ -262,21 +257,21 @@ final class IndexLog {
     private IndexPage() {}
 
     /**
-     * Writes one page at the target's position.
+     * Writes one page at the target's start, and returns it.
      *
      * @param records the source of records, of which as many as fit are consumed
      * @param number the page's number in its file
      */
-    static void write(
+    static ByteBuffer write(
         Iterator<IndexRecord> records, ByteBuffer target, long number, DiskFormat format) {
-      ByteBuffer page = target.slice(target.position(), BYTES);
+      ByteBuffer page = target.slice(0, BYTES);
       page.putInt(MAGIC)
           .put(BlockHeader.VERSION)
           .put((byte) 0)
           .putShort((short) 0)
           .putLong(number)
           .putLong(format.diskId())
-          .putInt(format.extentBytes())
+          .putInt(EXTENT_BYTES)
           .putInt(0);
       short count = 0;
       for (; count < RECORDS && records.hasNext(); count++) {
@@ -286,8 +281,7 @@ final class IndexLog {
       while (page.hasRemaining()) {
         page.put((byte) 0);
       }
-      page.putInt(CRC_AT, crc(page));
-      target.position(target.position() + BYTES);
+      return page.putInt(CRC_AT, crc(page)).flip();
     }
 
     /**
@@ -305,7 +299,7 @@ final class IndexLog {
           || count > RECORDS
           || page.getLong(8) != number
           || page.getLong(16) != format.diskId()
-          || page.getInt(24) != format.extentBytes()
+          || page.getInt(24) != EXTENT_BYTES
           || page.getInt(CRC_AT) != crc(page)) {
         return false;
       }

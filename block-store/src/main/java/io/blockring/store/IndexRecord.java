@@ -44,19 +44,6 @@ record IndexRecord(
   private static final Kind[] KINDS = Kind.values();
   private static final Encoding[] ENCODINGS = Encoding.values();
 
-  static IndexRecord added(
-      long fingerprint,
-      Place place,
-      int slot,
-      int regionBytes,
-      boolean isCopy,
-      int tenant,
-      int filledSeconds) {
-    Kind kind = place.isSmall() ? Kind.SMALL : Kind.LARGE;
-    return new IndexRecord(
-        kind, fingerprint, place, slot, regionBytes, isCopy, tenant, filledSeconds);
-  }
-
   static int slotOf(long placementHash) {
     return (int) (placementHash >>> (Long.SIZE - SLOT_BITS));
   }

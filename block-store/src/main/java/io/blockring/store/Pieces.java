@@ -1,7 +1,10 @@
 package io.blockring.store;
 
-import io.blockring.store.compression.Lz4;
+import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
+
 import java.nio.ByteBuffer;
+import net.jpountz.lz4.LZ4Exception;
+import net.jpountz.lz4.LZ4Factory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,6 +15,15 @@ import org.jspecify.annotations.Nullable;
 final class Pieces {
   /** The uncompressed size of a piece, a multiple of a cell. The last piece may be shorter. */
   static final int BYTES = 64 * 1024;
+
+  /** Compression must save an eighth. A smaller saving does not pay for decoding at each read. */
+  private static final int MIN_SAVED = 8;
+
+  private static final LZ4Factory LZ4 = LZ4Factory.fastestInstance();
+
+  /** Each write thread's buffer for compressing, allocated on first use. */
+  private static final ThreadLocal<ByteBuffer> PACKED =
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(EXTENT_BYTES / 2));
 
   private final int length;
   private final int[] ends;
@@ -30,41 +42,52 @@ final class Pieces {
   }
 
   /**
-   * Compresses all of a block into the target, from its start to its limit at most, and flips it.
+   * Compresses a block if it shrinks by an eighth, and to half an extent at most.
    *
-   * @return false when it does not fit there
+   * @param isSampled whether the first piece must shrink by an eighth too, so that data that does
+   *     not compress (weights, images) costs little
+   * @return the compressed bytes, valid until this thread packs another block; else the block
    */
-  static boolean pack(ByteBuffer block, ByteBuffer target) {
-    ByteBuffer source = block.duplicate();
-    int length = source.remaining();
-    if (target.limit() < tableBytes(length)) {
-      return false;
-    }
-    target.position(tableBytes(length));
+  static ByteBuffer pack(ByteBuffer block, boolean isSampled) {
+    int length = block.remaining();
+    int most = Math.min(length - length / MIN_SAVED, EXTENT_BYTES / 2 - BlockHeader.bytes(length));
+    ByteBuffer target = PACKED.get().clear().position(tableBytes(length));
     for (int piece = 0; piece < count(length); piece++) {
-      ByteBuffer plain = source.slice(source.position(), Math.min(BYTES, source.remaining()));
-      if (!packOne(plain, target)) {
-        return false;
+      int plain = plainBytes(piece, length);
+      int from = block.position() + piece * BYTES;
+      try (Scratch scratch = Scratch.take()) {
+        ByteBuffer shrunk = scratch.bytes();
+        int bytes =
+            Math.min(
+                plain,
+                LZ4.fastCompressor().compress(block, from, plain, shrunk, 0, shrunk.limit()));
+        if (target.position() + bytes > most
+            || (isSampled && piece == 0 && bytes > plain - plain / MIN_SAVED)) {
+          return block;
+        }
+        target.put(bytes < plain ? shrunk.limit(bytes) : block.slice(from, plain));
+        target.putInt(Integer.BYTES * piece, target.position());
       }
-      source.position(source.position() + plain.capacity());
-      target.putInt(Integer.BYTES * piece, target.position());
     }
-    target.flip();
-    return true;
+    return target.flip();
   }
 
-  private static boolean packOne(ByteBuffer plain, ByteBuffer target) {
-    int room = Math.min(target.remaining(), plain.capacity() - 1);
-    ByteBuffer shrunk = target.slice(target.position(), room);
-    if (Lz4.compress(plain, shrunk) >= 0) {
-      target.position(target.position() + shrunk.position());
+  /**
+   * Decodes a piece. Both buffers count from 0 to their limit, and no input writes beyond that.
+   *
+   * @return false when the stored bytes do not give exactly that many bytes
+   */
+  static boolean unpack(ByteBuffer stored, ByteBuffer plain) {
+    int bytes = plain.limit();
+    if (stored.limit() == bytes) {
+      plain.put(0, stored, 0, bytes);
       return true;
     }
-    if (target.remaining() < plain.capacity()) {
+    try {
+      return LZ4.safeDecompressor().decompress(stored, 0, stored.limit(), plain, 0, bytes) == bytes;
+    } catch (LZ4Exception e) {
       return false;
     }
-    target.put(plain.rewind());
-    return true;
   }
 
   /**
@@ -91,13 +114,13 @@ final class Pieces {
     return start == storedBytes ? new Pieces(length, ends) : null;
   }
 
-  /** Where a piece's stored bytes start, counted from the table's first byte. */
-  int start(int piece) {
-    return piece == 0 ? tableBytes(length) : ends[piece - 1];
+  /** Where the piece with this byte of the block starts, counted from the table's first byte. */
+  int start(int offset) {
+    return offset < BYTES ? tableBytes(length) : end(offset - BYTES);
   }
 
-  int end(int piece) {
-    return ends[piece];
+  int end(int offset) {
+    return ends[offset / BYTES];
   }
 
   private static int plainBytes(int piece, int length) {

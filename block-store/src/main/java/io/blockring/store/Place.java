@@ -20,8 +20,8 @@ record Place(int extent, int offset, int length, boolean isSmall, Encoding encod
   }
 
   /** Whether plain blocks of this length are packed into regions. */
-  static boolean isSmall(int length, int extentBytes) {
-    return length < Math.min(extentBytes / 4, SmallBlocks.LENGTH_LIMIT);
+  static boolean isSmall(int length) {
+    return length < SmallBlocks.LENGTH_LIMIT;
   }
 
   /** What a block of this length, stored as this many bytes, takes of its region. */

@@ -1,11 +1,8 @@
 package io.blockring.store;
 
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.client.names.BlockKey;
-import io.blockring.store.disk.DiskFile;
 import io.blockring.store.disk.KernelException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +17,9 @@ import org.slf4j.LoggerFactory;
 final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
+  /** Each extent is read once in this time. */
+  private static final Duration PERIOD = Duration.ofDays(14);
+
   /** A nearly empty disk is not read more often than this allows. */
   private static final Duration MIN_PAUSE = Duration.ofMillis(100);
 
@@ -28,25 +28,18 @@ final class Scrub {
 
   private int nextExtent;
 
-  /** False once the file system has refused a direct read. */
-  private volatile boolean isPossible = true;
-
   /**
    * @param name the name of the thread
    */
   Scrub(Disk disk, String name) {
     this.disk = disk;
-    // Each extent is read once in a period.
-    Duration perExtent = disk.settings.scrubPeriod().dividedBy(disk.capacity.extents());
+    Duration perExtent = PERIOD.dividedBy(disk.capacity.extents());
     Duration pause = perExtent.compareTo(MIN_PAUSE) < 0 ? MIN_PAUSE : perExtent;
     this.thread = PeriodicTask.onPlatformThread(name, pause, this::stepIfIdle);
   }
 
   private void stepIfIdle() {
-    if (!isPossible) {
-      LOG.warn("{}: its file system refuses direct reads, so blocks are not scrubbed", disk);
-      thread.stop();
-    } else if (disk.queuedTasks() == 0 && disk.health.isReadable()) {
+    if (disk.queuedTasks() == 0 && disk.health.isReadable()) {
       // Short blocks make more extents than the pause was computed for.
       int steps = Math.ceilDiv(disk.table.highWater(), disk.capacity.extents());
       for (int i = 0; i < steps; i++) {
@@ -66,56 +59,29 @@ final class Scrub {
       }
       disk.table.hold(blocks.getFirst().place());
     }
-    Place extent = blocks.getFirst().place();
-    try (DiskFile file = DiskFile.openDirect(disk.files.of(extent.extent()).path())) {
-      blocks.forEach(block -> verify(block, file));
-    } catch (IOException e) {
-      // An error such as too many open files says nothing about the blocks.
-      LOG.warn(
-          "{}: extent {} cannot be opened to be verified: {}",
-          disk,
-          extent.extent(),
-          e.getMessage());
+    try {
+      blocks.forEach(block -> verify(block.fingerprint(), block.place()));
     } finally {
-      disk.table.release(extent);
+      disk.table.release(blocks.getFirst().place());
     }
   }
 
-  private void verify(IndexRecord block, DiskFile file) {
-    Place place = block.place();
+  private void verify(long fingerprint, Place place) {
+    BlockHeader header = null;
     try {
-      BlockKey key = keyOf(block, file);
-      new StoredBlock(disk, key, block.fingerprint(), place, file, /* usesRecentHeaders= */ false)
-          .verify(0, place.length());
+      header = disk.files.header(fingerprint, place, true);
+      if (header == null) {
+        throw new IOException("not the header of the block that the index has there");
+      }
+      new StoredBlock(disk, header.key, fingerprint, place).scrub();
       disk.health.reads.succeeded();
       disk.counters.scrubbedBytes.add(place.length());
     } catch (IOException e) {
-      if (e instanceof KernelException kernel && kernel.isInvalidArgument()) {
-        isPossible = false;
-        return;
+      if (header == null && e instanceof KernelException) {
+        disk.health.reads.failed(e); // The block counts its own reads.
       }
       LOG.warn("{}: block in extent {}: {}", disk, place.extent(), e.getMessage());
-      disk.dropCorrupt(block.fingerprint(), place);
-    }
-  }
-
-  /** Reads a block's key from its header, because the index has only fingerprints. */
-  private BlockKey keyOf(IndexRecord block, DiskFile file) throws IOException {
-    ByteBuffer header = disk.buffers.take();
-    try {
-      file.read(header.limit(BlockHeader.FIXED_BYTES), disk.files.headerPosition(block.place()));
-      BlockKey key = BlockHeader.key(header.flip());
-      if (key == null || FingerprintMap.of(key) != block.fingerprint()) {
-        throw new IOException("not the header of the block that the index has there");
-      }
-      return key;
-    } catch (KernelException e) {
-      if (!e.isInvalidArgument()) {
-        disk.health.reads.failed(e);
-      }
-      throw e;
-    } finally {
-      disk.buffers.giveBack(header);
+      disk.dropCorrupt(fingerprint, place);
     }
   }
 }

@@ -47,14 +47,9 @@ final class SmallBlocks {
   private volatile long[][] chunks = new long[1][];
   private int freeHead = NONE;
   private int used;
-  private int count;
-
-  int count() {
-    return count;
-  }
 
   int add(long fingerprint, Place place, int slot, int next) {
-    count++;
+
     int entry = freeHead;
     if (entry != NONE) {
       freeHead = next(entry);
@@ -77,13 +72,13 @@ final class SmallBlocks {
             | (place.length() & (LENGTH_LIMIT - 1)));
     long highLength = (long) (place.length() >>> LENGTH_BITS) << HIGH_LENGTH_SHIFT;
     set(entry, LINK, -1, highLength | (place.encoding() == Encoding.LZ4 ? PACKED : 0));
-    setSlot(entry, slot);
+    set(entry, LINK, SLOT_MASK, (long) slot << SLOT_SHIFT);
     setNext(entry, next);
     return entry;
   }
 
   void remove(int entry) {
-    count--;
+
     setNext(entry, freeHead);
     freeHead = entry;
   }
@@ -123,10 +118,6 @@ final class SmallBlocks {
 
   int slot(int entry) {
     return (int) ((get(entry, LINK) & SLOT_MASK) >>> SLOT_SHIFT);
-  }
-
-  void setSlot(int entry, int slot) {
-    set(entry, LINK, SLOT_MASK, (long) slot << SLOT_SHIFT);
   }
 
   /** The next block of the same region. */

@@ -1,5 +1,7 @@
 package io.blockring.store;
 
+import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
+
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
@@ -25,14 +27,13 @@ import org.jspecify.annotations.Nullable;
  * it, as misses, and new blocks go to the others.
  */
 public final class SsdBlockStore implements BlockStore {
-  private final int extentBytes;
   private final boolean keepsCopies;
   private final StoreCounters counters = new StoreCounters();
   private final List<DiskBay> bays;
   private final PeriodicTask watch;
 
   /** The disks that are open now. */
-  private volatile List<Disk> disks = List.of();
+  volatile List<Disk> disks = List.of();
 
   private SsdBlockStore(StoreSettings settings, LongSupplier nanoTime) {
     List<DiskBay> all = new ArrayList<>();
@@ -40,7 +41,6 @@ public final class SsdBlockStore implements BlockStore {
       String name = "disk-" + all.size();
       all.add(new DiskBay(disk, settings, counters, name, nanoTime, this::findDisks));
     }
-    this.extentBytes = settings.extentBytes();
     this.keepsCopies = settings.localCopies() > 0;
     this.bays = List.copyOf(all);
     this.watch = PeriodicTask.onPlatformThread("store-watch", DiskWatch.INTERVAL, this::look);
@@ -129,13 +129,16 @@ public final class SsdBlockStore implements BlockStore {
 
   @Override
   public boolean contains(BlockKey key) {
-    long fingerprint = FingerprintMap.of(key);
+    return diskWith(FingerprintMap.of(key)) != null;
+  }
+
+  private @Nullable Disk diskWith(long fingerprint) {
     for (Disk disk : disks) {
       if (disk.contains(fingerprint)) {
-        return true;
+        return disk;
       }
     }
-    return false;
+    return null;
   }
 
   /**
@@ -180,9 +183,9 @@ public final class SsdBlockStore implements BlockStore {
 
   private @Nullable Reservation reserve(
       BlockKey key, VolumeId volume, long placementHash, int length, boolean isCopy) {
-    if (length <= 0 || length > extentBytes) {
+    if (length <= 0 || length > EXTENT_BYTES) {
       throw new IllegalArgumentException(
-          "block " + key + " has " + length + " bytes, must have 1 to " + extentBytes);
+          "block " + key + " has " + length + " bytes, must have 1 to " + EXTENT_BYTES);
     }
     if (contains(key)) {
       return null;
@@ -238,7 +241,7 @@ public final class SsdBlockStore implements BlockStore {
 
   @Override
   public boolean isBehind() {
-    return disks.stream().anyMatch(disk -> disk.health.isWritable() && disk.writer.isBehind());
+    return disks.stream().anyMatch(disk -> disk.health.isWritable() && disk.isBehind());
   }
 
   @Override
@@ -315,21 +318,11 @@ public final class SsdBlockStore implements BlockStore {
    * @return false when there is no such block, the new key has one, or the disk fails
    */
   public CompletableFuture<Boolean> rename(BlockKey from, BlockKey to, int length) {
-    CompletableFuture<Boolean> isDone = new CompletableFuture<>();
-    Disk disk =
-        disks.stream()
-            .filter(one -> one.contains(FingerprintMap.of(from)))
-            .findFirst()
-            .orElse(null);
-    Runnable refused = () -> isDone.complete(false);
+    Disk disk = diskWith(FingerprintMap.of(from));
     // The threads that write may be behind by many blocks.
-    if (disk == null
-        || contains(to)
-        || !disk.readers.tryRun(
-            () -> isDone.complete(disk.writer.rename(from, to, length)), refused)) {
-      refused.run();
-    }
-    return isDone;
+    return disk == null || contains(to)
+        ? CompletableFuture.completedFuture(false)
+        : disk.readers.call(() -> disk.rename(from, to, length), () -> false);
   }
 
   public StoreCounters counters() {
@@ -339,11 +332,6 @@ public final class SsdBlockStore implements BlockStore {
   /** Makes everything written so far durable now, not within the next interval. */
   public void flush() {
     disks.forEach(disk -> disk.upkeep.tend());
-  }
-
-  /** Verifies the blocks of one extent of each disk now, not when they are due. */
-  void scrub() {
-    disks.forEach(disk -> disk.scrub.step());
   }
 
   @Override

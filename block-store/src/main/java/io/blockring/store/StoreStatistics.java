@@ -57,8 +57,8 @@ public record StoreStatistics(
 
   /** How much of {@link #capacityBytes} an uncompressed block of this length needs at most. */
   public static long roomOf(int length) {
-    if (!Place.isSmall(length, StoreSettings.EXTENT_BYTES)) {
-      return ExtentFiles.room(length, StoreSettings.EXTENT_BYTES);
+    if (!Place.isSmall(length)) {
+      return ExtentFiles.room(length);
     }
     int record = Place.recordBytes(length, length);
     // The block also bears its part of the unused end of the region's last page.

@@ -5,9 +5,9 @@ import static io.blockring.client.names.Blocks.CELL_BYTES;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.Place.Encoding;
-import io.blockring.store.compression.Lz4;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,6 +23,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoredBlock implements BlockLease {
 
+  /** How bytes are read. */
+  private enum Way {
+    /** From the page cache. A read that would have to wait returns null or false. */
+    NO_WAIT,
+    /** Through the page cache. */
+    WAIT,
+    /** From the device, past the page cache. */
+    DIRECT
+  }
+
   private final Disk disk;
   private final BlockKey key;
   private final long fingerprint;
@@ -30,8 +40,6 @@ final class StoredBlock implements BlockLease {
   private final DiskFile file;
   private final long position;
   private final AtomicBoolean isClosed = new AtomicBoolean();
-
-  private final boolean usesRecentHeaders;
 
   /** The block's header; null until it has been read and verified. */
   private volatile @Nullable BlockHeader header;
@@ -46,28 +54,11 @@ final class StoredBlock implements BlockLease {
 
   /** Creates a lease on an extent that the caller holds already. */
   StoredBlock(Disk disk, BlockKey key, long fingerprint, Place place) {
-    this(disk, key, fingerprint, place, disk.files.of(place.extent()), true);
-  }
-
-  /**
-   * Creates a lease on an extent that the caller holds already.
-   *
-   * @param file the extent's segment file, which may be open for direct reads
-   * @param usesRecentHeaders false when the header must be read from the file
-   */
-  StoredBlock(
-      Disk disk,
-      BlockKey key,
-      long fingerprint,
-      Place place,
-      DiskFile file,
-      boolean usesRecentHeaders) {
-    this.usesRecentHeaders = usesRecentHeaders;
     this.disk = disk;
     this.key = key;
     this.fingerprint = fingerprint;
     this.place = place;
-    this.file = file;
+    this.file = disk.files.of(place.extent());
     this.position = disk.files.dataPosition(place);
   }
 
@@ -99,14 +90,14 @@ final class StoredBlock implements BlockLease {
         return (length == 0
                 || isVerified(offset, length)
                 || file.isInPageCache(position + offset, length))
-            && header(false) != null;
+            && header(Way.NO_WAIT) != null;
       }
-      Pieces known = pieces(false);
+      Pieces known = pieces(Way.NO_WAIT);
       if (known == null) {
         return false;
       }
-      int start = known.start(offset / Pieces.BYTES);
-      int end = known.end((offset + length - 1) / Pieces.BYTES);
+      int start = known.start(offset);
+      int end = known.end(offset + length - 1);
       return file.isInPageCache(position + start, end - start);
     } catch (IOException e) {
       return false; // A read meets the same error and reports it.
@@ -133,30 +124,19 @@ final class StoredBlock implements BlockLease {
 
   @Override
   public boolean isDiskBusy() {
-    return disk.readers.queued() > disk.settings.queueBound() / 16 || !disk.health.isAnswering();
+    return disk.readers.queued() > Disk.MAX_QUEUED / 16 || !disk.health.isAnswering();
   }
 
   /** Returns where the block belongs in the cluster. May wait for the disk. */
   BlockHome home() throws IOException {
-    return Objects.requireNonNull(header(true), "it may wait").home();
-  }
-
-  /** Looks the header up only on first use, because sending verified bytes does not need it. */
-  private @Nullable BlockHeader verifiedHeader() {
-    if (header == null && usesRecentHeaders) {
-      BlockHeader recent = disk.headers.get(key, place);
-      if (recent != null) {
-        header = recent;
-      }
-    }
-    return header;
+    return Objects.requireNonNull(header(Way.WAIT), "it may wait").home();
   }
 
   @Override
   public void checksums(int firstCell, int cells, ByteBuffer target) throws IOException {
     Objects.checkFromIndexSize(firstCell, cells, Blocks.cells(length()));
     requireOpen();
-    Objects.requireNonNull(header(true), "it may wait").copyCellCrcs(firstCell, cells, target);
+    Objects.requireNonNull(header(Way.WAIT), "it may wait").copyCellCrcs(firstCell, cells, target);
   }
 
   @Override
@@ -181,13 +161,13 @@ final class StoredBlock implements BlockLease {
     if (isVerified || !isPlain()) {
       VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
       int length = target.remaining();
-      boolean isRead = copy(offset, target, false);
+      boolean isRead = verify(offset, offset + length, target, Way.NO_WAIT);
       if (isRead && verified != null && length > 0) {
         verified.add(offset, length);
       }
       return isRead;
     }
-    if (header(false) == null || read(target.slice(), position + offset, false) == null) {
+    if (header(Way.NO_WAIT) == null || !file.readNonBlocking(target, position + offset)) {
       return false;
     }
     target.position(target.limit());
@@ -207,145 +187,105 @@ final class StoredBlock implements BlockLease {
     }
   }
 
-  /** Reads the bytes up to an end, and verifies them. May wait for the disk. */
-  void verify(int start, int end) throws IOException {
-    ByteBuffer bytes = disk.buffers.take();
-    try {
-      for (int at = start; at < end; at += PIECE_BYTES) {
-        copy(at, bytes.clear().limit(Math.min(PIECE_BYTES, end - at)), true);
-      }
-    } finally {
-      disk.buffers.giveBack(bytes);
-    }
+  /** Verifies the header and the bytes that the device has. Waits for the disk. */
+  void scrub() throws IOException {
+    disk.verifiedCells.forget(place); // A direct read may fall back on the page cache.
+    verify(0, length(), null, Way.DIRECT);
   }
 
   /**
-   * Fills the target with bytes from {@code offset}, verified against the header.
+   * Reads a range piece by piece, and verifies it against the header.
    *
-   * @param mayWait whether the call may wait for the disk
-   * @return false when it would have to wait and may not; the target's content is then undefined
+   * @param target gets the bytes; its content is undefined if this fails or returns false
    */
-  private boolean copy(int offset, ByteBuffer target, boolean mayWait) throws IOException {
-    BlockHeader checksums = header(mayWait);
+  private boolean verify(int offset, int end, @Nullable ByteBuffer target, Way way)
+      throws IOException {
+    BlockHeader checksums = header(way);
     if (checksums == null) {
       return false;
     }
-    int end = offset + target.remaining();
+    int unit = isPlain() ? CELL_BYTES : Pieces.BYTES;
+    int last = Math.min(length(), Math.ceilDiv(end, unit) * unit);
     // Whole cells are read straight into the target and verified there.
     boolean isInPlace =
-        isPlain()
-            && target.isDirect()
-            && offset % CELL_BYTES == 0
-            && (end % CELL_BYTES == 0 || end == length());
-    ByteBuffer scratch = isInPlace ? null : disk.buffers.take();
-    try {
-      int at = offset;
-      while (at < end) {
+        isPlain() && target != null && target.isDirect() && offset % unit == 0 && end == last;
+    try (Scratch scratch = isInPlace ? null : Scratch.take()) {
+      for (int at = offset; at < end; ) {
+        int start = at / unit * unit;
+        int bytes =
+            Math.min(last - start, isPlain() ? PIECE_BYTES + (at > start ? unit : 0) : unit);
         ByteBuffer room =
-            scratch == null
-                ? target.slice(target.position(), Math.min(PIECE_BYTES, end - at))
-                : scratch.clear();
-        int start = at / CELL_BYTES * CELL_BYTES;
-        ByteBuffer cells;
-        if (isPlain()) {
-          int wanted = Math.min(length(), (end + CELL_BYTES - 1) / CELL_BYTES * CELL_BYTES) - start;
-          cells = read(room.limit(Math.min(wanted, room.limit())), position + start, mayWait);
-        } else {
-          start = at / Pieces.BYTES * Pieces.BYTES;
-          cells = unpack(start, room, mayWait);
-        }
+            scratch == null ? Objects.requireNonNull(target).slice() : scratch.bytes().clear();
+        ByteBuffer cells =
+            isPlain() ? read(room, position + start, bytes, way) : unpack(room, start, bytes, way);
         if (cells == null) {
           return false;
         }
         requireRight(checksums, cells, start);
-        int count = Math.min(end, start + cells.limit()) - at;
-        if (isInPlace) {
+        int count = Math.min(end, start + bytes) - at;
+        if (target != null && isInPlace) {
           target.position(target.position() + count);
-        } else {
+        } else if (target != null) {
           target.put(cells.slice(at - start, count));
         }
         at += count;
       }
       return true;
-    } finally {
-      if (scratch != null) {
-        disk.buffers.giveBack(scratch);
-      }
     }
   }
 
-  /** Decodes the piece of a compressed block that starts there; null when it would have to wait. */
-  private @Nullable ByteBuffer unpack(int start, ByteBuffer room, boolean mayWait)
+  /** Decodes the piece of a compressed block that starts there. */
+  private @Nullable ByteBuffer unpack(ByteBuffer room, int start, int bytes, Way way)
       throws IOException {
-    Pieces known = pieces(mayWait);
+    Pieces known = pieces(way);
     if (known == null) {
       return null;
     }
-    int piece = start / Pieces.BYTES;
-    int storedBytes = known.end(piece) - known.start(piece);
-    room.limit(Math.min(Pieces.BYTES, length() - start));
-    if (storedBytes == room.limit()) {
-      return read(room, position + known.start(piece), mayWait);
-    }
-    ByteBuffer stored = disk.buffers.take();
-    try {
-      boolean isRead =
-          read(stored.limit(storedBytes), position + known.start(piece), mayWait) != null;
-      return isRead ? decompress(stored, room) : null;
-    } finally {
-      disk.buffers.giveBack(stored);
-    }
-  }
-
-  private ByteBuffer decompress(ByteBuffer stored, ByteBuffer room) throws IOException {
-    try {
-      Lz4.decompress(stored, room);
-      return room.flip();
-    } catch (IOException e) {
-      throw corrupt(String.valueOf(e.getMessage()));
+    int from = known.start(start);
+    try (Scratch scratch = Scratch.take()) {
+      ByteBuffer stored = read(scratch.bytes(), position + from, known.end(start) - from, way);
+      if (stored != null && !Pieces.unpack(stored, room.limit(bytes))) {
+        throw corrupt("the piece at " + start + " is not LZ4 of " + bytes + " bytes");
+      }
+      return stored == null ? null : room;
     }
   }
 
   /** Where a compressed block's pieces are; null when it would have to wait. */
-  private @Nullable Pieces pieces(boolean mayWait) throws IOException {
-    BlockHeader checksums = header(mayWait);
-    Pieces known = pieces;
-    if (known == null && checksums != null) {
-      ByteBuffer table = disk.buffers.take();
-      try {
-        if (read(table.limit(Pieces.tableBytes(length())), position, mayWait) == null) {
+  private @Nullable Pieces pieces(Way way) throws IOException {
+    BlockHeader checksums = header(way);
+    if (pieces == null && checksums != null) {
+      try (Scratch scratch = Scratch.take()) {
+        ByteBuffer table = read(scratch.bytes(), position, Pieces.tableBytes(length()), way);
+        if (table == null) {
           return null;
         }
-        known = Pieces.read(table, length(), checksums.storedBytes());
-      } finally {
-        disk.buffers.giveBack(table);
+        Pieces known = Pieces.read(table, length(), checksums.storedBytes());
+        if (known == null) {
+          throw corrupt("the table of the compressed pieces is wrong");
+        }
+        pieces = known;
       }
-      if (known == null) {
-        throw corrupt("the table of the compressed pieces is wrong");
-      }
-      pieces = known;
     }
-    return known;
+    return pieces;
   }
 
-  /** The header, verified; null when it would have to wait. */
-  private @Nullable BlockHeader header(boolean mayWait) throws IOException {
-    BlockHeader known = verifiedHeader();
+  /** Looks the header up only on first use, because sending verified bytes does not need it. */
+  private @Nullable BlockHeader header(Way way) throws IOException {
+    BlockHeader known = header != null || way == Way.DIRECT ? header : disk.headers.get(key, place);
     if (known != null) {
+      header = known;
       return known;
     }
-    ByteBuffer bytes = disk.buffers.take().limit(BlockHeader.bytes(length()));
-    try {
-      return read(bytes, disk.files.headerPosition(place), mayWait) == null
-          ? null
-          : acceptHeader(bytes);
-    } finally {
-      disk.buffers.giveBack(bytes);
+    try (Scratch scratch = Scratch.take()) {
+      ByteBuffer bytes =
+          read(scratch.bytes(), disk.files.headerPosition(place), BlockHeader.bytes(length()), way);
+      return bytes == null ? null : acceptHeader(bytes);
     }
   }
 
   private BlockHeader acceptHeader(ByteBuffer bytes) throws IOException {
-    String flaw = BlockHeader.flaw(bytes, key, place, disk.settings.extentBytes());
+    String flaw = BlockHeader.flaw(bytes, key, place);
     if (flaw != null) {
       throw corrupt(flaw);
     }
@@ -364,39 +304,26 @@ final class StoredBlock implements BlockLease {
   }
 
   /**
-   * Fills an empty buffer up to its limit, and flips it.
-   *
-   * @return null when it would have to wait and may not
+   * Reads a range of the file into an empty buffer, and returns the part that has the range. An
+   * error of the device counts against the disk and drops the block.
    */
-  private @Nullable ByteBuffer read(ByteBuffer target, long from, boolean mayWait)
+  private @Nullable ByteBuffer read(ByteBuffer room, long from, int bytes, Way way)
       throws IOException {
-    if (mayWait) {
-      readFromDisk(target, from, false);
-    } else if (!file.readNonBlocking(target, from)) {
-      return null;
+    if (way == Way.NO_WAIT) {
+      return file.readNonBlocking(room.limit(bytes), from) ? room : null;
     }
-    if (target.hasRemaining()) {
-      throw corrupt("bytes are cut off: " + target);
-    }
-    return target.flip();
-  }
-
-  /**
-   * Fills the target as far as the file goes. An error counts against the disk and drops the block.
-   */
-  private void readFromDisk(ByteBuffer target, long from, boolean isDirect) throws IOException {
-    int wanted = target.remaining();
+    ByteBuffer range;
     try {
-      if (isDirect) {
-        file.readDirect(target, from);
-      } else {
-        file.read(target, from);
-      }
+      range = file.read(room, from, bytes, way == Way.DIRECT);
     } catch (IOException e) {
-      disk.watch.readFailed(e, new DiskWatch.FailedRead(file.path(), from, wanted));
+      disk.watch.readFailed(e, new DiskWatch.FailedRead(file.path(), from, bytes));
       disk.dropCorrupt(fingerprint, place);
       throw e;
     }
+    if (range.limit() < bytes) {
+      throw corrupt("cut off after " + range.limit() + " of " + bytes + " bytes");
+    }
+    return range;
   }
 
   private IOException corrupt(String flaw) {
@@ -429,7 +356,7 @@ final class StoredBlock implements BlockLease {
     int start = offset / CELL_BYTES * CELL_BYTES;
     int cellBytes = Math.min(length(), Blocks.cells(offset + length) * CELL_BYTES) - start;
     // A small block lies right behind its header, so one read brings both.
-    BlockHeader checksums = place.isSmall() && start == 0 ? null : header(true);
+    BlockHeader checksums = place.isSmall() && start == 0 ? null : header(Way.WAIT);
     int headerBytes = checksums == null ? BlockHeader.bytes(length()) : 0;
     boolean isDirect =
         DirectReads.isWorthIt(place, cellBytes)
@@ -438,8 +365,10 @@ final class StoredBlock implements BlockLease {
 
     disk.verifiedCells.forget(place); // Even a direct read may fall back on the page cache.
     VerifiedCells.OfBlock verified = isDirect ? null : disk.verifiedCells.of(place);
+    Way way = isDirect ? Way.DIRECT : Way.WAIT;
     ByteBuffer bytes =
-        readPages(room, position + start - headerBytes, headerBytes + cellBytes, isDirect);
+        Objects.requireNonNull(
+            read(room, position + start - headerBytes, headerBytes + cellBytes, way));
     if (checksums == null) {
       checksums = acceptHeader(bytes.slice(0, headerBytes));
     }
@@ -451,18 +380,6 @@ final class StoredBlock implements BlockLease {
       verified.add(start, cellBytes);
     }
     return bytes.slice(headerBytes + offset - start, length);
-  }
-
-  /** Reads the whole pages that hold a range of the file, and returns that range. */
-  private ByteBuffer readPages(ByteBuffer room, long from, int bytes, boolean isDirect)
-      throws IOException {
-    int before = (int) (from % ExtentFiles.PAGE_BYTES);
-    ByteBuffer pages = room.slice(0, ExtentFiles.wholePages(before + bytes));
-    readFromDisk(pages, from - before, isDirect);
-    if (pages.position() < before + bytes) {
-      throw corrupt("bytes are cut off: " + pages);
-    }
-    return pages.slice(before, bytes);
   }
 
   /**
@@ -479,12 +396,12 @@ final class StoredBlock implements BlockLease {
     disk.verifiedCells.forget(place);
     VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);
     // The pieces are read one by one, but the device is waited for only once.
-    Pieces packed = isPlain() ? null : pieces(true);
-    int from = packed == null ? offset : packed.start(offset / Pieces.BYTES);
-    int to = packed == null ? end : packed.end((end - 1) / Pieces.BYTES);
+    Pieces packed = isPlain() ? null : pieces(Way.WAIT);
+    int from = packed == null ? offset : packed.start(offset);
+    int to = packed == null ? end : packed.end(end - 1);
     file.readAhead(position + from, to - from);
-    copy(offset, target, true);
-    verify(offset + target.position(), end);
+    verify(offset, offset + target.limit(), target, Way.WAIT);
+    verify(offset + target.limit(), end, null, Way.WAIT);
     if (verified != null) {
       verified.add(offset, end - offset);
     }

@@ -42,21 +42,19 @@ final class Tenants {
    * @param numbers the share of each volume with settings, in their order; it never changes
    * @param tenants by the number of the share
    */
-  private record Rules(Map<VolumeId, Integer> numbers, List<Tenant> tenants) {}
+  private record Rules(
+      Map<VolumeId, Integer> numbers, List<Tenant> tenants, Map<VolumeId, VolumeKeeping> volumes) {}
 
   private final int extents;
-  private final long extentRoom;
   private final LongSupplier seconds;
   private volatile Rules rules;
 
   /**
    * @param extents how many full extents the disk has room for
-   * @param extentRoom the bytes that a full extent takes
    * @param seconds a clock of seconds since 1970 that never goes back
    */
-  Tenants(
-      Map<VolumeId, VolumeKeeping> volumes, int extents, long extentRoom, LongSupplier seconds) {
-    this.extentRoom = extentRoom;
+  Tenants(Map<VolumeId, VolumeKeeping> volumes, int extents, LongSupplier seconds) {
+
     this.extents = extents;
     this.seconds = seconds;
     this.rules = rules(volumes, Map.of());
@@ -77,7 +75,8 @@ final class Tenants {
     int pinnable =
         Math.max(0, extents - Math.max(floors, extents / KeepAction.MIN_UNPINNED_SHARE) - 1);
     Share pinned =
-        new Share(0, pinnable * extentRoom, rank(VolumeKeeping.Priority.HIGH) + 1, false);
+        new Share(
+            0, pinnable * ExtentFiles.FULL_ROOM, rank(VolumeKeeping.Priority.HIGH) + 1, false);
     Map<VolumeId, Integer> numbers = new LinkedHashMap<>(before);
     volumes.entrySet().stream()
         .filter(one -> one.getValue().hasShare())
@@ -96,17 +95,22 @@ final class Tenants {
     tenants.add(new Tenant(pinned, PINNED_TAG, Duration.ZERO));
     for (VolumeId volume : numbers.keySet()) {
       VolumeKeeping keeping = volumes.getOrDefault(volume, VolumeKeeping.DEFAULT);
-      long floor = floor(keeping) * extentRoom;
+      long floor = floor(keeping) * ExtentFiles.FULL_ROOM;
       long ceiling =
-          Math.max(MIN_EXTENTS, (int) Math.ceil(keeping.ceiling() * extents)) * extentRoom;
+          Math.max(MIN_EXTENTS, (int) Math.ceil(keeping.ceiling() * extents))
+              * ExtentFiles.FULL_ROOM;
       Share limits = new Share(floor, ceiling, rank(keeping.priority()), true);
       tenants.add(new Tenant(limits, tag(volume), keeping.ttl()));
     }
-    return new Rules(numbers, tenants);
+    return new Rules(numbers, tenants, Map.copyOf(volumes));
   }
 
   List<Share> shares() {
     return rules.tenants().stream().map(Tenant::limits).toList();
+  }
+
+  VolumeKeeping.Compression compression(VolumeId volume) {
+    return rules.volumes().getOrDefault(volume, VolumeKeeping.DEFAULT).compression();
   }
 
   long ceiling(int share) {

@@ -26,13 +26,12 @@ class BlockTableTest {
   }
 
   private BlockTable table(int extents, int maxBlocks) {
-    long room = ExtentFiles.room(EXTENT_BYTES, EXTENT_BYTES);
+    long room = ExtentFiles.FULL_ROOM;
     return new BlockTable(
         extents * room,
-        EXTENT_BYTES,
-        IndexLimits.of(maxBlocks),
+        maxBlocks,
         0.25,
-        new Tenants(Map.of(), extents, room, () -> 0),
+        new Tenants(Map.of(), extents, () -> 0),
         new StoreCounters(),
         record -> {});
   }
@@ -195,7 +194,7 @@ class BlockTableTest {
   @Test
   void a_growing_index_takes_room_from_blocks_and_is_no_lack_of_space() {
     BlockTable table = table(8);
-    long room = ExtentFiles.room(EXTENT_BYTES, EXTENT_BYTES);
+    long room = ExtentFiles.FULL_ROOM;
 
     table.resize(6 * room);
     for (int i = 0; i < 20; i++) {
@@ -240,7 +239,7 @@ class BlockTableTest {
   void no_sequence_of_sizes_makes_a_table_outgrow_its_memory() {
     int memoryBytes = 8 << 20;
     int extents = 1_500_000;
-    int maxBlocks = IndexLimits.blocksWithin(memoryBytes, extents);
+    int maxBlocks = Disk.Capacity.blocksWithin(memoryBytes, extents);
     BlockTable table = table(extents, maxBlocks);
     long number = 0;
     for (int length : new int[] {EXTENT_BYTES, 10_000, 1_153_433}) {

@@ -91,13 +91,13 @@ class BlockWalkTest {
   }
 
   @Test
-  void a_block_whose_record_has_no_slot_is_read_by_the_first_walk_only() throws IOException {
+  void a_block_whose_record_has_no_slot_is_always_visited() throws IOException {
     List<BlockKey> keys = IntStream.range(0, 1000).mapToObj(TestBlocks::key).toList();
     try (SsdBlockStore store = open()) {
       keys.forEach(key -> TestBlocks.put(store, key, 100));
     }
     try (Directory taken = Directory.take(directory)) {
-      DiskFormat format = DiskFormat.openOrReset(taken, TestBlocks.EXTENT_BYTES, 0);
+      DiskFormat format = DiskFormat.openOrReset(taken, 0);
       List<IndexRecord> records = new ArrayList<>();
       IndexLog log = IndexLog.open(taken, format, new Object(), records::add);
       records.forEach(record -> log.add(TestBlocks.added(record.fingerprint(), record.place())));
@@ -106,7 +106,6 @@ class BlockWalkTest {
     }
     try (SsdBlockStore store = open()) {
       assertThat(walk(store, (_, _, _) -> false)).hasSameSizeAs(keys);
-      assertReadsOnlyASixteenth(store, keys);
     }
   }
 

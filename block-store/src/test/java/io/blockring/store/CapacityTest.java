@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class CapacityTest {
   private static final int MIB = 1 << 20;
-  private static final int BLOCK = StoreSettings.EXTENT_BYTES;
+  private static final int BLOCK = ExtentFiles.EXTENT_BYTES;
   private static final long BUDGET = Long.getLong("store.capacity.mebibytes", 96) * MIB;
 
   @TempDir Path directory;
@@ -108,7 +108,7 @@ class CapacityTest {
 
   private SsdBlockStore open() throws IOException {
     return SsdBlockStore.open(
-        TestBlocks.settings(BLOCK, 0.25, new DiskSettings(directory, new Budget.Bytes(BUDGET), 0)));
+        TestBlocks.settings(0.25, new DiskSettings(directory, new Budget.Bytes(BUDGET), 0)));
   }
 
   private static long leftBytes(StoreStatistics store) {

@@ -30,7 +30,7 @@ class ConcurrentStoreTest {
   private static final int KEYS = 60;
   private static final int READ_THREADS = 1;
   private static final int WRITE_THREADS = 2;
-  private static final int QUEUE_BOUND = 8;
+  private static final int QUEUE_BOUND = Disk.MAX_QUEUED;
 
   @TempDir Path directory;
 
@@ -161,16 +161,13 @@ class ConcurrentStoreTest {
   private StoreSettings flushingEvery(Duration interval) {
     return new StoreSettings(
         List.of(TestBlocks.disk(directory, 6)),
-        TestBlocks.EXTENT_BYTES,
         READ_THREADS,
         WRITE_THREADS,
-        QUEUE_BOUND,
         64L << 20,
         interval,
         1L << 40,
         Duration.ofSeconds(60),
         Duration.ofSeconds(10),
-        Duration.ofDays(1000),
         0.25,
         Map.of());
   }

@@ -19,8 +19,7 @@ class CopyMarkTest {
   @TempDir Path directory;
 
   private SsdBlockStore open(double localCopies) throws IOException {
-    return SsdBlockStore.open(
-        TestBlocks.settings(TestBlocks.EXTENT_BYTES, localCopies, TestBlocks.disk(directory, 8)));
+    return SsdBlockStore.open(TestBlocks.settings(localCopies, TestBlocks.disk(directory, 8)));
   }
 
   private static void putCopy(BlockStore store, BlockKey key, int length) {

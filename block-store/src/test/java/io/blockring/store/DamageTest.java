@@ -76,7 +76,7 @@ class DamageTest {
       TestBlocks.put(store, one, TestBlocks.EXTENT_BYTES);
       TestBlocks.put(store, two, TestBlocks.EXTENT_BYTES);
       Path segment = directory.resolve("segment-000000");
-      int headerBytes = ExtentFiles.headerBytes(TestBlocks.EXTENT_BYTES);
+      int headerBytes = ExtentFiles.HEADER_BYTES;
       swap(segment, 0, headerBytes, headerBytes);
       swap(segment, position(store, one), position(store, two), TestBlocks.EXTENT_BYTES);
 

@@ -72,7 +72,7 @@ class DiskPinsTest {
     try (SsdBlockStore store = open()) {
       assertAllThere(store, blocks);
       long pinnedBytes = store.statistics().pinnedBytes();
-      assertThat(pinnedBytes).isBetween(6L * EXTENT, 9L * EXTENT);
+      assertThat(pinnedBytes).isBetween(11L * EXTENT / 2, 7L * EXTENT);
       readMuchElse(store);
       assertAllThere(store, blocks);
       assertThat(store.statistics().pinnedBytes()).isEqualTo(pinnedBytes);
@@ -114,7 +114,7 @@ class DiskPinsTest {
       assertThat(refused.reason())
           .contains(
               directory.toString(),
-              "of at most " + PINNABLE * ExtentFiles.room(EXTENT, EXTENT) + " bytes are pinned");
+              "of at most " + PINNABLE * ExtentFiles.FULL_ROOM + " bytes are pinned");
       assertThat(store.contains(TestBlocks.key(PINNABLE))).isTrue();
       readMuchElse(store);
       assertThat(store.contains(TestBlocks.key(PINNABLE))).isFalse();

@@ -43,7 +43,7 @@ class FaultyDiskIT {
 
   private static LoopDisk madeIn(Path folder) {
     try {
-      return LoopDisk.make(folder, 96, "-O", "^has_journal");
+      return LoopDisk.make(folder, 192, "-O", "^has_journal");
     } catch (IOException e) {
       System.out.println("FaultyDiskIT is skipped: " + e.getMessage());
       return abort("no loop device to break here: " + e.getMessage());
@@ -67,16 +67,13 @@ class FaultyDiskIT {
     return SsdBlockStore.open(
         new StoreSettings(
             slow.disks(),
-            slow.extentBytes(),
             2,
             2,
-            64,
             64L << 20,
             Duration.ofMillis(100),
             1L << 40,
             SOON,
             betweenTrials,
-            Duration.ofDays(1000),
             0.25,
             slow.volumes()));
   }
@@ -116,12 +113,12 @@ class FaultyDiskIT {
     // once. So three slow failures must fit between two trials, also on a busy machine.
     try (SsdBlockStore store = open(Duration.ofSeconds(3))) {
       int blocks = 0;
-      while (store.statistics().disks().getFirst().bytes() < 36 << 20) { // Disks are drawn by lot.
+      while (store.statistics().disks().getFirst().bytes() < 72 << 20) { // Disks are drawn by lot.
         assertThat(TestBlocks.put(store, TestBlocks.key(blocks++), TestBlocks.EXTENT_BYTES))
             .isTrue();
       }
       store.flush();
-      disk.cutOff(24 << 20);
+      disk.cutOff(48 << 20);
       StoreStatistics.Disk seen = store.statistics().disks().getFirst();
       for (int i = 0; i < blocks && seen.state() == DiskState.HEALTHY; i++) {
         isThere(store, i);

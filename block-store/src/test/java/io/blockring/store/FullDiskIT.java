@@ -23,14 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A real file system that is full. Needs the right to mount; skipped without. */
 class FullDiskIT {
-  private static final int SMALL_BYTES = 100_000;
+  private static final int SMALL_BYTES = 200_000;
 
   @TempDir Path directory;
 
   @BeforeEach
   void mount() throws Exception {
     boolean isMounted =
-        run("mount", "-t", "tmpfs", "-o", "size=12m,nr_inodes=20", "tmpfs", directory.toString());
+        run("mount", "-t", "tmpfs", "-o", "size=24m,nr_inodes=20", "tmpfs", directory.toString());
     assumeTrue(isMounted, "mounting a tmpfs takes root");
   }
 
@@ -39,7 +39,7 @@ class FullDiskIT {
     run("umount", "-l", directory.toString());
   }
 
-  /** The budget says 64 MB, the file system has 12: also the one without ZERO_RANGE. */
+  /** The budget says 64 MB, the file system has 24: also the one without ZERO_RANGE. */
   private SsdBlockStore open() throws IOException {
     DiskSettings disk = new DiskSettings(directory, new Budget.Bytes(64 << 20), 0);
     return SsdBlockStore.open(TestBlocks.settings(disk));

@@ -152,4 +152,42 @@ class PackedBlockTest {
                     TestBlocks.PACKING_VOLUME,
                     VolumeKeeping.DEFAULT.withCompression(compression))));
   }
+
+  @Test
+  void no_cut_flip_or_bomb_writes_beyond_its_piece() {
+    ByteBuffer packed = Pieces.pack(TestBlocks.bytes(TestBlocks.packedKey(1), 5000), true);
+    ByteBuffer piece = packed.slice(4, packed.limit() - 4);
+    ByteBuffer guarded = ByteBuffer.allocateDirect(6000);
+    assertThat(Pieces.unpack(piece, guarded.slice(500, 100))).isFalse();
+    assertThat(guarded.slice(600, 5400)).isEqualTo(ByteBuffer.allocate(5400));
+    assertThat(Pieces.unpack(piece, ByteBuffer.allocateDirect(5001))).isFalse();
+    assertThat(Pieces.unpack(piece, guarded.slice(500, 5000))).isTrue();
+    for (int at = 0; at < piece.limit(); at++) {
+      assertThat(Pieces.unpack(piece.slice(0, at), guarded.slice(500, 5000))).isFalse();
+      byte right = piece.get(at);
+      for (int bit = 0; bit < 8; bit++) {
+        Pieces.unpack(piece.put(at, (byte) (right ^ 1 << bit)), guarded.slice(500, 5000));
+      }
+      piece.put(at, right);
+    }
+    assertThat(guarded.slice(0, 500))
+        .isEqualTo(guarded.slice(5500, 500))
+        .isEqualTo(ByteBuffer.allocate(500));
+  }
+
+  @Test
+  void a_block_must_shrink_by_an_eighth_and_to_half_an_extent() {
+    assertThat(isPacked(50_000, 64_000, false)).isTrue();
+    assertThat(isPacked(58_000, 64_000, false)).isFalse();
+    assertThat(isPacked(50_000, 640_000, true)).isTrue();
+    assertThat(isPacked(58_000, 640_000, true)).isFalse();
+    assertThat(isPacked(2_000_000, EXTENT, false)).isTrue();
+    assertThat(isPacked(2_100_000, EXTENT, false)).isFalse();
+  }
+
+  private static boolean isPacked(int noise, int length, boolean isSampled) {
+    ByteBuffer block =
+        ByteBuffer.allocateDirect(length).put(TestBlocks.bytes(TestBlocks.key(1), noise)).clear();
+    return Pieces.pack(block, isSampled).remaining() < length;
+  }
 }

@@ -15,11 +15,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RenameTest {
   @ParameterizedTest
   @CsvSource({
-    "0, 2097152, true",
-    "0, 2097152, false",
+    "0, 4194304, true",
+    "0, 4194304, false",
     "0, 1000, true",
     "0, 1000, false",
-    "1, 2097152, true"
+    "1, 4194304, true"
   })
   void a_block_has_only_its_new_key_also_after_a_restart(
       int number, int length, boolean isFlushed, @TempDir Path folder) throws IOException {

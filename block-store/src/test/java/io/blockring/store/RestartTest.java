@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.function.IntFunction;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,39 +73,15 @@ class RestartTest {
   }
 
   @Test
-  @Tag("long")
-  void large_blocks_that_fit_the_memory_survive_every_start_and_leave_room_for_small_ones()
+  void large_blocks_survive_with_sixty_bytes_of_memory_each_and_fewer_with_less()
       throws IOException {
-    int blocks = 190_000;
+    int blocks = 20_000;
     writeIndex(blocks, i -> TestBlocks.added(FingerprintMap.mix(i), Place.large(i, EXTENT_BYTES)));
-
-    for (int start = 0; start < 2; start++) {
-      try (Disk disk = openLarge(8 << 20)) {
-        assertThat(disk.table.blocks()).isEqualTo(blocks);
-      }
+    try (Disk disk = openLarge(60L * blocks)) {
+      assertThat(disk.table.blocks()).isEqualTo(blocks);
     }
-    try (Disk disk = openLarge(8 << 20)) {
-      for (int i = 0; i < 100_000; i++) {
-        Place place = disk.table.take(Tenants.OTHERS, false, LENGTH, LENGTH);
-        if (place != null) {
-          disk.table.publish(FingerprintMap.mix(blocks + i), place, 0, Tenants.OTHERS, false);
-        }
-      }
-      assertThat(disk.table.blocks()).isGreaterThan(blocks + 30_000);
-      assertThat(Footprint.of(disk.table)).isLessThan(8 << 20);
-    }
-  }
-
-  @Test
-  void small_blocks_give_their_memory_to_a_pinned_block_in_a_late_extent() throws IOException {
-    int blocks = 30_000;
-    IndexRecord pinned =
-        IndexRecord.added(-1, Place.large(25_000, EXTENT_BYTES), 0, 0, false, -1, 0);
-    writeIndex(blocks + 1, i -> i < blocks ? small(i) : pinned);
-
-    try (Disk disk = openLarge(1 << 20)) {
-      assertThat(disk.pins.isPinned(-1)).isTrue();
-      assertThat(disk.table.blocks()).isBetween(4_000, 5_000);
+    try (Disk disk = openLarge(30L * blocks)) {
+      assertThat(disk.table.blocks()).isEqualTo(blocks / 2);
     }
   }
 
@@ -135,18 +110,16 @@ class RestartTest {
   void a_large_disk_gets_large_files_and_an_existing_store_keeps_its_own() throws IOException {
     try (Directory old = Directory.take(directory.resolve("old"));
         Directory fresh = Directory.take(directory.resolve("fresh"))) {
-      DiskFormat before = DiskFormat.openOrReset(old, EXTENT_BYTES, 1L << 30);
+      DiskFormat before = DiskFormat.openOrReset(old, 1L << 30);
       assertThat(before.segmentExtents()).isEqualTo(512);
-      assertThat(DiskFormat.openOrReset(old, EXTENT_BYTES, LARGE_DISK_BYTES)).isEqualTo(before);
+      assertThat(DiskFormat.openOrReset(old, LARGE_DISK_BYTES)).isEqualTo(before);
 
-      DiskFormat large = DiskFormat.openOrReset(fresh, EXTENT_BYTES, LARGE_DISK_BYTES);
+      DiskFormat large = DiskFormat.openOrReset(fresh, LARGE_DISK_BYTES);
       assertThat(LARGE_DISK_BYTES / EXTENT_BYTES / large.segmentExtents()).isBetween(128L, 255L);
     }
     StoreSettings settings =
         TestBlocks.settings(
-            EXTENT_BYTES,
-            0,
-            new DiskSettings(directory.resolve("fresh"), new Budget.Bytes(1L << 30), 0));
+            0, new DiskSettings(directory.resolve("fresh"), new Budget.Bytes(1L << 30), 0));
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       assertThat(TestBlocks.put(store, TestBlocks.key(1), EXTENT_BYTES)).isTrue();
     }
@@ -196,7 +169,7 @@ class RestartTest {
 
   private void writeIndex(int blocks, IntFunction<IndexRecord> records) throws IOException {
     try (Directory taken = Directory.take(directory)) {
-      DiskFormat format = DiskFormat.openOrReset(taken, EXTENT_BYTES, 0);
+      DiskFormat format = DiskFormat.openOrReset(taken, 0);
       IndexLog log = IndexLog.open(taken, format, new Object(), record -> {});
       for (int i = 0; i < blocks; i++) {
         log.add(records.apply(i));

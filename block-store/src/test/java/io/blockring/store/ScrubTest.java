@@ -58,7 +58,7 @@ class ScrubTest {
 
   private void wholeRound() {
     for (int extent = 0; extent < 4; extent++) {
-      store.scrub();
+      store.disks.getFirst().scrub.step();
     }
   }
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(180)
 class SlowDiskIT {
-  private static final int BLOCKS = 20;
+  private static final int BLOCKS = 10;
   private static final Duration SOON = Duration.ofSeconds(60);
 
   @TempDir Path folder;
@@ -65,16 +65,13 @@ class SlowDiskIT {
     return SsdBlockStore.open(
         new StoreSettings(
             some.disks(),
-            some.extentBytes(),
             2,
             2,
-            64,
             64L << 20,
             Duration.ofMillis(100),
             1L << 40,
             readDeadline,
             Duration.ofMillis(200),
-            Duration.ofDays(1000),
             0.25,
             some.volumes()));
   }

@@ -83,16 +83,13 @@ class SlowDiskTest {
     StoreSettings some = TestBlocks.settings(TestBlocks.disk(path, 4));
     return new StoreSettings(
         some.disks(),
-        some.extentBytes(),
         2,
         2,
-        64,
         64L << 20,
         Duration.ofHours(1),
         1L << 40,
         readDeadline,
         Duration.ofHours(1),
-        Duration.ofDays(1000),
         0.25,
         some.volumes());
   }

@@ -1,23 +1,37 @@
 package io.blockring.store;
 
+import static io.blockring.store.TestBlocks.SMALL_LIMIT;
+import static io.blockring.store.TestBlocks.VOLUME;
+import static io.blockring.store.TestBlocks.key;
+import static io.blockring.store.TestBlocks.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
 import io.blockring.store.BlockStore.DropReason;
+import io.blockring.store.BlockStore.KeepAction;
+import io.blockring.store.BlockStore.KeepCounts;
 import io.blockring.store.BlockStore.Reservation;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
+import io.blockring.store.VolumeKeeping.Compression;
+import io.blockring.store.VolumeKeeping.Priority;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class SsdBlockStoreTest {
@@ -232,8 +246,8 @@ class SsdBlockStoreTest {
               () ->
                   store.reserve(
                       TestBlocks.key(1), TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES + 1))
-          .hasMessageContaining("2097153")
-          .hasMessageContaining("2097152");
+          .hasMessageContaining("4194305")
+          .hasMessageContaining("4194304");
       try (Reservation reservation = TestBlocks.reserve(store, TestBlocks.key(1), 100)) {
         assertThatThrownBy(() -> reservation.commit(ByteBuffer.allocateDirect(99)))
             .hasMessageContaining("reserved 100 bytes")
@@ -272,5 +286,146 @@ class SsdBlockStoreTest {
     CRC32C crc = new CRC32C();
     crc.update(bytes.slice(from, length));
     return (int) crc.getValue();
+  }
+
+  @Test
+  void a_disk_that_cannot_be_opened_is_down_unless_it_is_the_only_one() throws Exception {
+    DiskSettings broken = TestBlocks.disk(Files.createFile(directory.resolve("file")), 4);
+    assertThatThrownBy(() -> TestBlocks.settings(broken, broken))
+        .hasMessageContaining("each path once");
+    assertThatThrownBy(() -> SsdBlockStore.open(TestBlocks.settings(broken)))
+        .isInstanceOf(IOException.class);
+    DiskSettings well = new DiskSettings(directory.resolve("well"), new Budget.Percent(50), 0);
+    try (SsdBlockStore store = SsdBlockStore.open(TestBlocks.settings(broken, well))) {
+      assertThat(store.statistics().disks().getFirst().trouble()).contains("file");
+      assertThat(store.statistics().budgetBytes())
+          .isEqualTo(Files.getFileStore(directory).getTotalSpace() / 100 * 50);
+      assertThat(store.walk(BlockWalk.Filter.ALL).hasReadAll()).isFalse();
+      assertThat(put(store, key(1), 100)).isTrue();
+    }
+  }
+
+  @Test
+  void a_disk_in_trouble_offers_no_room_and_then_no_blocks() throws Exception {
+    try (SsdBlockStore store =
+        SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, 8)), () -> 0)) {
+      put(store, key(1), 100);
+      assertThat(store.isWritable()).isTrue();
+      assertThat(store.keepsCopies()).isTrue();
+      assertThat(store.awaitedDisk(key(1))).isNull();
+      assertThat(store.walk(BlockWalk.Filter.ALL).hasReadAll()).isTrue();
+      DiskHealth health = store.disks.getFirst().health;
+      for (DiskHealth.Side side : List.of(health.writes, health.reads)) {
+        assertThat(store.contains(key(1))).isTrue();
+        // After a relapse, no trial is due on a clock that stands still.
+        side.suspect("hangs");
+        side.recovered();
+        side.suspect("hangs");
+        assertThat(store.isWritable()).isFalse();
+        assertThat(store.roomFor(Set.of(VOLUME), false)).isZero();
+        assertThat(store.expect(key(2), VOLUME)).isFalse();
+        assertThat(put(store, key(2), 100)).isFalse();
+      }
+      assertThat(store.contains(key(1))).isFalse();
+      assertThat(store.awaitedDisk(key(1))).isEqualTo(directory.toString());
+      assertThat(store.awaitedDisk(key(2))).isNull();
+    }
+  }
+
+  @Test
+  void pins_and_new_settings_bound_the_room_and_the_expected_blocks() throws Exception {
+    long full = ExtentFiles.FULL_ROOM;
+    try (SsdBlockStore store = open(16)) {
+      put(store, key(1), TestBlocks.EXTENT_BYTES);
+      assertThat(store.keep(KeepAction.UNPIN, key(1), VOLUME).done()).isOne();
+      store.keep(KeepAction.PIN, key(1), VOLUME);
+      assertThat(store.keep(KeepAction.PIN, key(1), VOLUME).done()).isOne();
+      assertThat(store.roomFor(Set.of(VOLUME), true)).isEqualTo(12 * full);
+      assertThat(store.roomFor(Set.of(VOLUME), false)).isEqualTo(15 * full);
+      store.keep(
+          Map.of(
+              VOLUME,
+              new VolumeKeeping(Compression.NONE, 0.25, 0.25, Duration.ZERO, Priority.NORMAL)));
+      assertThat(store.roomFor(Set.of(VOLUME), true)).isEqualTo(10 * full);
+      assertThat(Stream.of(2, 2, 3, 4, 1).map(i -> store.expect(key(i), VOLUME)))
+          .containsExactly(true, true, true, false, true);
+      store.endExpecting(key(2));
+      assertThat(store.expect(key(4), VOLUME)).isTrue();
+    }
+  }
+
+  @Test
+  void a_renewed_block_goes_last_and_each_loss_is_counted_by_its_cause() throws Exception {
+    AtomicLong now = new AtomicLong();
+    try (SsdBlockStore store =
+        SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, 4)), now::get)) {
+      store.keep(
+          Map.of(
+              VOLUME,
+              new VolumeKeeping(Compression.NONE, 0, 1, Duration.ofHours(2), Priority.NORMAL)));
+      for (int i = 0; i < 5; i++) {
+        put(store, key(i), SMALL_LIMIT);
+      }
+      store.renew(key(0));
+      store.disks.getFirst().table.shrink();
+      assertThat(store.contains(key(0))).isTrue();
+      store.drop(key(2), DropReason.CORRUPT);
+      store.drop(key(3), DropReason.ASKED);
+      now.set(Duration.ofHours(1).toNanos());
+      store.flush();
+      assertThat(store.statistics().blocks()).isEqualTo(2);
+      now.set(Duration.ofHours(3).toNanos());
+      store.flush();
+      assertThat(store.counters().expiredBlocks.sum()).isEqualTo(2);
+      assertThat(store.counters().corruptBlocks.sum()).isOne();
+      assertThat(store.counters().evictedBytes.sum()).isEqualTo(SMALL_LIMIT);
+      assertThat(store.counters().writtenBytes.sum()).isEqualTo(5L * SMALL_LIMIT);
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void a_disk_that_is_behind_refuses_copies_first_and_flushes_early() throws Exception {
+    Duration never = Duration.ofHours(1);
+    StoreSettings settings =
+        new StoreSettings(
+            List.of(TestBlocks.disk(directory, 4)),
+            1,
+            1,
+            1 << 20,
+            never,
+            100,
+            never,
+            never,
+            0.25,
+            Map.of());
+    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+      synchronized (store.disks.getFirst().upkeep) {
+        put(store, key(1), 100);
+        Reservation copy = store.reserveCopy(key(2), VOLUME, 0, 100);
+        Reservation owned = TestBlocks.reserve(store, key(2), 100);
+        TestBlocks.commit(copy, TestBlocks.bytes(key(2), 100));
+        TestBlocks.commit(owned, TestBlocks.bytes(key(2), 100));
+        assertThat(store.isCopy(key(2))).as("its owner's fill came second").isFalse();
+        assertThat(store.statistics().activeLeases()).isZero();
+        assertThat(store.reserveCopy(key(3), VOLUME, 0, 1)).isNull();
+        assertThat(store.isBehind()).isFalse();
+        assertThat(put(store, key(3), 1)).isTrue();
+        assertThat(store.isBehind()).isTrue();
+        assertThat(put(store, key(4), 1)).isFalse();
+      }
+      while (store.isBehind()) {
+        Thread.sleep(1);
+      }
+    }
+  }
+
+  @Test
+  void the_figures_of_disks_add_up() {
+    StoreStatistics one = new StoreStatistics(1, 2, 3, 4, 5, 6, 7, 8, 9, List.of());
+    assertThat(one.plus(one))
+        .isEqualTo(new StoreStatistics(2, 4, 6, 8, 10, 12, 14, 16, 18, List.of()));
+    assertThat(new KeepCounts(1, 2, 3, 4, "first").plus(new KeepCounts(1, 2, 3, 4, "second")))
+        .isEqualTo(new KeepCounts(2, 4, 6, 8, "first"));
   }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TenantsTest {
   private static final int EXTENTS = 1000;
   private static final int EXTENT_BYTES = 4 << 20;
-  private static final long ROOM = ExtentFiles.room(EXTENT_BYTES, EXTENT_BYTES);
+  private static final long ROOM = ExtentFiles.FULL_ROOM;
   private static final VolumeId OWN = VolumeId.of("own", "", EXTENT_BYTES, "etag");
   private static final VolumeId OTHER = VolumeId.of("other", "", EXTENT_BYTES, "etag");
   private static final int FOREIGN = 1_000_000;
@@ -69,17 +69,10 @@ class TenantsTest {
   }
 
   private Disk disk(Map<VolumeId, VolumeKeeping> volumes) {
-    Tenants tenants = new Tenants(volumes, EXTENTS, ROOM, seconds::get);
+    Tenants tenants = new Tenants(volumes, EXTENTS, seconds::get);
     StoreCounters counters = new StoreCounters();
     return new Disk(
-        new BlockTable(
-            EXTENTS * ROOM,
-            EXTENT_BYTES,
-            IndexLimits.of(1 << 24),
-            0.25,
-            tenants,
-            counters,
-            log::add),
+        new BlockTable(EXTENTS * ROOM, 1 << 24, 0.25, tenants, counters, log::add),
         tenants,
         counters);
   }

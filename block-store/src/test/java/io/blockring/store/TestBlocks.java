@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Blocks whose every eight bytes say which block they are of and where in it they belong. */
 final class TestBlocks {
-  /** The smallest extent there is. */
-  static final int EXTENT_BYTES = 2 << 20;
+  static final int EXTENT_BYTES = 4 << 20;
 
   static final int SMALL_LIMIT = EXTENT_BYTES / 4;
 
@@ -121,28 +120,26 @@ final class TestBlocks {
   }
 
   static DiskSettings disk(Path path, int extents) {
-    long bytes = (1 << 20) + extents * (EXTENT_BYTES + 4096L);
+    long room = extents * (EXTENT_BYTES + 8192L);
+    long bytes = room + Math.max(1 << 20, room / 31); // The index takes a 32nd.
     return new DiskSettings(path, new Budget.Bytes(bytes), 0);
   }
 
   /** Flushes only when asked to. */
   static StoreSettings settings(DiskSettings... disks) {
-    return settings(EXTENT_BYTES, 0.25, disks);
+    return settings(0.25, disks);
   }
 
-  static StoreSettings settings(int extentBytes, double localCopies, DiskSettings... disks) {
+  static StoreSettings settings(double localCopies, DiskSettings... disks) {
     return new StoreSettings(
         List.of(disks),
-        extentBytes,
         2,
         2,
-        64,
         64L << 20,
         Duration.ofHours(1),
         1L << 40,
         Duration.ofSeconds(60),
         Duration.ofSeconds(10),
-        Duration.ofDays(1000),
         localCopies,
         VOLUMES);
   }
@@ -156,7 +153,15 @@ final class TestBlocks {
   }
 
   static IndexRecord added(long fingerprint, Place place) {
-    return IndexRecord.added(fingerprint, place, 0, 0, false, 0, 0);
+    return new IndexRecord(
+        place.isSmall() ? IndexRecord.Kind.SMALL : IndexRecord.Kind.LARGE,
+        fingerprint,
+        place,
+        0,
+        0,
+        false,
+        0,
+        0);
   }
 
   /** What the file system has allocated for a directory. */

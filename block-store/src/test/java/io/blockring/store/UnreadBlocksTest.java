@@ -13,17 +13,16 @@ class UnreadBlocksTest {
   private static final int BLOCK = 4 << 20;
   private static final int EXTENTS = 1000;
   private static final int WINDOW = 64;
-  private static final long ROOM = ExtentFiles.room(BLOCK, BLOCK);
+  private static final long ROOM = ExtentFiles.FULL_ROOM;
 
   private long seconds;
   private int storedBytes = BLOCK;
   private final BlockTable table =
       new BlockTable(
           EXTENTS * ROOM,
-          BLOCK,
-          IndexLimits.of(1 << 24),
+          1 << 24,
           0.25,
-          new Tenants(Map.of(), EXTENTS, ROOM, () -> seconds),
+          new Tenants(Map.of(), EXTENTS, () -> seconds),
           new StoreCounters(),
           record -> {});
 

@@ -110,7 +110,7 @@ class ArchitectureTest {
                   "node.serve.control.ControlServer",
                   "client.cluster.ControlChannels")),
           entry("io.micrometer", List.of("node.admin.metrics")),
-          entry("net.jpountz", List.of("store.compression")),
+          entry("net.jpountz", List.of("store")),
           entry("org.bouncycastle", List.of("client.credentials.CertificateAuthority")),
           entry("org.h2", List.of("node.metadata.PageStore")),
           entry(

@@ -2,7 +2,6 @@ package io.blockring.store.disk;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -12,8 +11,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One open file, for positional access by many threads. Buffers are direct. Interrupting a thread
@@ -25,12 +22,10 @@ public final class DiskFile implements AutoCloseable {
   private static final int DIRECT_UNIT_BYTES = 4096;
 
   private static final int HUGE_PAGE_BYTES = 2 << 20;
-  private static final int DIRECT_BYTES = 128 * 1024;
 
   private static final int READ_AHEAD_BYTES = 128 * 1024;
 
   private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
-  private static final int NEAR_DESCRIPTORS = 64;
   private static final int OWNER_ONLY = 0600;
   private static final int MAX_IDLE = 16;
 
@@ -41,11 +36,6 @@ public final class DiskFile implements AutoCloseable {
 
   private final Path path;
   private final int fd;
-
-  /** The buffer for direct reads, which must begin and end at aligned positions; else null. */
-  private final @Nullable ByteBuffer aligned;
-
-  private final @Nullable Arena arena;
 
   /** Cleared once this file system turns out to lack {@code RWF_NOWAIT}. */
   private volatile boolean canReadWithoutWaiting = true;
@@ -63,7 +53,7 @@ public final class DiskFile implements AutoCloseable {
   private boolean isClosed;
 
   /** Wraps the result of the system call {@code open}, which may be an error. */
-  private DiskFile(Path path, int fd, boolean isDirect) throws IOException {
+  private DiskFile(Path path, int fd) throws IOException {
     this.path = path;
     this.fd = (int) check(fd, "open", path);
     try {
@@ -72,20 +62,17 @@ public final class DiskFile implements AutoCloseable {
       Kernel.close(fd);
       throw e;
     }
-    this.arena = isDirect ? Arena.ofConfined() : null;
-    this.aligned =
-        arena == null ? null : arena.allocate(DIRECT_BYTES, DIRECT_UNIT_BYTES).asByteBuffer();
   }
 
   /** Opens a file for reading and writing; makes it, readable by its owner only, if need be. */
   public static DiskFile open(Path path) throws IOException {
     int flags = Kernel.O_RDWR | Kernel.O_CREAT | Kernel.O_CLOEXEC;
-    return new DiskFile(path, Kernel.open(path.toString(), flags, OWNER_ONLY), false);
+    return new DiskFile(path, Kernel.open(path.toString(), flags, OWNER_ONLY));
   }
 
   /**
    * Opens a file for reads that come from the device and leave the page cache alone. A file system
-   * without direct reads gets ordinary ones. Only the opening thread may use the file.
+   * without direct reads gets ordinary ones. Each read must be aligned to 4 KiB.
    */
   public static DiskFile openDirect(Path path) throws IOException {
     int flags = Kernel.O_RDONLY | Kernel.O_DIRECT | Kernel.O_CLOEXEC;
@@ -93,7 +80,7 @@ public final class DiskFile implements AutoCloseable {
     if (fd == -KernelException.EINVAL) {
       fd = Kernel.open(path.toString(), Kernel.O_RDONLY | Kernel.O_CLOEXEC, 0);
     }
-    return new DiskFile(path, fd, true);
+    return new DiskFile(path, fd);
   }
 
   /**
@@ -133,7 +120,7 @@ public final class DiskFile implements AutoCloseable {
       if (!channel.isOpen() && !isClosed) {
         try {
           channel = FileChannel.open(path, StandardOpenOption.READ);
-          disableReadAhead();
+          disableReadAhead(path);
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
@@ -148,26 +135,54 @@ public final class DiskFile implements AutoCloseable {
    * @return bytes read, fewer than {@code remaining()} only at the file's end
    */
   public int read(ByteBuffer target, long position) throws IOException {
-    return aligned == null ? readAny(target, position) : readAligned(aligned, target, position);
+    int total = 0;
+    while (target.hasRemaining()) {
+      long n = Kernel.pread(fd, MemorySegment.ofBuffer(target), position + total);
+      if (n == -KernelException.EINTR) {
+        continue;
+      }
+      if (check(n, "read", path) == 0) {
+        break;
+      }
+      target.position(target.position() + (int) n);
+      total += (int) n;
+    }
+    tryCount(position);
+    return total;
   }
 
   /**
-   * Like {@link #read}, but from the device straight into the target. The target's address, its
-   * length and the position should be multiples of 4 KiB; otherwise the page cache is used.
+   * Reads a range into a buffer, and returns the part of it that has the range. That part is
+   * shorter only at the file's end.
+   *
+   * @param isDirect whether to read whole pages from the device, past the page cache. The page
+   *     cache is used if the buffer is not aligned to 4 KiB, or the file system refuses
    */
-  public int readDirect(ByteBuffer target, long position) throws IOException {
-    int count = moveDirect(target, position, false);
-    return count + readAny(target, position + count);
+  public ByteBuffer read(ByteBuffer room, long position, int bytes, boolean isDirect)
+      throws IOException {
+    int before = (int) (position % DIRECT_UNIT_BYTES);
+    if (isDirect) {
+      ByteBuffer pages =
+          room.slice(0, Math.ceilDiv(before + bytes, DIRECT_UNIT_BYTES) * DIRECT_UNIT_BYTES);
+      if (moveDirect(pages, position - before, false) >= before + bytes) {
+        return room.slice(before, bytes);
+      }
+    }
+    ByteBuffer range = room.slice(0, bytes);
+    read(range, position);
+    return range.flip();
   }
 
-  /** Like {@link #write}, but straight to the device, on the terms of {@link #readDirect}. */
+  /** Like {@link #write}, but straight to the device, if the source is aligned to 4 KiB. */
   public void writeDirect(ByteBuffer source, long position) throws IOException {
     int count = moveDirect(source, position, true);
     write(source, position + count);
   }
 
   private int moveDirect(ByteBuffer buffer, long position, boolean isWrite) throws IOException {
-    int direct = takeDirect();
+    int idle = takeIdle();
+    int flags = Kernel.O_RDWR | Kernel.O_DIRECT | Kernel.O_CLOEXEC;
+    int direct = idle >= 0 ? idle : Kernel.open(DESCRIPTORS + "/" + fd, flags, 0);
     if (direct < 0) {
       return 0;
     }
@@ -181,13 +196,7 @@ public final class DiskFile implements AutoCloseable {
     return count;
   }
 
-  /** Returns a descriptor for direct access that no other thread has, or a negative number. */
-  private int takeDirect() {
-    int idle = takeIdle();
-    int flags = Kernel.O_RDWR | Kernel.O_DIRECT | Kernel.O_CLOEXEC;
-    return idle >= 0 ? idle : Kernel.open(DESCRIPTORS + "/" + fd, flags, 0);
-  }
-
+  /** Returns a descriptor for direct access that no other thread has, or -1. */
   private int takeIdle() {
     synchronized (IDLE) {
       for (int i = IDLE.size() - 1; i >= 0; i--) {
@@ -223,39 +232,6 @@ public final class DiskFile implements AutoCloseable {
     }
   }
 
-  private int readAligned(ByteBuffer buffer, ByteBuffer target, long position) throws IOException {
-    int total = 0;
-    int got = 1;
-    while (target.hasRemaining() && got > 0) {
-      int before = (int) ((position + total) % DIRECT_UNIT_BYTES);
-      int wanted = Math.min(before + target.remaining(), DIRECT_BYTES);
-      int units = (wanted + DIRECT_UNIT_BYTES - 1) / DIRECT_UNIT_BYTES;
-      int read =
-          readAny(buffer.clear().limit(units * DIRECT_UNIT_BYTES), position + total - before);
-      got = Math.clamp(read - before, 0, wanted - before);
-      target.put(buffer.slice(Math.min(before, read), got));
-      total += got;
-    }
-    return total;
-  }
-
-  private int readAny(ByteBuffer target, long position) throws IOException {
-    int total = 0;
-    while (target.hasRemaining()) {
-      long n = Kernel.pread(fd, MemorySegment.ofBuffer(target), position + total);
-      if (n == -KernelException.EINTR) {
-        continue;
-      }
-      if (check(n, "read", path) == 0) {
-        break;
-      }
-      target.position(target.position() + (int) n);
-      total += (int) n;
-    }
-    tryCount(position);
-    return total;
-  }
-
   /**
    * Asks the kernel to begin reading a range into the page cache, all of it at once, and does not
    * wait for it: on a device with a high latency the reader then waits only once.
@@ -267,29 +243,21 @@ public final class DiskFile implements AutoCloseable {
     }
   }
 
-  /** From now on, reads and sendfile bring only their own pages into the page cache. */
-  public void disableReadAhead() {
-    Kernel.advise(fd, 0, 0, Kernel.RANDOM);
-    // Java hides the channel's descriptor. It is mostly among the next, because it was opened next.
-    if (IntStream.rangeClosed(fd + 1, fd + NEAR_DESCRIPTORS).noneMatch(this::disableReadAhead)) {
-      for (String other : Objects.requireNonNullElse(DESCRIPTORS.toFile().list(), new String[0])) {
-        disableReadAhead(Integer.parseInt(other));
+  /**
+   * From now on, reads and sendfile of the open files at or below a path bring only their own pages
+   * into the page cache. Java hides a channel's descriptor, so this goes through all of the
+   * process.
+   */
+  public static void disableReadAhead(Path path) throws IOException {
+    Path real = path.toRealPath();
+    for (String fd : Objects.requireNonNullElse(DESCRIPTORS.toFile().list(), new String[0])) {
+      try {
+        if (Files.readSymbolicLink(DESCRIPTORS.resolve(fd)).startsWith(real)) {
+          Kernel.advise(Integer.parseInt(fd), 0, 0, Kernel.RANDOM);
+        }
+      } catch (IOException e) {
+        // It was closed meanwhile.
       }
-    }
-  }
-
-  /** Returns false when the descriptor is not one of this file. */
-  private boolean disableReadAhead(int other) {
-    try {
-      boolean isThisFile =
-          Files.readSymbolicLink(DESCRIPTORS.resolve("" + other))
-              .equals(Files.readSymbolicLink(DESCRIPTORS.resolve("" + fd)));
-      if (isThisFile) {
-        Kernel.advise(other, 0, 0, Kernel.RANDOM);
-      }
-      return isThisFile;
-    } catch (IOException e) {
-      return false; // It is closed.
     }
   }
 
@@ -343,23 +311,27 @@ public final class DiskFile implements AutoCloseable {
   }
 
   /**
-   * Fills the buffer if all of it is in the page cache.
+   * Fills the buffer if all of it is in the page cache. The buffer's position stays.
    *
    * <p>The pages are counted first, because even a read that does not wait ({@code RWF_NOWAIT})
    * begins to read missing pages.
    *
-   * @return false when it is not; the position is then unchanged, but the content is undefined
+   * @return false when it is not; the content is then undefined
    */
   public boolean readNonBlocking(ByteBuffer target, long position) throws IOException {
     int wanted = target.remaining();
+    long got = -1;
     if (canReadWithoutWaiting && isCounted(position, wanted)) {
-      if (readWithoutWaiting(MemorySegment.ofBuffer(target), position) == wanted) {
-        target.position(target.limit());
-        tryCount(position);
-        return true;
+      got = Kernel.preadWithoutWaiting(fd, MemorySegment.ofBuffer(target), position);
+      if (got == -KernelException.EOPNOTSUPP || got == -KernelException.ENOSYS) {
+        canReadWithoutWaiting = false;
       }
+      tryCount(position);
     }
-    return !canReadWithoutWaiting && isInPageCache(position, wanted) && readWhole(target, position);
+    if (!canReadWithoutWaiting && isInPageCache(position, wanted)) {
+      got = read(target.slice(), position);
+    }
+    return got == wanted;
   }
 
   /**
@@ -371,25 +343,8 @@ public final class DiskFile implements AutoCloseable {
     return counted < 0 ? Kernel.isInCore(fd, position, length) : counted >= pages(position, length);
   }
 
-  private boolean readWhole(ByteBuffer target, long position) throws IOException {
-    int start = target.position();
-    if (read(target, position) == target.limit() - start) {
-      return true;
-    }
-    target.position(start);
-    return false;
-  }
-
   private static long pages(long position, long length) {
     return (position + length - 1) / Kernel.PAGE_BYTES - position / Kernel.PAGE_BYTES + 1;
-  }
-
-  private long readWithoutWaiting(MemorySegment target, long position) {
-    long n = Kernel.preadWithoutWaiting(fd, target, position);
-    if (n == -KernelException.EOPNOTSUPP || n == -KernelException.ENOSYS) {
-      canReadWithoutWaiting = false;
-    }
-    return n;
   }
 
   @Override
@@ -403,9 +358,6 @@ public final class DiskFile implements AutoCloseable {
         Kernel.close(idle);
       }
       channel.close();
-      if (arena != null) {
-        arena.close();
-      }
     }
     check(Kernel.close(fd), "close", path);
   }

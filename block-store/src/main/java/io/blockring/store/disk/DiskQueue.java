@@ -4,7 +4,9 @@ import io.blockring.client.flow.WorkerPool;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 
 /**
  * The reading or the writing threads of one disk, behind a bounded queue. A task that does not fit
@@ -53,6 +55,25 @@ public final class DiskQueue {
       shed.increment();
     }
     return isTaken;
+  }
+
+  /** Like {@link #tryRun}, for a result. A full queue gives that of {@code refused} too. */
+  public <T> CompletableFuture<T> call(Supplier<T> task, Supplier<T> refused) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Runnable refuse = () -> result.complete(refused.get());
+    Runnable work =
+        () -> {
+          try {
+            result.complete(task.get());
+          } catch (RuntimeException | Error e) {
+            result.completeExceptionally(e);
+            throw e;
+          }
+        };
+    if (!tryRun(work, refuse)) {
+      refuse.run();
+    }
+    return result;
   }
 
   /** Refuses the queued tasks, so that readers go elsewhere and writers release their buffers. */

@@ -22,6 +22,8 @@ public final class Eviction {
   /** Every mark is at least 0 and below this. */
   public static final int MARKS = Links.MARK_LIMIT;
 
+  public static final int MAX_USES = UseCounts.MAX_COUNT;
+
   private static final int MAX_RECENT = 64;
   private static final int ENTRIES_PER_RECENT = 16;
 

@@ -23,14 +23,10 @@ final class PolicyChoice {
 
   private static final int SAMPLE_BITS = 24;
 
-  /** Scores are scaled down before a double could lose the last hit. */
-  private static final double MAX_WEIGHT = 1e30;
-
   private final List<Shadow> shadows;
   private final double[] scores;
   private final long sampled;
-  private final double growth;
-  private double weight = 1;
+  private final double decay;
   private int best;
 
   PolicyChoice(int entries, UseCounts counts) {
@@ -38,16 +34,14 @@ final class PolicyChoice {
     this.shadows = Policy.ALL.stream().map(policy -> new Shadow(size, policy, counts)).toList();
     this.scores = new double[shadows.size()];
     this.sampled = ((long) size << SAMPLE_BITS) / entries;
-    this.growth = Math.pow(2, 1.0 / (HALF_LIFE * Math.max(size, MIN_ENTRIES)));
+    this.decay = Math.pow(0.5, 1.0 / (HALF_LIFE * Math.max(size, MIN_ENTRIES)));
   }
 
   /** Counts a use of this fingerprint, and returns the policy to follow from now on. */
   Policy after(long fingerprint) {
     if ((fingerprint * 0x9E37_79B9_7F4A_7C15L) >>> (Long.SIZE - SAMPLE_BITS) < sampled) {
-      // Instead of old hits counting less, new ones count more.
-      weight *= growth;
       for (int i = 0; i < scores.length; i++) {
-        scores[i] += shadows.get(i).isHit(fingerprint) ? weight : 0;
+        scores[i] = scores[i] * decay + (shadows.get(i).isHit(fingerprint) ? 1 : 0);
       }
       choose();
     }
@@ -62,12 +56,6 @@ final class PolicyChoice {
       }
     }
     best = leader;
-    if (weight > MAX_WEIGHT) {
-      for (int i = 0; i < scores.length; i++) {
-        scores[i] /= weight;
-      }
-      weight = 1;
-    }
   }
 
   /** Which blocks a small store would hold had it always followed one policy. Holds no bytes. */

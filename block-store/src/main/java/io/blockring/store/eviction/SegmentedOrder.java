@@ -1,6 +1,7 @@
 package io.blockring.store.eviction;
 
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 
@@ -45,7 +46,7 @@ final class SegmentedOrder {
   private int withheld;
 
   private Policy policy = Policy.ALL.getFirst();
-  private int random = 0x2545_F491;
+  private final SplittableRandom random = new SplittableRandom(0);
 
   /** Creates an order, which may share its links with other orders. */
   SegmentedOrder(Links links, IntToLongFunction fingerprints, UseCounts counts) {
@@ -160,10 +161,10 @@ final class SegmentedOrder {
     if (policy.margin() > 0) {
       // The residents of a running loop are all used now and then. Those of an earlier loop are
       // not, and must go even though no newcomer can lead them by the margin.
-      return residentUses == 0 && isOneIn(UNUSED_ODDS);
+      return residentUses == 0 && random.nextInt(UNUSED_ODDS) == 0;
     }
     // Otherwise anyone who knows the counters' hashes could keep everything else out.
-    return uses >= WARM && isOneIn(WARM_ODDS);
+    return uses >= WARM && random.nextInt(WARM_ODDS) == 0;
   }
 
   private void settle() {
@@ -206,14 +207,6 @@ final class SegmentedOrder {
     }
     newest[list] = entry;
     sizes[list]++;
-  }
-
-  /** Returns true once in {@code odds} calls, at random. The odds must be a power of two. */
-  private boolean isOneIn(int odds) {
-    random ^= random << 13;
-    random ^= random >>> 17;
-    random ^= random << 5;
-    return (random & (odds - 1)) == 0;
   }
 
   /**

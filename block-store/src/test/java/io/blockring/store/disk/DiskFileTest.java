@@ -85,7 +85,7 @@ class DiskFileTest {
   void without_read_ahead_neither_a_read_nor_the_channel_brings_in_other_pages()
       throws IOException {
     try (DiskFile file = open()) {
-      file.disableReadAhead();
+      DiskFile.disableReadAhead(directory);
       file.write(filled(BYTES, (byte) 1), 0);
       file.sync();
       dropPages(file);
@@ -105,7 +105,7 @@ class DiskFileTest {
       file.write(filled(BYTES, (byte) 1), 0);
       ByteBuffer read = ByteBuffer.allocateDirect(4096);
       assertThat(file.readNonBlocking(read.clear(), 8192)).isTrue();
-      assertThat(read.flip()).isEqualTo(filled(4096, (byte) 1));
+      assertThat(read).isEqualTo(filled(4096, (byte) 1));
       assertThat(file.readNonBlocking(read.clear(), BYTES - 1000)).isFalse();
       assertThat(read.position()).isZero();
     }
@@ -139,7 +139,8 @@ class DiskFileTest {
   void direct_access_leaves_no_descriptor_behind() throws IOException {
     try (DiskFile file = open()) {
       file.writeDirect(DiskFile.newBlockBuffer(BYTES), 0);
-      assertThat(file.readDirect(DiskFile.newBlockBuffer(BYTES), 0)).isEqualTo(BYTES);
+      assertThat(file.read(DiskFile.newBlockBuffer(BYTES), 0, BYTES, true).limit())
+          .isEqualTo(BYTES);
     }
     for (File descriptor : new File("/proc/self/fd").listFiles()) {
       assertThat(descriptor.getCanonicalPath()).doesNotStartWith(directory.toRealPath().toString());
