@@ -38,7 +38,7 @@ final class Scrub {
     this.thread = PeriodicTask.onPlatformThread(name, pause, this::stepIfIdle);
   }
 
-  private void stepIfIdle() {
+  void stepIfIdle() {
     if (disk.queuedTasks() == 0 && disk.health.isReadable()) {
       // Short blocks make more extents than the pause was computed for.
       int steps = Math.ceilDiv(disk.table.highWater(), disk.capacity.extents());

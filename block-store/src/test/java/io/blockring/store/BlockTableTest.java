@@ -321,4 +321,55 @@ class BlockTableTest {
           .isLessThanOrEqualTo(places.get(i).offset());
     }
   }
+
+  @Test
+  void the_extents_double_up_to_a_full_disk_and_then_grow_in_small_steps() {
+    List<Integer> sizes = new ArrayList<>();
+    ExtentTable extents = new ExtentTable(40, 34, sizes::add);
+    while (extents.hasEmpty()) {
+      extents.take(true);
+    }
+    assertThat(sizes).containsExactly(1, 2, 4, 8, 16, 32, 40, 43, 46, 49, 50);
+    extents.giveBack(3, true);
+    extents.giveBack(4, true);
+    extents.giveBack(5, false);
+    assertThat(extents.allocatedBytes()).isEqualTo(2 * ExtentFiles.FULL_ROOM);
+    assertThat(List.of(extents.take(true), extents.take(false), extents.take(false)))
+        .containsExactly(4, 5, 3);
+    assertThat(extents.allocatedBytes()).isZero();
+  }
+
+  @Test
+  void an_index_is_full_at_nine_tenths_unless_the_disk_is_full_too() {
+    for (int extents : new int[] {10, 100}) {
+      BlockTable table = table(extents, 10);
+      for (int i = 0; i < 9; i++) {
+        assertThat(table.isIndexFull()).isFalse();
+        isHit(table, i, EXTENT_BYTES);
+      }
+      assertThat(table.isIndexFull()).isEqualTo(extents == 100);
+      assertThat(table.leftBytes()).isEqualTo(ExtentFiles.FULL_ROOM);
+    }
+  }
+
+  @Test
+  void a_change_that_names_an_old_place_does_nothing() {
+    BlockTable table = table(8);
+    Place place = Place.large(1, EXTENT_BYTES);
+    Place old = Place.large(0, EXTENT_BYTES);
+    table.restore(TestBlocks.added(1, old));
+    table.restore(TestBlocks.added(1, place));
+    table.restore(TestBlocks.added(2, TestBlocks.small(2, EXTENT_BYTES - 128, 28)));
+    assertThat(table.restored()).isTrue();
+    assertThat(table.commit(1, old)).isFalse();
+    assertThat(table.remove(1, old)).isFalse();
+    assertThat(table.handOver(1, old, Tenants.PINNED)).isFalse();
+    assertThat(table.rename(1, 3, old)).isFalse();
+    assertThat(table.rename(1, 2, place)).isFalse();
+    assertThat(table.rename(1, 3, place)).isTrue();
+    List<IndexRecord> committed = new ArrayList<>();
+    table.copyCommitted(0, 9, committed::add);
+    assertThat(committed).extracting(IndexRecord::fingerprint).containsExactly(2L);
+    assertThat(table.blocks()).isEqualTo(2);
+  }
 }

@@ -1,8 +1,10 @@
 package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.store.BlockStore.Reservation;
+import io.blockring.store.Disk.Capacity;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import java.io.IOException;
@@ -113,5 +115,20 @@ class CapacityTest {
 
   private static long leftBytes(StoreStatistics store) {
     return store.capacityBytes() - store.usedBytes();
+  }
+
+  @Test
+  void the_index_is_bounded_by_its_memory_and_by_its_room_on_the_disk() {
+    DiskSettings small = new DiskSettings(directory, new Budget.Bytes(3200L * MIB), 0);
+    DiskSettings large = new DiskSettings(directory.resolve("b"), new Budget.Bytes(1L << 40), 0);
+    StoreSettings settings = StoreSettings.of(List.of(small, large), 1, 1, 0, 128 * MIB);
+    Capacity capacity = Capacity.of(small, settings, 0);
+    assertThat(capacity).isEqualTo(new Capacity(3200L * MIB, 100 * MIB, 3100L * MIB, 773, MIB));
+    assertThat(Capacity.of(large, settings, 0).maxBlocks()).isBetween(1_181_000, 1_182_000);
+    assertThat(capacity.isWorthRewriting(100 * MIB / 3, 1)).isFalse();
+    assertThat(capacity.isWorthRewriting(100 * MIB / 3 + 1, 1)).isTrue();
+    assertThat(capacity.isWorthRewriting(64 * MIB, MIB)).isFalse();
+    assertThatThrownBy(() -> Capacity.of(TestBlocks.disk(directory, 3), settings, 0))
+        .hasMessageContaining("at least 17858560");
   }
 }

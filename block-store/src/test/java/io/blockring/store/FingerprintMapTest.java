@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -59,5 +60,19 @@ class FingerprintMapTest {
     if (found != reference) {
       assertThat(found).as("%x", fingerprint).isEqualTo(reference);
     }
+  }
+
+  @Test
+  void the_expected_number_needs_no_growth_however_often_they_change() {
+    FingerprintMap map = new FingerprintMap(FingerprintMap::mix);
+    long empty = Footprint.of(map);
+    map.expect(1024 * 70);
+    assertThat(Footprint.of(map) - empty).isEqualTo(1024 * 103 * 4);
+    for (int i = 0; i < 1000; i++) {
+      map.put(FingerprintMap.mix(1), 1);
+      map.remove(FingerprintMap.mix(1));
+    }
+    map.trim();
+    assertThat(Footprint.of(map)).isEqualTo(empty);
   }
 }

@@ -109,4 +109,13 @@ class ScrubTest {
     assertThat(store.counters().corruptBlocks.sum()).isEqualTo(1);
     assertThat(store.statistics().blocks()).isEqualTo(12);
   }
+
+  @Test
+  void a_round_reads_one_extent_and_none_of_a_suspect_disk() {
+    Disk disk = store.disks.getFirst();
+    disk.scrub.stepIfIdle();
+    disk.health.reads.suspect("hangs");
+    disk.scrub.stepIfIdle();
+    assertThat(store.counters().scrubbedBytes.sum()).isEqualTo(LENGTH);
+  }
 }

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -338,6 +340,77 @@ class SlowDiskTest {
   private void failReads(int times, FailedRead read) {
     for (int i = 0; i < times; i++) {
       disk().watch.readFailed(new IOException("EIO"), read);
+    }
+  }
+
+  private List<CompletableFuture<Boolean>> queueTemporaryBlocks(int count) {
+    CountDownLatch isHeldUp = new CountDownLatch(2);
+    for (int i = 0; i < 2; i++) {
+      disk()
+          .writers
+          .tryRun(
+              () -> {
+                isHeldUp.countDown();
+                await(answers);
+              },
+              () -> {});
+    }
+    await(isHeldUp);
+    return IntStream.range(10, 10 + count)
+        .mapToObj(i -> disk().reserve(TestBlocks.key(i), TestBlocks.VOLUME, 0, 1, false))
+        .map(room -> room.commitTemporary(ByteBuffer.allocateDirect(1), new CellChecksums(1)))
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_disk_in_trouble_releases_the_blocks_that_wait_for_it(boolean isGivenUp) throws Exception {
+    open();
+    CompletableFuture<Boolean> write = queueTemporaryBlocks(1).getFirst();
+    disk().watch.look();
+    assertThat(write).isNotDone();
+    if (isGivenUp) {
+      disk().abandon();
+    } else {
+      disk().health.writes.suspect("hangs");
+      disk().watch.look();
+    }
+    assertThat(write).isCompletedWithValue(false);
+    assertThat(disk().table.leases()).isZero();
+  }
+
+  @Test
+  void a_burst_of_temporary_blocks_spills_into_the_page_cache_without_a_flush() throws Exception {
+    open();
+    List<CompletableFuture<Boolean>> writes = queueTemporaryBlocks(20);
+    answers.countDown();
+    assertThat(writes).allMatch(CompletableFuture::join);
+    assertThat(disk().commits.spilled(0)).isBetween(14L, 16L);
+    assertThat(disk().commits.dirtyBytes()).isEqualTo(TestBlocks.EXTENT_BYTES);
+  }
+
+  @Test
+  void a_long_queue_stops_read_ahead_and_a_load_waits_from_its_own_start() throws Exception {
+    open();
+    holdUp();
+    disk().readers.calls.advance(LATER);
+    ByteBudget budget = new ByteBudget(4L * TestBlocks.EXTENT_BYTES, TestBlocks.EXTENT_BYTES);
+    try (BlockLease lease = lease()) {
+      for (int i = 0; i < 17; i++) {
+        assertThat(lease.isDiskBusy()).isFalse();
+        var _ = lease.load(0, 1, true, null);
+      }
+      assertThat(lease.isDiskBusy()).isTrue();
+      disk().readers.calls.advance(DEADLINE);
+      disk().watch.loads.forEach(BlockLoad::failIfLate);
+      assertThat(disk().watch.loads)
+          .hasSize(17)
+          .allMatch(load -> load.isOf(Place.large(0, lease.length())))
+          .noneMatch(load -> load.isOf(Place.large(1, lease.length())));
+      disk().health.reads.suspect("hangs");
+      assertThat(lease.load(0, lease.length(), true, budget, Holder.SELF))
+          .isCompletedExceptionally();
+      assertThat(budget.bytesInFlight()).isZero();
     }
   }
 }

@@ -15,6 +15,7 @@ import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.StoredBytes.Loaded;
+import io.blockring.store.BlockStore.DropReason;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.Place.Encoding;
 import io.blockring.store.disk.DiskFile;
@@ -25,12 +26,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a lease says about the page cache, and what its reads leave there. */
+@Timeout(120)
 class StoredBlockTest {
   private static final int LENGTH = SMALL_LIMIT + 100;
   @TempDir Path path;
@@ -54,7 +57,8 @@ class StoredBlockTest {
     put(store, key, length);
     store.flush();
     PageCache.dropPages(file());
-    assumeFalse(file().isCounted(EXTENT_BYTES, 1), "the pages stay in memory here");
+    long first = store.disks.getFirst().files.dataPosition(Place.large(0, length));
+    assumeFalse(file().isCounted(first, 1), "the pages stay in memory here");
     return lease(store, key);
   }
 
@@ -170,5 +174,43 @@ class StoredBlockTest {
       assertThat(BlockHeader.flaw(header, key(1), place)).as("byte %d", at).isNotEmpty();
       header.put(at, (byte) ~header.get(at));
     }
+  }
+
+  @Test
+  void sendfile_may_not_go_on_with_a_block_that_was_found_wrong() {
+    put(store, key(1), LENGTH);
+    try (BlockLease lease = lease(store, key(1))) {
+      store.drop(key(1), DropReason.CORRUPT);
+      assertThat(lease.isVerified(0, 1)).isFalse();
+    }
+  }
+
+  @Test
+  void no_page_is_read_ahead_in_a_new_file_or_after_a_restart() throws Exception {
+    for (int start = 0; start < 2; start++) {
+      try (BlockLease lease = cold(key(1), LENGTH)) {
+        for (int page = 0; page < 4; page++) {
+          lease.channel().read(ByteBuffer.allocate(65_536), lease.position() + 65_536L * page);
+        }
+        assertThat(file().isCounted(lease.position() + 4 * 65_536, 1)).isFalse();
+        file().readAhead(lease.position() + 500_000, 300_000);
+        while (!file().isCounted(lease.position() + 500_000, 300_000)) {
+          Thread.sleep(1);
+        }
+        assertThat(file().isCounted(lease.position() + 860_000, 1)).isFalse();
+      }
+      close();
+      open();
+    }
+  }
+
+  @Test
+  void a_block_with_a_damaged_header_gets_no_new_key() throws Exception {
+    put(store, key(1), LENGTH);
+    assertThat(store.rename(key(1), key(2), LENGTH).join()).isTrue();
+    file().write(ByteBuffer.allocateDirect(8), 40);
+    assertThat(store.rename(key(2), key(3), LENGTH).join()).isFalse();
+    assertThat(store.statistics().activeLeases()).isZero();
+    assertThatThrownBy(() -> store.reserve(key(4), VOLUME, 0, 0)).hasMessageContaining("0 bytes");
   }
 }

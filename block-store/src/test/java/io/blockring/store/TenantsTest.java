@@ -456,4 +456,15 @@ class TenantsTest {
       extent = disk.table.expire(extent, 100);
     } while (extent > 0);
   }
+
+  @Test
+  void an_expiry_goes_in_bounded_batches() {
+    Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
+    disk.hits(OWN, false, 0, 700);
+    seconds.addAndGet(Duration.ofHours(17).toSeconds());
+    assertThat(disk.table.expire(0, 100)).isEqualTo(100);
+    assertThat(disk.table.expire(100, 1000)).isEqualTo(612);
+    assertThat(disk.table.blocks()).isEqualTo(88);
+    assertThat(disk(Map.of()).tenants.hasTtl()).isFalse();
+  }
 }

@@ -2,11 +2,16 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.BlockKey;
+import io.blockring.store.BlockStore.DropReason;
 import io.blockring.store.IndexLog.IndexPage;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
+import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileStoreAttributeView;
@@ -219,5 +224,105 @@ class UpkeepTest {
     public Object getAttribute(String attribute) {
       throw new UnsupportedOperationException(attribute);
     }
+  }
+
+  @Test
+  void a_file_grows_by_sixteen_extents_and_a_start_cuts_off_the_unused_ones() throws Exception {
+    Path first = path.resolve("segment-000000");
+    Path second = path.resolve("segment-000001");
+    ExtentFiles files = new ExtentFiles(disk.directory, new DiskFormat(1, 512), 2000);
+    files.detach(Place.large(2, 1));
+    files.detach(Place.large(17, 1));
+    assertThat(first).as("with the headers").hasSize(19L * LENGTH);
+    files.detach(Place.large(1020, 1));
+    assertThat(second).hasSize(513L * LENGTH);
+    files.detach(Place.large(18, 1));
+    assertThat(first).hasSize(35L * LENGTH);
+    files.detach(Place.large(1024, 1));
+    assertThat(files.headerPosition(Place.large(515, 1))).isEqualTo(3 * 8192);
+    files.close();
+    files.open(515);
+    assertThat(files.of(514).size()).isEqualTo(4L * LENGTH);
+    files.close();
+    files.open(512);
+    files.close();
+    assertThat(first).hasSize(35L * LENGTH);
+    assertThat(path).isDirectoryNotContaining("glob:**/segment-00000[12]");
+  }
+
+  @Test
+  void a_short_block_and_a_punch_give_the_space_of_an_extent_back() throws Exception {
+    put(1);
+    DiskFile file = disk.files.of(0);
+    file.write(TestBlocks.bytes(TestBlocks.key(1), 8), 0);
+    file.write(ByteBuffer.allocateDirect(LENGTH), disk.files.dataPosition(Place.large(0, LENGTH)));
+    disk.files.detach(Place.large(0, LENGTH - 1));
+    assertThat(TestBlocks.allocatedBytes(path)).isLessThan(LENGTH / 2);
+    disk.files.punch(0);
+    assertThat(file.read(ByteBuffer.allocateDirect(8), 0, 8, false).getLong()).isZero();
+  }
+
+  @Test
+  void a_flush_writes_a_page_only_for_changes_and_a_start_reuses_freed_extents() throws Exception {
+    assertThat(disk.commits.flush()).isFalse();
+    put(1);
+    put(2);
+    assertThat(disk.commits.spilled(5)).isEqualTo(5);
+    assertThat(disk.commits.flush()).isTrue();
+    assertThat(disk.commits.spilled(1)).isOne();
+    disk.drop(FingerprintMap.mix(1), DropReason.ASKED);
+    disk.upkeep.tend();
+    restart();
+    disk.upkeep.tend();
+    assertThat(disk.log.bytes()).isEqualTo(2 * 4096);
+    assertThat(IndexLog.maxBlocks(disk.directory)).isEqualTo(2 * 127);
+    for (int rewrite = 0; rewrite < 2; rewrite++) {
+      put(3 + rewrite);
+      disk.log.markIncomplete();
+      disk.upkeep.tend();
+      assertThat(disk.log.bytes()).isEqualTo(4096);
+    }
+    assertThat(disk.table.find(FingerprintMap.mix(3)).extent()).isZero();
+  }
+
+  @Test
+  void a_failed_rewrite_is_not_tried_again_at_once() throws Exception {
+    Path inTheWay = Files.createDirectories(path.resolve("index.new/folder"));
+    disk.log.markIncomplete();
+    disk.upkeep.tend();
+    Files.delete(inTheWay);
+    disk.upkeep.tend();
+    assertThat(disk.log.isIncomplete()).isTrue();
+  }
+
+  @Test
+  void blocks_leave_the_floor_and_a_mebibyte_for_the_index() {
+    fileStore.usableBytes = FLOOR + (1 << 20) + 2 * LENGTH;
+    disk.upkeep.tend();
+    assertThat(disk.table.leftBytes()).isEqualTo(2 * LENGTH);
+    assertThat(disk.upkeep.isFull()).isFalse();
+    fileStore.usableBytes--;
+    disk.upkeep.tend();
+    assertThat(disk.upkeep.isFull()).isTrue();
+  }
+
+  @Test
+  void the_index_knows_that_an_extent_is_free_before_it_is_reused_or_given_back() throws Exception {
+    put(1);
+    put(2);
+    disk.upkeep.tend();
+    disk.drop(FingerprintMap.mix(1), DropReason.ASKED);
+    BlockKey key = TestBlocks.key(1);
+    TestBlocks.commit(
+        disk.reserve(key, TestBlocks.VOLUME, 0, LENGTH, false), ByteBuffer.allocateDirect(LENGTH));
+    restart();
+    assertThat(disk.table.blocks()).isOne();
+    disk.drop(FingerprintMap.mix(2), DropReason.ASKED);
+    assertThat(disk.upkeep.handBack()).isFalse();
+    disk.table.limitGrowth(0);
+    assertThat(disk.upkeep.handBack()).isTrue();
+    assertThat(disk.upkeep.handBack()).isFalse();
+    restart();
+    assertThat(disk.table.blocks()).isZero();
   }
 }

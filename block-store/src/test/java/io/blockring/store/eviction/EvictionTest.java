@@ -103,4 +103,18 @@ class EvictionTest {
     }
     assertThat(entries.containsKey(fingerprint(1_000_000))).isFalse();
   }
+
+  @Test
+  void a_large_store_finds_the_policy_for_a_loop_from_a_sample() {
+    UseCounts counts = new UseCounts(16_000);
+    PolicyChoice choice = new PolicyChoice(16_000, counts);
+    long[] blocks = new SplittableRandom(1).longs(40_000).toArray();
+    for (int loop : new int[] {10_000, 40_000}) {
+      for (int i = 0; i < 4 * loop; i++) {
+        counts.add(blocks[i % loop]);
+        choice.after(blocks[i % loop]);
+      }
+      assertThat(choice.after(0).windowPercent()).isEqualTo(loop < 16_000 ? 100 : 1);
+    }
+  }
 }
