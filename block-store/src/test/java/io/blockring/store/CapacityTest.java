@@ -1,8 +1,10 @@
 package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.store.BlockStore.Reservation;
+import io.blockring.store.Disk.Capacity;
 import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import java.io.IOException;
@@ -26,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class CapacityTest {
   private static final int MIB = 1 << 20;
-  private static final int BLOCK = StoreSettings.EXTENT_BYTES;
+  private static final int BLOCK = ExtentFiles.EXTENT_BYTES;
   private static final long BUDGET = Long.getLong("store.capacity.mebibytes", 96) * MIB;
 
   @TempDir Path directory;
@@ -108,10 +110,25 @@ class CapacityTest {
 
   private SsdBlockStore open() throws IOException {
     return SsdBlockStore.open(
-        TestBlocks.settings(BLOCK, 0.25, new DiskSettings(directory, new Budget.Bytes(BUDGET), 0)));
+        TestBlocks.settings(0.25, new DiskSettings(directory, new Budget.Bytes(BUDGET), 0)));
   }
 
   private static long leftBytes(StoreStatistics store) {
     return store.capacityBytes() - store.usedBytes();
+  }
+
+  @Test
+  void the_index_is_bounded_by_its_memory_and_by_its_room_on_the_disk() {
+    DiskSettings small = new DiskSettings(directory, new Budget.Bytes(3200L * MIB), 0);
+    DiskSettings large = new DiskSettings(directory.resolve("b"), new Budget.Bytes(1L << 40), 0);
+    StoreSettings settings = StoreSettings.of(List.of(small, large), 1, 1, 0, 128 * MIB);
+    Capacity capacity = Capacity.of(small, settings, 0);
+    assertThat(capacity).isEqualTo(new Capacity(3200L * MIB, 100 * MIB, 3100L * MIB, 773, MIB));
+    assertThat(Capacity.of(large, settings, 0).maxBlocks()).isBetween(1_181_000, 1_182_000);
+    assertThat(capacity.isWorthRewriting(100 * MIB / 3, 1)).isFalse();
+    assertThat(capacity.isWorthRewriting(100 * MIB / 3 + 1, 1)).isTrue();
+    assertThat(capacity.isWorthRewriting(64 * MIB, MIB)).isFalse();
+    assertThatThrownBy(() -> Capacity.of(TestBlocks.disk(directory, 3), settings, 0))
+        .hasMessageContaining("at least 17858560");
   }
 }

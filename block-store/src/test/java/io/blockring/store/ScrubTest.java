@@ -58,7 +58,7 @@ class ScrubTest {
 
   private void wholeRound() {
     for (int extent = 0; extent < 4; extent++) {
-      store.scrub();
+      store.disks.getFirst().scrub.step();
     }
   }
 
@@ -108,5 +108,14 @@ class ScrubTest {
     wholeRound();
     assertThat(store.counters().corruptBlocks.sum()).isEqualTo(1);
     assertThat(store.statistics().blocks()).isEqualTo(12);
+  }
+
+  @Test
+  void a_round_reads_one_extent_and_none_of_a_suspect_disk() {
+    Disk disk = store.disks.getFirst();
+    disk.scrub.stepIfIdle();
+    disk.health.reads.suspect("hangs");
+    disk.scrub.stepIfIdle();
+    assertThat(store.counters().scrubbedBytes.sum()).isEqualTo(LENGTH);
   }
 }
