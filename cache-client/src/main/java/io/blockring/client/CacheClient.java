@@ -20,6 +20,7 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerCounters;
+import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.peer.WriteClient;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
@@ -45,6 +46,7 @@ import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -59,6 +61,9 @@ import org.jspecify.annotations.Nullable;
  * threads. Calls block; from virtual threads they cost little.
  */
 public final class CacheClient implements Namespace, AutoCloseable {
+  /** The unit of local memory: a smaller read fetches this much. */
+  private static final int SEGMENT_BYTES = 256 * 1024;
+
   private final ControlClient control;
   private final ClusterWatch cluster;
   private final PeerClient peers;
@@ -68,19 +73,22 @@ public final class CacheClient implements Namespace, AutoCloseable {
   private final MetadataClient names;
   private final PeriodicTask renewals;
 
-  private CacheClient(CacheClientSettings settings, @Nullable Path topologyFile)
+  private CacheClient(CacheClientSettings settings, @Nullable Path topologyFile, Duration patience)
       throws ControlException {
     this.control = new ControlClient(settings.credentials());
     try {
-      this.cluster = new ClusterWatch(control, settings.nodes(), settings.zone(), topologyFile);
+      this.cluster =
+          new ClusterWatch(control, settings.nodes(), settings.zone(), topologyFile, patience);
     } catch (ControlException e) {
       control.close();
       throw e;
     }
     this.peers =
         new PeerClient(
-            settings.peers(), settings.credentials(), (peer, fingerprint) -> cluster.refreshNow());
-    this.memory = new MemoryTier(settings.memoryBytes(), settings.segmentBytes());
+            PeerSettings.defaults(),
+            settings.credentials(),
+            (peer, fingerprint) -> cluster.refreshNow());
+    this.memory = new MemoryTier(settings.memoryBytes(), SEGMENT_BYTES);
     int largestBlock =
         volumes().stream()
             .mapToInt(VolumeInfo::blockBytes)
@@ -105,12 +113,12 @@ public final class CacheClient implements Namespace, AutoCloseable {
   }
 
   /**
-   * Learns the cluster from one of the nodes named in the settings.
+   * Learns the cluster from one of the nodes named in the settings. Slow nodes get a minute.
    *
    * @throws IOException when none of them answers; the message names them
    */
   public static CacheClient connect(CacheClientSettings settings) throws IOException {
-    return connect(settings, null);
+    return new CacheClient(settings, null, Duration.ofMinutes(1));
   }
 
   /**
@@ -120,7 +128,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
    */
   public static CacheClient connect(CacheClientSettings settings, @Nullable Path topologyFile)
       throws IOException {
-    return new CacheClient(settings, topologyFile);
+    return new CacheClient(settings, topologyFile, Duration.ZERO);
   }
 
   /**

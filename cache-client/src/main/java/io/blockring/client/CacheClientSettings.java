@@ -3,8 +3,6 @@ package io.blockring.client;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.flow.HostShare;
-import io.blockring.client.names.Blocks;
-import io.blockring.client.peer.PeerSettings;
 import java.util.List;
 
 /**
@@ -12,7 +10,6 @@ import java.util.List;
  *
  * @param nodes control ports of some nodes, by default {@code HOST:7072}; the others are learnt
  * @param memoryBytes off-heap bytes of local memory; 0 keeps nothing
- * @param segmentBytes the unit of local memory: a smaller read fetches this much
  * @param bytesInFlight the off-heap bytes for blocks that travel ahead of their readers. The owners
  *     fill twice as many bytes ahead. 0 reads nothing ahead
  * @param parallelBlocks how many blocks a bulk read fetches at once
@@ -23,10 +20,8 @@ import java.util.List;
 public record CacheClientSettings(
     List<ControlAddress> nodes,
     long memoryBytes,
-    int segmentBytes,
     long bytesInFlight,
     int parallelBlocks,
-    PeerSettings peers,
     PeerCredentials credentials,
     String zone) {
 
@@ -40,16 +35,11 @@ public record CacheClientSettings(
           "memoryBytes %s must not be negative, parallelBlocks %s at least 1"
               .formatted(memoryBytes, parallelBlocks));
     }
-    if (segmentBytes < Blocks.CELL_BYTES || segmentBytes % Blocks.CELL_BYTES != 0) {
-      throw new IllegalArgumentException(
-          "segmentBytes " + segmentBytes + " must be a multiple of " + Blocks.CELL_BYTES);
-    }
   }
 
   /** Returns these settings with credentials, for a cluster whose ports ask for them. */
   public CacheClientSettings withCredentials(PeerCredentials shown) {
-    return new CacheClientSettings(
-        nodes, memoryBytes, segmentBytes, bytesInFlight, parallelBlocks, peers, shown, zone);
+    return new CacheClientSettings(nodes, memoryBytes, bytesInFlight, parallelBlocks, shown, zone);
   }
 
   /**
@@ -63,10 +53,8 @@ public record CacheClientSettings(
     return new CacheClientSettings(
         List.of(nodes),
         0,
-        64 * 1024,
         Math.min(HostShare.current().bufferBytes(), heapBytes) / 4,
         8,
-        PeerSettings.defaults(),
         PeerCredentials.none(),
         "");
   }

@@ -8,7 +8,6 @@ import io.blockring.client.cluster.TlsProbe;
 import io.blockring.client.credentials.ContextException;
 import io.blockring.client.credentials.ContextFile;
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.peer.PeerSettings;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -29,7 +28,6 @@ final class ClusterOptions {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
-  private static final int SEGMENT_BYTES = 64 * 1024;
   private static final int PARALLEL_BLOCKS = 4;
 
   @Option(
@@ -204,16 +202,7 @@ final class ClusterOptions {
     // The page cache is this reader's memory, so the client keeps nothing itself. The mount has its
     // own read-ahead, which knows what the kernel has.
     return CacheClient.connect(
-        new CacheClientSettings(
-            nodes(),
-            0,
-            SEGMENT_BYTES,
-            0,
-            PARALLEL_BLOCKS,
-            PeerSettings.defaults(),
-            credentials(),
-            zone),
-        topologyFile);
+        new CacheClientSettings(nodes(), 0, 0, PARALLEL_BLOCKS, credentials(), zone), topologyFile);
   }
 
   /**

@@ -90,7 +90,6 @@ class ArchitectureTest {
               "io.netty",
               List.of(
                   "client.peer",
-                  "client.flow.TimerWheel",
                   "node.serve.blocks",
                   // See ADR 0067.
                   "origin.remote",

@@ -3,7 +3,6 @@ package io.blockring.demo;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -15,7 +14,6 @@ import java.nio.ByteBuffer;
 final class ClientReader implements CheckedReads.Reader, AutoCloseable {
   private static final long DEADLINE_MILLIS = 60_000;
   private static final long MEMORY_BYTES = 256L << 20;
-  private static final int SEGMENT_BYTES = 256 * 1024;
   private static final int PARALLEL_BLOCKS = 4;
 
   private final CacheClient client;
@@ -26,10 +24,8 @@ final class ClientReader implements CheckedReads.Reader, AutoCloseable {
             new CacheClientSettings(
                 cluster.nodes().stream().map(LocalNode::controlAddress).toList(),
                 MEMORY_BYTES,
-                SEGMENT_BYTES,
                 MEMORY_BYTES,
                 PARALLEL_BLOCKS,
-                PeerSettings.defaults(),
                 PeerCredentials.none(),
                 ""));
   }

@@ -2,11 +2,8 @@ package io.blockring.client.api;
 
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
-import io.blockring.client.cluster.ClusterWatch;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.flow.Backoff;
-import io.blockring.client.flow.Retry;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace.Intent;
@@ -18,7 +15,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +31,6 @@ import java.util.stream.Stream;
  */
 public final class Blockring implements AutoCloseable {
   private static final long TIMEOUT_MILLIS = 60_000;
-  private static final Duration PAUSE = Duration.ofMillis(100);
   private static final int PAGE_NAMES = 1_000;
 
   private final CacheClient client;
@@ -43,26 +38,8 @@ public final class Blockring implements AutoCloseable {
   private Blockring(String nodes, PeerCredentials credentials) throws IOException {
     ControlAddress[] addresses =
         Stream.of(nodes.split(",")).map(ControlAddress::ofNode).toArray(ControlAddress[]::new);
-    this.client = awaitClient(CacheClientSettings.of(addresses).withCredentials(credentials));
-  }
-
-  /**
-   * Tries again after a timeout, because a new JVM on a busy host needs longer for its first TLS
-   * handshake than a node is given. A refusal comes at once, and is final.
-   */
-  private static CacheClient awaitClient(CacheClientSettings settings) throws IOException {
-    Retry retry = new Retry(new Backoff(PAUSE, PAUSE)).until(scope().deadlineNanos());
-    while (true) {
-      long begunNanos = System.nanoTime();
-      try {
-        return CacheClient.connect(settings);
-      } catch (IOException e) {
-        boolean isTimeout = System.nanoTime() - begunNanos >= ClusterWatch.CALL_DEADLINE.toNanos();
-        if (!isTimeout || !retry.pause(Duration.ZERO)) {
-          throw e;
-        }
-      }
-    }
+    this.client =
+        CacheClient.connect(CacheClientSettings.of(addresses).withCredentials(credentials));
   }
 
   /**

@@ -35,7 +35,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   private static final Duration EVERY = Duration.ofSeconds(2);
 
   /** How long each node may take to send the topology. */
-  public static final Duration CALL_DEADLINE = Duration.ofSeconds(2);
+  private static final Duration CALL_DEADLINE = Duration.ofSeconds(2);
 
   /** A ring that changes makes many replies differ. One answer serves them all. */
   private static final Duration BURST = Duration.ofMillis(50);
@@ -67,17 +67,23 @@ public final class ClusterWatch implements Routes, AutoCloseable {
    *
    * @param zone the zone of this process; if it is empty, every member is near
    * @param file keeps the latest topology. If it exists, it is used in place of the first answer
+   * @param patience how long seeds that time out are asked again; they get a second chance in any
+   *     case
    * @throws ControlException if no seed answers
    */
   public ClusterWatch(
-      ControlClient control, List<ControlAddress> seeds, String zone, @Nullable Path file)
+      ControlClient control,
+      List<ControlAddress> seeds,
+      String zone,
+      @Nullable Path file,
+      Duration patience)
       throws ControlException {
     this.zone = zone;
     this.control = control;
     this.seeds = List.copyOf(seeds);
     this.file = file;
     Topology saved = load(file);
-    this.view = view(saved != null ? saved : firstAnswer(this.seeds), null);
+    this.view = view(saved != null ? saved : firstAnswer(patience), null);
     save(view.topology());
     watcher.start();
   }
@@ -210,18 +216,21 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   /**
-   * A first call also makes the connection, which alone may use up the deadline on a busy host. So
-   * after a timeout the nodes are asked once more, over the connections that exist by then.
+   * A first call also makes the connection, which alone may use up the deadline in a new JVM on a
+   * busy host. So after a timeout the seeds are asked again. A refusal comes at once, and is final.
    */
-  private Topology firstAnswer(List<ControlAddress> nodes) throws ControlException {
-    long begun = System.nanoTime();
-    try {
-      return ask(nodes, Topology.getDefaultInstance()).topology();
-    } catch (ControlException e) {
-      if (System.nanoTime() - begun < CALL_DEADLINE.toNanos()) {
-        throw e;
+  private Topology firstAnswer(Duration patience) throws ControlException {
+    long end = System.nanoTime() + patience.toNanos();
+    for (boolean isFirst = true; ; isFirst = false) {
+      long begun = System.nanoTime();
+      try {
+        return ask(seeds, Topology.getDefaultInstance()).topology();
+      } catch (ControlException e) {
+        long now = System.nanoTime();
+        if (now - begun < CALL_DEADLINE.toNanos() || (!isFirst && now - end > 0)) {
+          throw e;
+        }
       }
-      return ask(nodes, Topology.getDefaultInstance()).topology();
     }
   }
 

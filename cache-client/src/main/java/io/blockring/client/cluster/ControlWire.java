@@ -149,10 +149,6 @@ public final class ControlWire {
         .addAllVersions(versions.stream().map(ControlWire::wire).toList());
   }
 
-  public static List<Version> versions(ObjectList list) {
-    return list.getVersionsList().stream().map(ControlWire::version).toList();
-  }
-
   /** Begins the offer of a block. */
   public static OfferedBlock.Builder offered(BlockKey key) {
     return OfferedBlock.newBuilder()

@@ -1,36 +1,54 @@
 package io.blockring.client.flow;
 
-import io.netty.util.HashedWheelTimer;
-import io.netty.util.Timeout;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * The timeouts that each block sets and that seldom pass (Varghese and Lauck, 1987). The JDK wakes
- * a thread to set a timeout, and again to cancel it. The wheel wakes nobody, but may be 50 ms late.
- * Safe for many threads.
+ * The timeouts that each block sets and that seldom pass. The JDK wakes a thread to set a timeout,
+ * and again to cancel it. The wheel wakes nobody, but may be 50 ms late. It has a single slot,
+ * because the buffers and requests in flight bound its timeouts. Safe for many threads.
  */
 public final class TimerWheel {
   private static final long TICK_NANOS = Duration.ofMillis(50).toNanos();
-  private static final HashedWheelTimer WHEEL =
-      new HashedWheelTimer(
-          Thread.ofPlatform().daemon().name("timer-wheel").factory(),
-          TICK_NANOS,
-          TimeUnit.NANOSECONDS);
+  private static final Set<Timeout> PENDING = ConcurrentHashMap.newKeySet();
+  private static final Ticker TICKER =
+      new Ticker(
+          "timer-wheel",
+          Duration.ofNanos(TICK_NANOS),
+          Duration.ofDays(1),
+          // The size of the set is only an estimate while other threads change it.
+          () -> PENDING.iterator().hasNext(),
+          (now, late) -> PENDING.forEach(timeout -> timeout.runIfDue(now)));
+
+  private record Timeout(long sinceNanos, long nanos, Runnable task) {
+    void runIfDue(long nowNanos) {
+      if (nowNanos - sinceNanos >= nanos && PENDING.remove(this)) {
+        task.run();
+      }
+    }
+  }
 
   private TimerWheel() {}
 
   /** Starts the wheel's thread before its first use. It inherits this thread's priority. */
   public static void start() {
-    WHEEL.start();
+    TICKER.wake();
   }
 
   /** Runs a task after a delay. The task must not block. */
   public static void after(Duration delay, Runnable task) {
-    WHEEL.newTimeout(unused -> task.run(), delay.toNanos(), TimeUnit.NANOSECONDS);
+    add(delay.toNanos(), task);
+  }
+
+  private static Timeout add(long nanos, Runnable task) {
+    Timeout timeout = new Timeout(System.nanoTime(), nanos, task);
+    PENDING.add(timeout);
+    TICKER.wake();
+    return timeout;
   }
 
   /**
@@ -39,7 +57,6 @@ public final class TimerWheel {
    * @param isWoken tells of an earlier unpark, which the start of the wheel may have used up
    */
   public static void park(long nanos, BooleanSupplier isWoken) {
-    start();
     if (isWoken.getAsBoolean()) {
       return;
     }
@@ -48,11 +65,9 @@ public final class TimerWheel {
       LockSupport.parkNanos(nanos);
       return;
     }
-    Timeout timeout =
-        WHEEL.newTimeout(
-            unused -> LockSupport.unpark(waiter), nanos - TICK_NANOS, TimeUnit.NANOSECONDS);
+    Timeout timeout = add(nanos - TICK_NANOS, () -> LockSupport.unpark(waiter));
     LockSupport.park();
-    timeout.cancel();
+    PENDING.remove(timeout);
   }
 
   /** Waits for a future, and returns whether it has ended in time. */

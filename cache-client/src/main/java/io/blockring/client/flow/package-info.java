@@ -8,7 +8,8 @@
  *   <li>{@link TokenBucket} limits a rate, and {@link Permits} the calls that run at once, in fair
  *       shares.
  *   <li>{@link Breaker} leaves something alone that fails, and probes it now and then.
- *   <li>{@link PeriodicTask} repeats work on a thread of its own.
+ *   <li>{@link PeriodicTask} repeats work on a thread of its own. A {@link Ticker} does that only
+ *       while there are deadlines, such as those of the {@link TimerWheel}.
  *   <li>{@link WorkerPool} runs tasks on a few threads, behind a bounded queue.
  *   <li>{@link BoundedThreads} works on many items at the same time, for a caller who waits.
  *   <li>{@link OncePerMinute} keeps a warning from filling the log.

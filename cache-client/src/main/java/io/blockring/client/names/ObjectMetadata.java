@@ -24,8 +24,6 @@ public record ObjectMetadata(
   public static final String MADE = "x-amz-meta-blockring-made";
 
   private static final String CONTENT_TYPE = "content-type";
-  private static final int CHARACTERS_PER_WEIGHT = 512;
-  private static final int OVERHEAD_PER_HEADER = 96;
 
   public ObjectMetadata {
     headers = Map.copyOf(headers);
@@ -45,14 +43,5 @@ public record ObjectMetadata(
   /** The content type; empty when unknown. */
   public String contentType() {
     return headers.getOrDefault(CONTENT_TYPE, "");
-  }
-
-  /** How many entries this counts as in a bounded cache: 1, or more with many or long headers. */
-  public int weight() {
-    int characters = 0;
-    for (Map.Entry<String, String> header : headers.entrySet()) {
-      characters += OVERHEAD_PER_HEADER + header.getKey().length() + header.getValue().length();
-    }
-    return 1 + characters / CHARACTERS_PER_WEIGHT;
   }
 }

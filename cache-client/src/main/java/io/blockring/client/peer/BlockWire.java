@@ -1,5 +1,6 @@
 package io.blockring.client.peer;
 
+import com.google.common.base.CharMatcher;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 
@@ -145,6 +146,10 @@ public final class BlockWire {
 
   public static final int KEEP_ALIVE_MILLIS = 200;
 
+  private static final CharMatcher TOKEN =
+      CharMatcher.anyOf("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-")
+          .precomputed();
+
   private BlockWire() {}
 
   /** What a request may cause. A request of one kind causes only requests of the later kinds. */
@@ -215,14 +220,6 @@ public final class BlockWire {
 
   /** Whether this is a trace id or fingerprint: 1 to 64 characters of {@code [A-Za-z0-9._-]}. */
   public static boolean isToken(String text) {
-    if (text.isEmpty() || text.length() > MAX_TOKEN_CHARS) {
-      return false;
-    }
-    for (int i = 0; i < text.length(); i++) {
-      if (!WireText.isUnreserved(text.charAt(i)) || text.charAt(i) == '~') {
-        return false;
-      }
-    }
-    return true;
+    return !text.isEmpty() && text.length() <= MAX_TOKEN_CHARS && TOKEN.matchesAllOf(text);
   }
 }

@@ -1,7 +1,9 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.flow.RetryBudget;
+import io.blockring.client.flow.Ticker;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -11,7 +13,6 @@ import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
-import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.Tier;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.wire.v1.PendingBlock;
@@ -19,6 +20,7 @@ import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -26,11 +28,12 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -50,20 +53,41 @@ public final class PeerClient implements AutoCloseable {
   /** A probe of a peer that is left alone reads at most this many bytes. */
   private static final int PROBE_BYTES = 64 * 1024;
 
-  /** How often a queued read asks a member that the owner names whether it has a copy. */
-  private static final int MAX_COPIES_ASKED = 3;
+  final PeerSettings settings;
+  final PeerCredentials credentials;
 
-  private final PeerSettings settings;
-  private final PeerConnections.Login login;
-  // Empty in a process that is no node.
-  private final String memberId;
-  private final OtherRing otherRing;
-  private final PeerCounters counters = new PeerCounters();
-  private final PeerHealth health;
-  private final PeerLatencies latencies;
-  private final RetryBudget hedges = HedgedRequest.newBudget();
-  private final PeerNames names = new PeerNames();
-  private final Watchdog watchdog;
+  /** Null without a certificate. */
+  final @Nullable TlsEngines tls;
+
+  /** Null where all connections must go to the block port. */
+  final @Nullable LocalSocket localSocket;
+
+  /** Empty in a process that is no node. */
+  final String memberId;
+
+  final OtherRing otherRing;
+  final PeerCounters counters = new PeerCounters();
+  final PeerHealth health;
+  final PeerLatencies latencies;
+  final PeerNames names = new PeerNames();
+
+  /**
+   * One read in 25 may cost a second request, and eight in a burst. In a cluster that is slow
+   * everywhere, more hedged requests would only add load.
+   */
+  final RetryBudget hedges = new RetryBudget(25, 0, 8, System::nanoTime);
+
+  /** All connections, in use or idle. */
+  final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
+
+  private final AtomicInteger inUse = new AtomicInteger();
+  private final Ticker watchdog =
+      new Ticker(
+          "blockring-peer-watchdog",
+          Duration.ofNanos(Watchdog.TICK_NANOS),
+          Duration.ofSeconds(5), // Idle connections expire too.
+          () -> inUse.get() > 0,
+          new Watchdog(now -> open.forEach(connection -> connection.closeIfOverdue(now))));
   private final ConcurrentMap<PeerAddress, PeerConnections> forReaders = new ConcurrentHashMap<>();
 
   /**
@@ -75,7 +99,7 @@ public final class PeerClient implements AutoCloseable {
   /** Writes take no connection from reads. Their callers bound them. */
   private final ConcurrentMap<PeerAddress, PeerConnections> forWrites = new ConcurrentHashMap<>();
 
-  private volatile boolean isClosed;
+  volatile boolean isClosed;
 
   /** Creates an application's client. */
   public PeerClient(PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
@@ -93,19 +117,23 @@ public final class PeerClient implements AutoCloseable {
 
   private PeerClient(
       PeerSettings settings, PeerCredentials credentials, OtherRing otherRing, String memberId) {
-    this.login = PeerConnections.Login.of(credentials, !memberId.isEmpty());
+    this.credentials = credentials;
+    this.tls =
+        credentials instanceof PeerCredentials.Mtls(PeerTls own) ? TlsEngines.ofCaller(own) : null;
+    // Members encrypt what they send each other, also on one host.
+    boolean isPortOnly = !memberId.isEmpty() || credentials instanceof PeerCredentials.None;
+    this.localSocket = isPortOnly ? null : LocalSocket.ofHost();
     this.memberId = memberId;
     this.settings = settings;
     this.otherRing = otherRing;
     this.health = new PeerHealth(settings, System::nanoTime);
     this.latencies = new PeerLatencies(health, settings.silence(), System::nanoTime);
-    this.watchdog = new Watchdog(this::sweep).start();
   }
 
-  private void sweep() {
-    forReaders.values().forEach(PeerConnections::sweep);
-    forOthers.values().forEach(PeerConnections::sweep);
-    forWrites.values().forEach(PeerConnections::sweep);
+  /** Counts a connection that the watchdog has to watch closely: 1 at the start, -1 at the end. */
+  void countInUse(int change) {
+    inUse.addAndGet(change);
+    watchdog.wake();
   }
 
   public PeerCounters counters() {
@@ -229,7 +257,7 @@ public final class PeerClient implements AutoCloseable {
         .start(
             () -> {
               try {
-                new Attempts(peek, part, unread(bytes), scope).run();
+                new BlockExchange(this, peek, part, unread(bytes), scope).run();
               } catch (IOException e) {
                 throw new IllegalStateException("bytes that nobody reads are never refused", e);
               }
@@ -279,9 +307,7 @@ public final class PeerClient implements AutoCloseable {
           new Question(addresses.get(i), kind, others, routes.fingerprint(), routes::member);
       tiers.add(
           new Tier(
-              member.id(),
-              true,
-              (range, sink, scope) -> read(member, question, range, sink, scope)));
+              member.id(), (range, sink, scope) -> read(member, question, range, sink, scope)));
     }
     return tiers;
   }
@@ -346,10 +372,10 @@ public final class PeerClient implements AutoCloseable {
     return read(peer, BlockWire.Kind.PEEK, BlockRange.whole(version, key.index()), sink, scope, "");
   }
 
-  private Answer ask(Question question, BlockRange range, ByteSink sink, ReadScope scope)
+  Answer ask(Question question, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
     Answer no = whyNotToAsk(question.peer(), scope);
-    return no != null ? no : new Attempts(question, range, sink, scope).run();
+    return no != null ? no : new BlockExchange(this, question, range, sink, scope).run();
   }
 
   /**
@@ -404,8 +430,9 @@ public final class PeerClient implements AutoCloseable {
       WriteCall call =
           new WriteCall(
               WriteRequest.newBuilder().setBlock(block).build(),
-              (offset, length) -> new Loaded(bytes.slice((int) offset, length), () -> {}),
-              WriteCall.Transfer.NONE,
+              (connection, offset, length) ->
+                  connection.sendWrite(
+                      bytes.slice((int) offset, Math.min(length, WriteClient.PIECE_BYTES))),
               () -> scope.deadlineNanos() - System.nanoTime());
       WriteReply reply;
       try {
@@ -426,7 +453,7 @@ public final class PeerClient implements AutoCloseable {
   }
 
   /** Whether a peer says that it has the block. */
-  private boolean isThere(PeerAddress peer, BlockRange range, ReadScope scope) {
+  boolean isThere(PeerAddress peer, BlockRange range, ReadScope scope) {
     return head(peer, BlockWire.Kind.PEEK, List.of(range), scope).getFirst()
         == ReplyHead.PARTIAL_CONTENT;
   }
@@ -434,24 +461,11 @@ public final class PeerClient implements AutoCloseable {
   /** Returns the statuses of a HEAD request, or one 0 when none came. */
   private List<Integer> head(
       PeerAddress peer, BlockWire.Kind kind, List<BlockRange> ranges, ReadScope scope) {
-    PeerConnections connections = connectionsTo(peer, scope);
-    if (whyNotToAsk(peer, scope) != null || connections.enter(scope) != null) {
-      return List.of(0);
-    }
-    try {
-      Delivery nothing = new Delivery(ranges.getFirst(), unread(0), counters);
-      BlockExchange exchange =
-          new BlockExchange(connections.take(scope), nothing, scope, counters, latencies);
-      try {
-        return exchange.head(kind, ranges.subList(1, ranges.size()), memberId);
-      } finally {
-        exchange.end();
-      }
-    } catch (PeerFault fault) {
-      return List.of(0);
-    } finally {
-      connections.leave();
-    }
+    Question question = new Question(peer, kind, List.of(), "");
+    return whyNotToAsk(peer, scope) != null
+        ? List.of(0)
+        : new BlockExchange(this, question, ranges.getFirst(), unread(0), scope)
+            .head(ranges.subList(1, ranges.size()));
   }
 
   /** Returns null if this peer may be asked now. */
@@ -470,17 +484,14 @@ public final class PeerClient implements AutoCloseable {
     return null;
   }
 
-  private PeerConnections connectionsTo(PeerAddress peer, ReadScope scope) {
+  PeerConnections connectionsTo(PeerAddress peer, ReadScope scope) {
     return connectionsTo(peer, scope.trafficClass().isForReader() ? forReaders : forOthers);
   }
 
   private PeerConnections connectionsTo(
       PeerAddress peer, ConcurrentMap<PeerAddress, PeerConnections> peers) {
     PeerConnections known = peers.get(peer);
-    return known != null
-        ? known
-        : peers.computeIfAbsent(
-            peer, p -> new PeerConnections(p, settings, login, names, watchdog, counters));
+    return known != null ? known : peers.computeIfAbsent(peer, p -> new PeerConnections(this, p));
   }
 
   /** Closes all connections. Reads that are waiting fail. */
@@ -488,198 +499,7 @@ public final class PeerClient implements AutoCloseable {
   public void close() {
     isClosed = true;
     watchdog.close();
+    open.forEach(PeerConnection::close);
     names.close();
-  }
-
-  /** The attempts of one read: the first, and one more for each kind of fault that allows it. */
-  private final class Attempts {
-    private final Question question;
-    private final PeerAddress peer;
-    private final BlockRange range;
-    private final ByteSink sink;
-    private final ReadScope scope;
-    private final PeerConnections connections;
-    private final Delivery delivery;
-    private volatile @Nullable PeerAddress foundAt;
-    private @Nullable PeerAddress copyAt;
-    private int copiesAsked;
-    private boolean isSuspect;
-    private boolean wasStale;
-    private boolean hasLagged;
-
-    Attempts(Question question, BlockRange range, ByteSink sink, ReadScope scope) {
-      this.question = question;
-      this.peer = question.peer();
-      this.range = range;
-      this.sink = sink;
-      this.scope = scope;
-      this.connections = connectionsTo(peer, scope);
-      this.delivery = new Delivery(range, sink, counters);
-    }
-
-    Answer run() throws IOException {
-      Answer no = connections.enter(scope);
-      if (no != null) {
-        return no;
-      }
-      try {
-        return attemptUntilAnswered();
-      } finally {
-        connections.leave();
-      }
-    }
-
-    private Answer attemptUntilAnswered() throws IOException {
-      while (true) {
-        try {
-          return afterPartial(attempt());
-        } catch (PeerFault fault) {
-          PeerAddress other = foundAt;
-          if (fault.kind() == PeerFault.Kind.ELSEWHERE && other != null) {
-            return fromElsewhere(other);
-          }
-          if (fault.kind() == PeerFault.Kind.COPIED) {
-            readCopy(Objects.requireNonNull(copyAt));
-          }
-          Answer end = delivery.isComplete() ? new Answer.Complete() : answerTo(fault);
-          if (end != null) {
-            return end;
-          }
-        }
-      }
-    }
-
-    private Answer attempt() throws PeerFault, IOException {
-      PeerConnection connection = wasStale ? connections.takeNew(scope) : connections.take(scope);
-      BlockExchange exchange = new BlockExchange(connection, delivery, scope, counters, latencies);
-      if (!question.others().isEmpty()) {
-        connection.hedgeWith(hedge(connection));
-      }
-      try {
-        Answer answer = exchange.run(question, memberId, isSuspect, this::hasCopy);
-        health.answered(peer);
-        if (!exchange.ring().isEmpty() && !exchange.ring().equals(question.ringFingerprint())) {
-          otherRing.seen(peer, exchange.ring());
-        }
-        return answer;
-      } catch (PeerFault fault) {
-        if (fault.kind() == PeerFault.Kind.ELSEWHERE) {
-          latencies.waited(peer, connection.waitedNanos(), 0, 0);
-        }
-        throw fault;
-      } finally {
-        exchange.end();
-      }
-    }
-
-    /** Asks a member that the owner named. The request keeps its place in the queue meanwhile. */
-    private boolean hasCopy(String id) {
-      copyAt =
-          question
-              .members()
-              .apply(id)
-              .filter(member -> !member.isSelf() && member.isNear())
-              .map(PeerClient::addressOf)
-              .orElse(null);
-      return copyAt != null
-          && !health.isLeftAlone(copyAt)
-          && copiesAsked++ < MAX_COPIES_ASKED
-          && isThere(copyAt, range, scope);
-    }
-
-    private void readCopy(PeerAddress member) throws IOException {
-      counters.leftQueued.increment();
-      copiesAsked = MAX_COPIES_ASKED;
-      CountedSink counted = new CountedSink(sink);
-      peekForRest(member, counted);
-      delivery.skip((int) counted.delivered());
-    }
-
-    private Answer peekForRest(PeerAddress other, ByteSink target) throws IOException {
-      Question peek =
-          new Question(other, BlockWire.Kind.PEEK, List.of(), question.ringFingerprint());
-      return ask(peek, range.after(delivery.next() - range.offset()), target, scope);
-    }
-
-    private HedgedRequest hedge(PeerConnection connection) {
-      return new HedgedRequest(
-          System.nanoTime() + latencies.timeoutNanos(peer),
-          hedge -> {
-            PeerAddress other = whoElseHasIt();
-            foundAt = other;
-            if (other != null && hedge.leaves()) {
-              connection.close();
-            }
-          });
-    }
-
-    private @Nullable PeerAddress whoElseHasIt() {
-      for (PeerAddress other : question.others()) {
-        if (!health.isLeftAlone(other) && hedges.mayRetry()) {
-          counters.hedges.increment();
-          if (isThere(other, range, scope)) {
-            return other;
-          }
-        }
-      }
-      return null;
-    }
-
-    /** Reads from the peer that the hedged request found. If that fails, the next tier is asked. */
-    private Answer fromElsewhere(PeerAddress other) throws IOException {
-      counters.leftLate.increment();
-      Answer answer = peekForRest(other, sink);
-      return answer instanceof Answer.Complete
-          ? answer
-          : new Answer.Failed(peer + " was late, and " + other + ": " + answer);
-    }
-
-    /** Returns null if another attempt should be made. */
-    private @Nullable Answer answerTo(PeerFault fault) {
-      switch (fault.kind()) {
-        case STALE -> {
-          counters.staleConnections.increment();
-          wasStale = true;
-          if (!scope.isExpired() && !isClosed) {
-            return null;
-          }
-        }
-        case COPIED -> {
-          // The copy failed. The next candidate would ask the bucket, so the owner is asked again.
-          return null;
-        }
-        case LAGGED -> {
-          health.answered(peer);
-          if (!hasLagged) {
-            hasLagged = true;
-            return null;
-          }
-        }
-        case CHECKSUM -> {
-          counters.checksumMismatches.increment();
-          if (!isSuspect) {
-            isSuspect = true;
-            return null;
-          }
-          health.failed(peer, String.valueOf(fault.getMessage()));
-        }
-        case BROKEN -> health.failed(peer, String.valueOf(fault.getMessage()));
-        case SILENT -> {
-          counters.silences.increment();
-          health.silent(peer, String.valueOf(fault.getMessage()));
-          connections.silent();
-        }
-        case SLOW -> counters.leftSlow.increment();
-        case ELSEWHERE, GIVEN_UP -> {}
-      }
-      return new Answer.Failed(String.valueOf(fault.getMessage()));
-    }
-
-    /** "Absent" promises that nothing was committed, so after some bytes it becomes a failure. */
-    private Answer afterPartial(Answer answer) {
-      return answer instanceof Answer.Absent(String reason) && delivery.hasBegun()
-          ? new Answer.Failed(reason)
-          : answer;
-    }
   }
 }

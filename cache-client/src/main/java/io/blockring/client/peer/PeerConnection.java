@@ -15,7 +15,10 @@ import java.nio.channels.ByteChannel;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +29,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Its buffer holds what was read beyond what was asked for (heads and frame heads come with the
  * bytes behind them), so it must be drained before reading into anything else.
  */
-final class PeerConnection implements Watchdog.Watched {
+final class PeerConnection {
   /** The size of the buffer for a frame or for cells that cannot go straight to the sink. */
-  static final int SCRATCH_BYTES = BlockWire.FRAME_BYTES;
+  private static final int SCRATCH_BYTES = BlockWire.FRAME_BYTES;
+
+  /** An unused connection is closed after this time, which is shorter than the node's own. */
+  private static final long IDLE_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final PeerAddress peer;
   private final WatchedSocket socket;
@@ -41,8 +47,11 @@ final class PeerConnection implements Watchdog.Watched {
   private ReadScope scope;
   private boolean isReused;
   private boolean hasReplyBegun;
-  private long idleSinceNanos;
-  private volatile @Nullable HedgedRequest hedge;
+  private volatile long idleSinceNanos = System.nanoTime();
+
+  /** The watchdog tells it the time while the current exchange waits for the peer. */
+  volatile @Nullable LongConsumer whileWaiting;
+
   private PeerLatencies.Usual usual = PeerLatencies.Usual.UNKNOWN;
 
   /** When the exchange or the connection began, by the wall clock less the socket's clock. */
@@ -75,8 +84,11 @@ final class PeerConnection implements Watchdog.Watched {
       throw new PeerFault(
           PeerFault.Kind.GIVEN_UP, "no socket for " + pool.peer + ": " + e.getMessage());
     }
-    pool.opened(connection);
-    pool.watchdog.began();
+    pool.client.open.add(connection);
+    if (pool.client.isClosed) {
+      connection.close();
+    }
+    pool.client.countInUse(1);
     try {
       connection.connect(address);
       return connection;
@@ -84,25 +96,28 @@ final class PeerConnection implements Watchdog.Watched {
       connection.close();
       throw e;
     } finally {
-      pool.watchdog.ended();
+      pool.client.countInUse(-1);
     }
   }
 
   private void connect(SocketAddress address) throws PeerFault {
     long timeout = pool.settings.connectTimeout().toNanos();
-    await("connecting to", timeout, () -> socket.connect(address));
-    // A handshake gets more time: both sides compute, perhaps for many connections at once.
-    TlsEngines tls = pool.login.tls();
-    if (tls != null) {
-      boolean isLocal = address instanceof UnixDomainSocketAddress;
-      await("the TLS handshake with", 3 * timeout, () -> handshake(tls, isLocal));
-    } else if (pool.login.credentials() instanceof PeerCredentials.Token token) {
-      InetSocketAddress port =
-          address instanceof InetSocketAddress dialled ? dialled : pool.resolve(scope);
-      await(
-          "the token handshake with",
-          3 * timeout,
-          () -> handshake(token.connect(peer.host(), port)));
+    String doing = "connecting to";
+    try {
+      socket.limit(timeout, scope.deadlineNanos());
+      socket.connect(address);
+      // A handshake gets more time: both sides compute, perhaps for many connections at once.
+      socket.limit(3 * timeout, scope.deadlineNanos());
+      if (pool.client.tls != null) {
+        doing = "the TLS handshake with";
+        handshake(pool.client.tls, address instanceof UnixDomainSocketAddress);
+      } else if (pool.client.credentials instanceof PeerCredentials.Token token) {
+        doing = "the token handshake with";
+        var port = address instanceof InetSocketAddress dialled ? dialled : pool.resolve(scope);
+        handshake(token.connect(peer.host(), port));
+      }
+    } catch (IOException e) {
+      throw fault(doing, e);
     }
   }
 
@@ -155,29 +170,7 @@ final class PeerConnection implements Watchdog.Watched {
       beganOwnNanos = System.nanoTime() - socket.waitedNanos();
     }
     expect(PeerLatencies.Usual.UNKNOWN);
-    pool.watchdog.began();
-  }
-
-  /** Has the watchdog start this hedged request if the reply is late and not {@link #settled}. */
-  void hedgeWith(HedgedRequest request) {
-    hedge = request;
-  }
-
-  /**
-   * Notes that the reply has come, or that the peer has reported a fill.
-   *
-   * @throws PeerFault if the reader has already left for another peer
-   */
-  void settled() throws PeerFault {
-    HedgedRequest looking = hedge;
-    if (looking != null && !looking.settles()) {
-      throw elsewhere();
-    }
-  }
-
-  private PeerFault elsewhere() {
-    return new PeerFault(
-        PeerFault.Kind.ELSEWHERE, peer + " was late, and somebody else has the block");
+    pool.client.countInUse(1);
   }
 
   /** From now on bytes must not come much slower than this. */
@@ -203,53 +196,47 @@ final class PeerConnection implements Watchdog.Watched {
   /** Ends an exchange, and gives the connection back to the pool or closes it. */
   void end(boolean mayBeKept) {
     isReused = true;
-    hedge = null;
+    whileWaiting = null;
     idleSinceNanos = System.nanoTime();
-    pool.watchdog.ended();
-    if (mayBeKept && isReusable()) {
-      pool.keep(this);
+    pool.client.countInUse(-1);
+    if (mayBeKept && channel.isOpen() && !buffer.hasRemaining()) {
+      pool.idle.addFirst(this);
     } else {
       close();
     }
-  }
-
-  /** Returns whether the connection is open and holds no unexpected bytes. */
-  boolean isReusable() {
-    return channel.isOpen() && !buffer.hasRemaining();
-  }
-
-  boolean isIdleFor(long nanos, long now) {
-    return now - idleSinceNanos > nanos;
   }
 
   /** Sends a whole request. */
   void send(byte[] request) throws PeerFault {
     ByteBuffer out = request.length <= buffer.capacity() ? buffer.clear() : scratch(request.length);
     out.put(request).flip();
-    await(
-        "writing to",
-        pool.settings.silence().toNanos(),
-        () -> {
-          while (out.hasRemaining()) {
-            channel.write(out);
-          }
-        });
+    socket.limit(pool.settings.silence().toNanos(), scope.deadlineNanos()); // Also for the reply.
+    try {
+      while (out.hasRemaining()) {
+        channel.write(out);
+      }
+    } catch (IOException e) {
+      throw fault("writing to", e);
+    }
     buffer.clear().limit(0);
   }
 
-  /** Sends bytes of a write, for which the peer has room. */
-  void sendWrite(ByteBuffer bytes) throws PeerFault {
+  /** Sends bytes of a write, for which the peer has room, and returns their number. */
+  int sendWrite(ByteBuffer bytes) throws PeerFault {
+    int count = bytes.remaining();
     while (bytes.hasRemaining()) {
       writeStep(() -> channel.write(bytes));
     }
+    return count;
   }
 
   /**
    * Like {@link #sendWrite}, straight from a file. Returns how many bytes have left: 0 with TLS.
    */
-  @SuppressWarnings("ReferenceEquality") // Without TLS, the channel is the socket itself.
-  int sendFile(WriteCall.Transfer file, long offset, long count) throws PeerFault {
-    return channel != socket ? 0 : writeStep(() -> socket.transfer(file, offset, count));
+  int sendFile(WriteClient.Bytes file, long offset, long count) throws PeerFault {
+    return channel instanceof TlsChannel
+        ? 0
+        : writeStep(() -> socket.transfer(file, offset, count));
   }
 
   /**
@@ -267,17 +254,25 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  /** Reads at least one byte, and returns how many. */
-  int readSome(byte[] target, int offset, int length) throws PeerFault {
-    receiveAtLeast(1);
-    int taken = Math.min(length, buffer.remaining());
-    buffer.get(target, offset, taken);
-    return taken;
-  }
-
-  /** Gives back the last bytes taken by {@link #readSome}: they belong to what comes next. */
-  void unread(int bytes) {
-    buffer.position(buffer.position() - bytes);
+  /** Reads the next head. The bytes behind it stay in the buffer. */
+  ReplyHead readHead() throws PeerFault {
+    byte[] bytes = new byte[512];
+    try {
+      for (int scanned = 0, length; scanned < BlockWire.MAX_HEAD_BYTES; scanned = length) {
+        receiveAtLeast(scanned + 1);
+        bytes = scanned < bytes.length ? bytes : Arrays.copyOf(bytes, 2 * scanned);
+        length = Math.min(bytes.length, buffer.remaining());
+        buffer.get(buffer.position(), bytes, 0, length);
+        int end = HttpHead.end(bytes, scanned, length);
+        if (end >= 0) {
+          buffer.position(buffer.position() + end);
+          return new ReplyHead(HttpHead.parse(bytes, end), peer);
+        }
+      }
+    } catch (HttpHead.MalformedHeadException e) {
+      throw PeerFault.broken(peer + " sent a malformed head: " + e.getMessage());
+    }
+    throw PeerFault.broken(peer + " sent a head of more than " + bytes.length + " bytes");
   }
 
   /** Fills the target up to its limit. */
@@ -368,39 +363,24 @@ final class PeerConnection implements Watchdog.Watched {
     }
   }
 
-  private interface Io {
-    void run() throws IOException;
-  }
-
-  /** Runs blocking calls. The limit of the peer's silence also holds for the reads that follow. */
-  private void await(String doing, long silenceNanos, Io io) throws PeerFault {
-    socket.limit(silenceNanos, scope.deadlineNanos());
-    try {
-      io.run();
-    } catch (IOException e) {
-      throw fault(doing, e);
+  /** Ends a wait early because the peer is silent on every connection. Any thread may call this. */
+  void closeIfWaitingIn(PeerConnections silent) {
+    if (pool.equals(silent)) {
+      socket.look(System.nanoTime(), true);
     }
   }
 
-  /** Ends a wait early because the peer is silent on every connection. Any thread may call this. */
-  void closeIfWaiting() {
-    socket.look(System.nanoTime(), true);
-  }
-
   /** On the watchdog's thread. */
-  @Override
-  public void closeIfOverdue(long now) {
-    HedgedRequest looking = hedge;
-    if (socket.look(now, false) && looking != null) {
-      looking.lookIfLate(now);
+  void closeIfOverdue(long now) {
+    LongConsumer listener = whileWaiting;
+    if (socket.look(now, false) && listener != null) {
+      listener.accept(now);
+    } else if (now - idleSinceNanos > IDLE_NANOS && pool.idle.removeLastOccurrence(this)) {
+      close();
     }
   }
 
   private PeerFault fault(String doing, IOException e) {
-    HedgedRequest looking = hedge;
-    if (looking != null && looking.hasLeft()) {
-      return elsewhere();
-    }
     if (e instanceof ClosedByInterruptException) {
       return new PeerFault(PeerFault.Kind.GIVEN_UP, "interrupted while " + doing + " " + peer);
     }
@@ -421,9 +401,8 @@ final class PeerConnection implements Watchdog.Watched {
     return isStale ? new PeerFault(PeerFault.Kind.STALE, message) : PeerFault.broken(message);
   }
 
-  @Override
-  public void close() {
-    pool.closed(this);
+  void close() {
+    pool.client.open.remove(this);
     try {
       channel.close();
     } catch (IOException e) {

@@ -1,13 +1,10 @@
 package io.blockring.client.peer;
 
-import io.blockring.client.credentials.PeerCredentials;
-import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadScope;
 import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -18,48 +15,21 @@ import org.jspecify.annotations.Nullable;
  * finds no idle connection opens a new one.
  */
 final class PeerConnections {
-  /**
-   * How the connections of one client begin.
-   *
-   * @param tls null without a certificate
-   * @param local null where all connections must go to the block port
-   */
-  record Login(PeerCredentials credentials, @Nullable TlsEngines tls, @Nullable LocalSocket local) {
-    /** Members encrypt what they send each other, also on one host. */
-    static Login of(PeerCredentials credentials, boolean isMember) {
-      return new Login(
-          credentials,
-          credentials instanceof PeerCredentials.Mtls(PeerTls tls)
-              ? TlsEngines.ofCaller(tls)
-              : null,
-          isMember || credentials instanceof PeerCredentials.None ? null : LocalSocket.ofHost());
-    }
-  }
 
+  final PeerClient client;
   final PeerAddress peer;
   final PeerSettings settings;
-  final Login login;
-  private final PeerNames names;
-  final Watchdog watchdog;
-  private final PeerCounters counters;
   private final Semaphore permits;
-  private final Set<PeerConnection> open = ConcurrentHashMap.newKeySet();
-  private final ConcurrentLinkedDeque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
+
+  /** The most recently used one comes first. Whoever removes a connection owns it. */
+  final Deque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
+
   private volatile long heardNanos = System.nanoTime();
 
-  PeerConnections(
-      PeerAddress peer,
-      PeerSettings settings,
-      Login login,
-      PeerNames names,
-      Watchdog watchdog,
-      PeerCounters counters) {
+  PeerConnections(PeerClient client, PeerAddress peer) {
+    this.client = client;
     this.peer = peer;
-    this.settings = settings;
-    this.login = login;
-    this.names = names;
-    this.watchdog = watchdog;
-    this.counters = counters;
+    this.settings = client.settings;
     this.permits = new Semaphore(settings.connectionsPerPeer());
   }
 
@@ -75,7 +45,7 @@ final class PeerConnections {
       if (permits.tryAcquire() || permits.tryAcquire(timeout, TimeUnit.NANOSECONDS)) {
         return null;
       }
-      counters.shed.increment();
+      client.counters.shed.increment();
       return new Answer.Busy(
           "all " + settings.connectionsPerPeer() + " connections to " + peer + " are in use",
           settings.queueing());
@@ -96,14 +66,8 @@ final class PeerConnections {
 
   /** Returns the most recently used idle connection, or else a new one. */
   PeerConnection take(ReadScope scope) throws PeerFault {
-    long now = System.nanoTime();
-    for (PeerConnection kept = idle.pollFirst(); kept != null; kept = idle.pollFirst()) {
-      if (kept.isReusable() && !kept.isIdleFor(settings.idleTimeout().toNanos(), now)) {
-        return kept;
-      }
-      kept.close();
-    }
-    return connect(scope);
+    PeerConnection kept = idle.pollFirst();
+    return kept != null ? kept : connect(scope);
   }
 
   /**
@@ -120,16 +84,16 @@ final class PeerConnections {
   private PeerConnection connect(ReadScope scope) throws PeerFault {
     try {
       PeerConnection connection = open(scope);
-      counters.connections.increment();
+      client.counters.connections.increment();
       return connection;
     } catch (PeerFault e) {
-      counters.failedConnections.increment();
+      client.counters.failedConnections.increment();
       throw e;
     }
   }
 
   private PeerConnection open(ReadScope scope) throws PeerFault {
-    LocalSocket local = login.local();
+    LocalSocket local = client.localSocket;
     if (local != null && local.belongsTo(peer)) {
       try {
         return PeerConnection.open(this, UnixDomainSocketAddress.of(local.socket()), scope);
@@ -147,11 +111,7 @@ final class PeerConnections {
   InetSocketAddress resolve(ReadScope scope) throws PeerFault {
     long timeout =
         Math.min(settings.connectTimeout().toNanos(), scope.deadlineNanos() - System.nanoTime());
-    return names.resolve(peer, timeout);
-  }
-
-  void keep(PeerConnection connection) {
-    idle.addFirst(connection);
+    return client.names.resolve(peer, timeout);
   }
 
   /**
@@ -160,35 +120,13 @@ final class PeerConnections {
    */
   void silent() {
     if (!isHeard()) {
-      open.forEach(PeerConnection::closeIfWaiting);
+      client.open.forEach(connection -> connection.closeIfWaitingIn(this));
     }
   }
 
   /** Whether a byte has come within the allowed silence. */
   boolean isHeard() {
     return System.nanoTime() - heardNanos < settings.silence().toNanos();
-  }
-
-  /** Closes what has not been used for too long. */
-  void sweep() {
-    long now = System.nanoTime();
-    for (PeerConnection kept = idle.peekLast();
-        kept != null && kept.isIdleFor(settings.idleTimeout().toNanos(), now);
-        kept = idle.peekLast()) {
-      if (idle.removeLastOccurrence(kept)) {
-        kept.close();
-      }
-    }
-  }
-
-  void opened(PeerConnection connection) {
-    open.add(connection);
-    watchdog.watch(connection);
-  }
-
-  void closed(PeerConnection connection) {
-    watchdog.forget(connection);
-    open.remove(connection);
   }
 
   /** A byte has come on one of the connections. */

@@ -16,13 +16,12 @@ final class PeerFault extends Exception {
     BROKEN,
     /** The peer sent no keep-alive for too long. */
     SILENT,
-    /** The peer was late, and another one has the block. */
-    ELSEWHERE,
+
     /** The request was queued, and a member that the peer named has a copy. */
     COPIED,
     /** The peer sent stored bytes much more slowly than others do. */
     SLOW,
-    /** The reader's deadline passed, or it was interrupted. That says nothing about the peer. */
+    /** The reader has left, or its deadline has passed. That says nothing about the peer. */
     GIVEN_UP
   }
 

@@ -69,7 +69,11 @@ public final class PeerHealth {
   private final LongSupplier nanoTime;
 
   public PeerHealth(PeerSettings settings, LongSupplier nanoTime) {
-    this(settings.failuresBeforePause(), settings.firstPause(), settings.longestPause(), nanoTime);
+    this(
+        PeerSettings.FAILURES_BEFORE_PAUSE,
+        settings.firstPause(),
+        PeerSettings.LONGEST_PAUSE,
+        nanoTime);
   }
 
   /** The parameters are those of each peer's {@link Breaker}. */

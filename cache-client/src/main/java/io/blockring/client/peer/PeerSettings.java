@@ -11,20 +11,19 @@ import java.time.Duration;
  *     keep-alive after 50 ms and then every 200 ms, whatever its bucket does
  * @param connectionsPerPeer how many connections may be open, in use or idle
  * @param queueing how long a read waits when all connections are in use; then its answer is Busy
- * @param idleTimeout when an unused connection is closed; it is shorter than the node's own
- * @param failuresBeforePause how many failures in a row make a peer be left alone
- * @param firstPause how long it is left alone at first; each further failure doubles the pause
- * @param longestPause the limit of that doubling
+ * @param firstPause how long a failing peer is left alone at first; each further failure doubles
+ *     the pause
  */
 public record PeerSettings(
     Duration connectTimeout,
     Duration silence,
     int connectionsPerPeer,
     Duration queueing,
-    Duration idleTimeout,
-    int failuresBeforePause,
-    Duration firstPause,
-    Duration longestPause) {
+    Duration firstPause) {
+  /** A peer is left alone after this many failures in a row. */
+  static final int FAILURES_BEFORE_PAUSE = 3;
+
+  static final Duration LONGEST_PAUSE = Duration.ofSeconds(5);
 
   public PeerSettings {
     if (silence.toMillis() <= BlockWire.KEEP_ALIVE_MILLIS) {
@@ -33,14 +32,6 @@ public record PeerSettings(
               + BlockWire.KEEP_ALIVE_MILLIS
               + " ms, so it cannot be taken for dead after "
               + silence.toMillis());
-    }
-    if (connectionsPerPeer < 1 || failuresBeforePause < 1) {
-      throw new IllegalArgumentException(
-          "connectionsPerPeer "
-              + connectionsPerPeer
-              + " and failuresBeforePause "
-              + failuresBeforePause
-              + " must be at least 1");
     }
   }
 
@@ -58,13 +49,6 @@ public record PeerSettings(
     // One peer gets a quarter of the blocks in flight, so that a slow one cannot hold all buffers.
     int connections = Math.max(32, HostShare.requests(bytesInFlight) / 4);
     return new PeerSettings(
-        silence,
-        silence,
-        connections,
-        Duration.ofMillis(100),
-        Duration.ofSeconds(30),
-        3,
-        Duration.ofMillis(100),
-        Duration.ofSeconds(5));
+        silence, silence, connections, Duration.ofMillis(100), Duration.ofMillis(100));
   }
 }

@@ -9,9 +9,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +26,7 @@ final class ReplyHead {
   private final int status;
   private final PeerAddress peer;
 
-  private ReplyHead(HttpHead head, PeerAddress peer) throws PeerFault {
+  ReplyHead(HttpHead head, PeerAddress peer) throws PeerFault {
     this.head = head;
     this.peer = peer;
     this.status = status(head.startLine());
@@ -36,35 +36,9 @@ final class ReplyHead {
     return status == PROCESSING;
   }
 
-  /** Whether this keep-alive says that the peer has the block and waits for its disk. */
-  boolean isLoading() throws PeerFault {
+  /** Whether the peer has stored the block. A keep-alive then says that it waits for its disk. */
+  boolean isResident() throws PeerFault {
     return BlockWire.RESIDENT.equals(value(BlockWire.FORM));
-  }
-
-  static ReplyHead read(PeerConnection connection) throws PeerFault {
-    PeerAddress peer = connection.peer();
-    byte[] bytes = new byte[512];
-    int length = 0;
-    try {
-      while (true) {
-        if (length == BlockWire.MAX_HEAD_BYTES) {
-          throw PeerFault.broken(
-              peer + " sent a head of more than " + BlockWire.MAX_HEAD_BYTES + " bytes");
-        }
-        if (length == bytes.length) {
-          bytes = Arrays.copyOf(bytes, length * 2);
-        }
-        int scanned = length;
-        length += connection.readSome(bytes, length, bytes.length - length);
-        int end = HttpHead.end(bytes, scanned, length);
-        if (end >= 0) {
-          connection.unread(length - end);
-          return new ReplyHead(HttpHead.parse(bytes, end), peer);
-        }
-      }
-    } catch (HttpHead.MalformedHeadException e) {
-      throw PeerFault.broken(peer + " sent a malformed head: " + e.getMessage());
-    }
   }
 
   /** Returns the status, and then those of the further blocks of a hint. */
@@ -87,20 +61,16 @@ final class ReplyHead {
   /** Reads the rest of a refusal, which is its text. */
   Trouble readRefusal(PeerConnection connection) throws PeerFault {
     Refusal refusal = refusal();
-    long length = number("content-length");
-    if (length < 0) {
-      throw broken("no content-length");
-    }
-    if (length > BlockWire.MAX_REASON_BYTES) {
-      throw broken("a reason of " + length + " bytes, at most " + BlockWire.MAX_REASON_BYTES);
-    }
-    ByteBuffer reason = ByteBuffer.allocate((int) length);
+    int length = count("content-length", BlockWire.MAX_REASON_BYTES);
+    ByteBuffer reason = ByteBuffer.allocate(length);
     connection.readFully(reason);
     return new Trouble(
         refusal,
         new String(reason.array(), StandardCharsets.UTF_8),
         Duration.ofMillis(Math.max(0, number(BlockWire.RETRY_AFTER))),
-        refusal == Refusal.ORIGIN_TROUBLE ? originKind() : null);
+        refusal == Refusal.ORIGIN_TROUBLE
+            ? parse(BlockWire.ORIGIN, OriginException.Kind::valueOf)
+            : null);
   }
 
   /** Returns what a node says about a write; null when its port has refused the request. */
@@ -128,43 +98,25 @@ final class ReplyHead {
     require(BlockWire.TRACE, traceId);
   }
 
-  void requireRange(BlockRange range) throws PeerFault {
-    require(
-        "content-range",
-        BlockWire.contentRange(range.offset(), range.length(), range.blockLength()));
-  }
-
-  void requireLength(long expected) throws PeerFault {
-    require("content-length", Long.toString(expected));
-  }
-
-  /** Returns true for {@link BlockWire#RESIDENT} and false for {@link BlockWire#FILLING}. */
-  boolean isResident() throws PeerFault {
-    String form = value(BlockWire.FORM);
-    if (BlockWire.RESIDENT.equals(form)) {
-      return true;
+  /** Returns a number that the reply must have. */
+  int count(String name, int max) throws PeerFault {
+    long count = number(name);
+    if (count < 0 || count > max) {
+      throw broken(name + " '" + value(name) + "', which is not from 0 to " + max);
     }
-    if (BlockWire.FILLING.equals(form)) {
-      return false;
-    }
-    throw broken("form '" + form + "'");
-  }
-
-  int heartbeats() throws PeerFault {
-    long heartbeats = number(BlockWire.HEARTBEATS);
-    if (heartbeats < 0 || heartbeats > BlockWire.heartbeats(BlockWire.MAX_DEADLINE_MILLIS)) {
-      throw broken("heartbeats " + heartbeats);
-    }
-    return (int) heartbeats;
+    return (int) count;
   }
 
   /** Returns the tier as the reader sees it: the peer's memory and disks all count as "peer". */
   TierName tier() throws PeerFault {
-    String label = value(BlockWire.CACHE);
+    return TierName.PEER.deeper(parse(BlockWire.CACHE, TierName::of));
+  }
+
+  private <T> T parse(String name, Function<String, T> parser) throws PeerFault {
     try {
-      return TierName.PEER.deeper(TierName.of(String.valueOf(label)));
+      return parser.apply(String.valueOf(value(name)));
     } catch (IllegalArgumentException e) {
-      throw broken(BlockWire.CACHE + " '" + label + "'");
+      throw broken(name + " '" + value(name) + "'");
     }
   }
 
@@ -175,14 +127,6 @@ final class ReplyHead {
       return id == null ? null : WireText.unescape(id);
     } catch (IllegalArgumentException e) {
       return null; // The peer only repeats what another reader called itself.
-    }
-  }
-
-  private OriginException.Kind originKind() throws PeerFault {
-    try {
-      return OriginException.Kind.valueOf(String.valueOf(value(BlockWire.ORIGIN)));
-    } catch (IllegalArgumentException e) {
-      throw broken(BlockWire.ORIGIN + " '" + value(BlockWire.ORIGIN) + "'");
     }
   }
 
@@ -197,7 +141,7 @@ final class ReplyHead {
     return ring == null ? "" : ring;
   }
 
-  private void require(String name, String expected) throws PeerFault {
+  void require(String name, String expected) throws PeerFault {
     String found = value(name);
     if (!expected.equals(found)) {
       throw broken(name + " '" + found + "' where '" + expected + "' was asked for");

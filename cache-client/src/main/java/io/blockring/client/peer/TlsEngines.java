@@ -101,6 +101,12 @@ public final class TlsEngines {
             tls.identity(), false, () -> forClient(tls).applicationProtocolConfig(HTTP_2)));
   }
 
+  /** Returns engines of the JDK, which need no release and can send small records. */
+  public static Supplier<SSLEngine> ofJdk(PeerTls tls, boolean isCaller) {
+    SslContext context = build(isCaller ? forClient(tls) : forServer(tls), SslProvider.JDK);
+    return () -> context.newEngine(UnpooledByteBufAllocator.DEFAULT);
+  }
+
   /** Returns the settings of a port that only members and readers may call. */
   private static SslContextBuilder forServer(PeerTls tls) {
     return SslContextBuilder.forServer(tls.identity())
@@ -163,14 +169,13 @@ public final class TlsEngines {
           if (reason != null) {
             LOG.warn("TLS uses the JDK's engine, which takes twice the CPU, because {}", reason);
           }
-          return build(provider);
+          return build(settings.get(), provider);
         });
   }
 
-  private SslContext build(SslProvider provider) {
+  private static SslContext build(SslContextBuilder settings, SslProvider provider) {
     try {
       return settings
-          .get()
           .sslProvider(provider)
           .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
           // A task would run outside the engine's lock, while another thread may release the

@@ -57,21 +57,7 @@ public record Trouble(Refusal refusal, String message, Duration retryAfter, @Nul
       case ORIGIN_TROUBLE ->
           new Answer.OriginTrouble(
               origin == null ? OriginException.Kind.UNAVAILABLE : origin, reason, retryAfter);
-      case FAILED,
-          LAGGED,
-          UNAUTHORISED,
-          FORBIDDEN,
-          DEADLINE,
-          MALFORMED,
-          MISALIGNED,
-          UNKNOWN_PATH,
-          BAD_HOST,
-          METHOD,
-          HEAD_TIMEOUT,
-          OUT_OF_RANGE,
-          HEAD_TOO_LARGE,
-          HTTP_VERSION ->
-          new Answer.Failed(peer + " said " + refusal.label() + ": " + message);
+      default -> new Answer.Failed(peer + " said " + refusal.label() + ": " + message);
     };
   }
 

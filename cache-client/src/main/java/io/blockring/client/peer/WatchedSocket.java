@@ -102,8 +102,8 @@ final class WatchedSocket implements ByteChannel {
     return await(NO_LIMIT, () -> socket.write(source));
   }
 
-  int transfer(WriteCall.Transfer file, long offset, long count) throws IOException {
-    return await(NO_LIMIT, () -> (int) file.to(offset, count, socket));
+  int transfer(WriteClient.Bytes file, long offset, long count) throws IOException {
+    return await(NO_LIMIT, () -> (int) file.transferTo(offset, count, socket));
   }
 
   private int await(long limitNanos, Io io) throws IOException {

@@ -1,13 +1,17 @@
 package io.blockring.client.peer;
 
+import com.google.common.net.PercentEscaper;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /** Percent-escapes for keys in paths and identities in headers. Reading is strict. */
 public final class WireText {
+  private static final PercentEscaper KEY = new PercentEscaper("-._~/", false);
+  private static final PercentEscaper VALUE =
+      new PercentEscaper("!\"#$&'()*+,-./:;<=>?@[\\]^_`{|}~", false);
+
   private WireText() {}
 
   /**
@@ -17,12 +21,13 @@ public final class WireText {
    * @throws IllegalArgumentException if the key has a lone surrogate
    */
   public static String escapeKey(String key) {
-    return escape(key, false);
+    // Most keys have only slashes to escape, and the escaper then needs no buffer.
+    return KEY.escape(key).replace("/", "%2F");
   }
 
   /** Escapes a header's value: the percent sign, and the characters that a header cannot hold. */
   public static String escapeValue(String value) {
-    return escape(value, true);
+    return VALUE.escape(value);
   }
 
   /**
@@ -54,46 +59,5 @@ public final class WireText {
     } catch (CharacterCodingException e) {
       throw new IllegalArgumentException("'" + text + "' is not UTF-8", e);
     }
-  }
-
-  private static String escape(String text, boolean isValue) {
-    boolean isPlain = true;
-    for (int i = 0; i < text.length() && isPlain; i++) {
-      isPlain = text.charAt(i) == '/' || staysAsIs(text.charAt(i), isValue);
-    }
-    if (!isPlain) {
-      return escapeBytes(utf8(text), isValue);
-    }
-    // Most keys have only slashes to escape, and need no encoder.
-    return isValue ? text : text.replace("/", "%2F");
-  }
-
-  private static String escapeBytes(ByteBuffer bytes, boolean isValue) {
-    StringBuilder escaped = new StringBuilder(bytes.remaining() * 2);
-    while (bytes.hasRemaining()) {
-      int b = bytes.get() & 0xff;
-      if (staysAsIs((char) b, isValue)) {
-        escaped.append((char) b);
-      } else {
-        escaped.append('%').append(HexFormat.of().withUpperCase().toHexDigits((byte) b));
-      }
-    }
-    return escaped.toString();
-  }
-
-  private static ByteBuffer utf8(String text) {
-    try {
-      return StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
-    } catch (CharacterCodingException e) {
-      throw new IllegalArgumentException("'" + text + "' is not Unicode text", e);
-    }
-  }
-
-  private static boolean staysAsIs(char c, boolean isValue) {
-    return isValue ? c > ' ' && c < 0x7f && c != '%' : isUnreserved(c);
-  }
-
-  static boolean isUnreserved(char c) {
-    return (c < 0x80 && Character.isLetterOrDigit(c)) || "-._~".indexOf(c) >= 0;
   }
 }

@@ -1,13 +1,11 @@
 package io.blockring.client.peer;
 
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
@@ -19,22 +17,14 @@ import java.time.Duration;
 final class WriteCall {
   private static final Duration LONGEST = Duration.ofMinutes(25);
 
-  /** Lends the bytes of a write, at most {@link WriteClient#PIECE_BYTES} at a time. */
+  /** Sends some bytes of a write, and returns how many. */
   interface Body {
-    Loaded piece(long offset, int length) throws IOException;
-  }
-
-  /** See {@link WriteClient.Bytes#transferTo}. */
-  interface Transfer {
-    Transfer NONE = (offset, count, socket) -> 0;
-
-    long to(long offset, long count, WritableByteChannel socket) throws IOException;
+    int send(PeerConnection to, long offset, int maxBytes) throws PeerFault, IOException;
   }
 
   private final byte[] request;
   private final long length;
   private final Body body;
-  private final Transfer transfer;
   private final WriteClient.Progress progress;
   private final ReadScope scope = ReadScope.of(TrafficClass.READ, LONGEST);
   private boolean isRequestSent;
@@ -42,14 +32,13 @@ final class WriteCall {
   private boolean isNodeGone;
   private long sent;
 
-  WriteCall(WriteRequest request, Body body, Transfer transfer, WriteClient.Progress progress) {
+  WriteCall(WriteRequest request, Body body, WriteClient.Progress progress) {
     this.request = request.toByteArray();
     this.length =
         request.hasBlock()
             ? request.getBlock().getLength()
             : WriteClient.bodyLength(request.getChange());
     this.body = body;
-    this.transfer = transfer;
     this.progress = progress;
   }
 
@@ -89,7 +78,7 @@ final class WriteCall {
     connection.sendWrite(
         ByteBuffer.wrap(text.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII)));
     while (true) {
-      ReplyHead head = ReplyHead.read(connection);
+      ReplyHead head = connection.readHead();
       WriteReply reply = head.writeReply();
       if (reply == null) {
         return unanswered(
@@ -118,15 +107,7 @@ final class WriteCall {
       return;
     }
     for (long end = sent + wanted; sent < end; ) {
-      int count =
-          connection.sendFile(transfer, sent, Math.min(4 * WriteClient.PIECE_BYTES, end - sent));
-      if (count == 0) {
-        count = (int) Math.min(WriteClient.PIECE_BYTES, end - sent);
-        try (Loaded piece = body.piece(sent, count)) {
-          connection.sendWrite(piece.bytes());
-        }
-      }
-      sent += count;
+      sent += body.send(connection, sent, (int) (end - sent));
       progress.advanced();
     }
   }

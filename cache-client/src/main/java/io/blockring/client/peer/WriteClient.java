@@ -7,7 +7,6 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.Routes;
-import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteRequest;
@@ -100,10 +99,9 @@ public final class WriteClient {
       return WriteReply.newBuilder().setMessage("no node takes writes").build();
     }
     WriteRequest request = WriteRequest.newBuilder().setChange(change).build();
-    WriteCall.Body body = (offset, length) -> read(bytes, offset, length, progress);
+    WriteCall.Body body = (to, offset, maxBytes) -> sendSome(to, bytes, offset, maxBytes, progress);
     WriteReply reply =
-        new WriteCall(request, body, bytes::transferTo, progress)
-            .send(peers.writesTo(node), token.get());
+        new WriteCall(request, body, progress).send(peers.writesTo(node), token.get());
     if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
       silentSinceNanos.put(node.id(), System.nanoTime());
     }
@@ -120,18 +118,18 @@ public final class WriteClient {
         .hash((int) (change.getOffset() / Blocks.DEFAULT_BLOCK_BYTES));
   }
 
-  private Loaded read(Bytes bytes, long offset, int length, Progress progress) throws IOException {
-    ByteBudget.Loan loan =
-        pieces.borrow(Permits.Holder.SELF, progress.remainingNanos() / 1_000_000);
-    if (loan == null) {
-      throw new IOException("other saves have kept all " + pieces.buffers() + " buffers");
+  private int sendSome(PeerConnection to, Bytes bytes, long offset, int maxBytes, Progress progress)
+      throws PeerFault, IOException {
+    int sent = to.sendFile(bytes, offset, Math.min(4 * PIECE_BYTES, maxBytes));
+    if (sent > 0) {
+      return sent;
     }
-    try {
-      bytes.read(offset, loan.buffer().limit(length));
-      return new Loaded(loan.buffer().flip(), loan::close);
-    } catch (IOException | RuntimeException e) {
-      loan.close();
-      throw e;
+    try (var loan = pieces.borrow(Permits.Holder.SELF, progress.remainingNanos() / 1_000_000)) {
+      if (loan == null) {
+        throw new IOException("other saves have kept all " + pieces.buffers() + " buffers");
+      }
+      bytes.read(offset, loan.buffer().limit(Math.min(PIECE_BYTES, maxBytes)));
+      return to.sendWrite(loan.buffer().flip());
     }
   }
 

@@ -3,18 +3,18 @@ package io.blockring.client.read;
 import io.blockring.client.names.BlockRange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One range on its way into a borrowed buffer before its reader gets there. The reader and the
  * fetching thread both hold the buffer; it goes back when both are done.
  */
-final class BufferedPrefetch implements Prefetch {
+final class BufferedPrefetch implements Prefetch, ByteSink {
   private final BlockRange range;
   private final ByteBudget.Loan loan;
   private final ArrivingBlock arriving;
-  private final AtomicInteger references = new AtomicInteger(2);
+  private final CompletableFuture<Boolean> fetched = new CompletableFuture<>();
   private volatile boolean isAbandoned;
 
   private BufferedPrefetch(BlockRange range, ByteBudget.Loan loan) {
@@ -46,40 +46,32 @@ final class BufferedPrefetch implements Prefetch {
   @Override
   public void close() {
     isAbandoned = true;
-    release();
+    var unused = fetched.thenRun(loan::close);
   }
 
   private void fetch(BlockSource readPath, ReadScope scope) {
     Answer answer = new Answer.Failed("read-ahead of " + range + " broke");
     try {
-      answer = readPath.read(range, new Abandonable(), scope);
+      answer = readPath.read(range, this, scope);
     } catch (IOException e) {
       answer = new Answer.Failed("the reader of " + range + " left");
     } finally {
       arriving.finish(answer);
-      release();
-    }
-  }
-
-  private void release() {
-    if (references.decrementAndGet() == 0) {
-      loan.close();
+      fetched.complete(true);
     }
   }
 
   /** Refuses more bytes once the reader has left, so that nothing is fetched for nobody. */
-  private final class Abandonable implements ByteSink {
-    @Override
-    public ByteBuffer claim(int maxBytes) throws IOException {
-      if (isAbandoned) {
-        throw new IOException("reader left");
-      }
-      return arriving.claim(maxBytes);
+  @Override
+  public ByteBuffer claim(int maxBytes) throws IOException {
+    if (isAbandoned) {
+      throw new IOException("reader left");
     }
+    return arriving.claim(maxBytes);
+  }
 
-    @Override
-    public void commit(int bytes, TierName tier) {
-      arriving.commit(bytes, tier);
-    }
+  @Override
+  public void commit(int bytes, TierName tier) {
+    arriving.commit(bytes, tier);
   }
 }

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
@@ -74,8 +73,7 @@ public final class ByteBudget {
    * @return null when none came free in time; the refusal is counted
    */
   public @Nullable Loan borrow(Holder holder, long waitMillis) {
-    Permit permit = await(all, holder, waitMillis);
-    return permit == null ? null : new Loan(take(), List.of(permit));
+    return lend(holder, List.of(all), waitMillis);
   }
 
   /**
@@ -83,18 +81,7 @@ public final class ByteBudget {
    * node. A quarter of the buffers is left to work that waits for nobody.
    */
   public @Nullable Loan borrowSpare(Holder holder, long waitMillis) {
-    long start = System.nanoTime();
-    Permit turn = await(spare, holder, waitMillis);
-    if (turn == null) {
-      return null;
-    }
-    long left = waitMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-    Permit permit = await(all, holder, left);
-    if (permit == null) {
-      turn.close();
-      return null;
-    }
-    return new Loan(take(), List.of(turn, permit));
+    return lend(holder, List.of(spare, all), waitMillis);
   }
 
   /**
@@ -156,14 +143,21 @@ public final class ByteBudget {
     return isQuiet() && hinted.held(holder) < most ? hinted.tryAcquire(holder) : null;
   }
 
-  private @Nullable Permit await(Permits pool, Holder holder, long waitMillis) {
+  private @Nullable Loan lend(Holder holder, List<Permits> pools, long waitMillis) {
+    long start = System.nanoTime();
+    List<Permit> permits = new ArrayList<>(pools.size());
     try {
-      return pool.acquire(holder, 1, Duration.ofMillis(waitMillis));
+      for (Permits pool : pools) {
+        Duration left = Duration.ofMillis(waitMillis).minusNanos(System.nanoTime() - start);
+        permits.add(pool.acquire(holder, 1, left));
+      }
+      return new Loan(take(), permits);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException e) {
       // The refusal is counted below.
     }
+    permits.forEach(Permit::close);
     refused.increment();
     return null;
   }

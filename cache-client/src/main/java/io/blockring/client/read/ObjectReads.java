@@ -10,8 +10,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +55,7 @@ public final class ObjectReads {
     int started = 1;
     try (ReadAhead.Read read =
         readAhead.begin(version, offset, Math.max(length, promised), promised > 0, scope)) {
-      CountedSink counted = new CountedSink(new Watched(sink, read));
+      CountedSink counted = new CountedSink(sink, read::waits);
       read.waits(true);
       for (int i = 0; i < ranges.size(); i++) {
         int near = read.advance(ranges.get(i).blockIndex());
@@ -67,7 +66,7 @@ public final class ObjectReads {
             break;
           }
         }
-        Prefetch prefetched = Objects.requireNonNullElse(ahead[i], Prefetch.NONE);
+        Prefetch prefetched = ahead[i];
         ahead[i] = null;
         deliver(ranges.get(i), prefetched, counted, scope);
       }
@@ -110,46 +109,33 @@ public final class ObjectReads {
   public void bulk(Version version, long offset, ByteBuffer target, ReadScope scope)
       throws ReadException {
     List<BlockRange> ranges = cut(version, offset, target.remaining());
-    AtomicReference<@Nullable ReadException> failure = new AtomicReference<>();
-    // Closing the threads waits for them, so nobody writes into the buffer afterwards.
-    try (ReadAhead.Read read = readAhead.begin(version, offset, target.remaining(), true, scope);
-        BoundedThreads threads = new BoundedThreads(parallelBlocks)) {
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    try (ReadAhead.Read read = readAhead.begin(version, offset, target.remaining(), true, scope)) {
       read.waits(true);
-      int at = target.position();
-      for (int i = 0; i < ranges.size() && failure.get() == null; i++) {
-        BlockRange range = ranges.get(i);
-        ByteSink place = new ByteSink.IntoBuffer(target.slice(at, range.length()));
-        at += range.length();
-        read.advance(range.blockIndex());
-        threads.submit(() -> readPiece(range, place, scope, failure));
-      }
-      threads.join();
+      // This waits for all threads, so nobody writes into the buffer afterwards.
+      BoundedThreads.forEach(
+          parallelBlocks,
+          ranges,
+          range -> {
+            long at = (long) range.blockIndex() * version.blockBytes() + range.offset() - offset;
+            ByteBuffer place = target.slice(target.position() + (int) at, range.length());
+            try {
+              if (!hasFailed.get()) {
+                read.advance(range.blockIndex());
+                deliver(range, null, new CountedSink(new ByteSink.IntoBuffer(place)), scope);
+              }
+            } catch (IOException | RuntimeException e) {
+              throw new ReadException(
+                  ReadException.Kind.UNAVAILABLE, range + ": " + e.getMessage(), Duration.ZERO, e);
+            } finally {
+              hasFailed.compareAndSet(false, place.hasRemaining());
+            }
+          });
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ReadException(ReadException.Kind.UNAVAILABLE, "interrupted", Duration.ZERO, e);
     }
-    ReadException first = failure.get();
-    if (first != null) {
-      throw first;
-    }
     target.position(target.limit());
-  }
-
-  private void readPiece(
-      BlockRange range,
-      ByteSink place,
-      ReadScope scope,
-      AtomicReference<@Nullable ReadException> failure) {
-    try {
-      deliver(range, new CountedSink(place), scope);
-    } catch (ReadException e) {
-      failure.compareAndSet(null, e);
-    } catch (IOException | RuntimeException e) {
-      failure.compareAndSet(
-          null,
-          new ReadException(
-              ReadException.Kind.UNAVAILABLE, range + ": " + e.getMessage(), Duration.ZERO, e));
-    }
   }
 
   /** Notes a read that an event loop sends from the store, for the read-ahead. Never waits. */
@@ -157,22 +143,16 @@ public final class ObjectReads {
     readAhead.noteHit(version, offset, length, scope);
   }
 
-  private void deliver(BlockRange range, Prefetch ahead, CountedSink sink, ReadScope scope)
+  private void deliver(
+      BlockRange range, @Nullable Prefetch ahead, CountedSink sink, ReadScope scope)
       throws ReadException, IOException {
     long before = sink.delivered();
     try (ahead) {
-      Answer answer = ahead.copyTo(sink, scope);
-      if (answer instanceof Answer.Complete) {
+      // If the read-ahead failed, the reader asks for the rest itself, and gets a current answer.
+      if (ahead != null && ahead.copyTo(sink, scope) instanceof Answer.Complete) {
         return;
       }
     }
-    // If the read-ahead failed, the reader asks for the rest itself, and gets a current answer.
-    deliver(range.after((int) (sink.delivered() - before)), sink, scope);
-  }
-
-  private void deliver(BlockRange range, CountedSink sink, ReadScope scope)
-      throws ReadException, IOException {
-    long before = sink.delivered();
     Retry retry =
         new Retry(PAUSES)
             .until(scope.deadlineNanos())
@@ -233,38 +213,5 @@ public final class ObjectReads {
 
   private static ReadException unavailable(String reason) {
     return new ReadException(ReadException.Kind.UNAVAILABLE, reason);
-  }
-
-  /** Tells the read-ahead that the reader does not wait while it takes bytes. */
-  private record Watched(ByteSink reader, ReadAhead.Read read) implements ByteSink {
-    @Override
-    public ByteBuffer claim(int maxBytes) throws IOException {
-      read.waits(false);
-      ByteBuffer room = reader.claim(maxBytes);
-      read.waits(true);
-      return room;
-    }
-
-    @Override
-    public void commit(int bytes, TierName tier) throws IOException {
-      read.waits(false);
-      reader.commit(bytes, tier);
-      read.waits(true);
-    }
-
-    @Override
-    public void write(ByteBuffer source, TierName tier) throws IOException {
-      read.waits(false);
-      reader.write(source, tier);
-      read.waits(true);
-    }
-
-    @Override
-    public int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
-      read.waits(false);
-      int sent = reader.transfer(block, range, tier);
-      read.waits(true);
-      return sent;
-    }
   }
 }

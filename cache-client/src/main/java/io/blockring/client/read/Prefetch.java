@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** A range that is on its way before its reader needs it. One thread uses it and closes it. */
 public interface Prefetch extends AutoCloseable {
-  /** Stands for a range that needs no read-ahead: the reader reads the range itself. */
-  Prefetch NONE = (sink, scope) -> new Answer.Absent("not read ahead");
 
   /**
    * Delivers the range as it arrives. After any other answer than {@link Answer.Complete}, the

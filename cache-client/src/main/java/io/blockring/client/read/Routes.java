@@ -41,6 +41,12 @@ public interface Routes {
    */
   List<Member> candidates(long placementHash, int replicas);
 
+  /** The first of the {@link #candidates}, which keep the block. The very first one fills it. */
+  default List<Member> owners(long placementHash, int replicas) {
+    List<Member> all = candidates(placementHash, replicas);
+    return all.subList(0, Math.min(replicas, all.size()));
+  }
+
   /** Whether this process is the first of the {@link #candidates}. */
   default boolean isFirst(long placementHash, int replicas) {
     List<Member> all = candidates(placementHash, replicas);

@@ -160,7 +160,7 @@ class LatePeerTest {
         ScriptedPeer good = withBlock()) {
       List<Routes.Member> line = List.of(member("bad", bad), member("good", good));
       assertThat(client.inOrder(line, 1, WHOLE)).isEqualTo(line);
-      for (int i = 0; i < PeerSettings.defaults().failuresBeforePause(); i++) {
+      for (int i = 0; i < PeerSettings.FAILURES_BEFORE_PAUSE; i++) {
         client.health().failed(bad.address(), "it was unplugged");
       }
       assertThat(client.health().leftAlone())

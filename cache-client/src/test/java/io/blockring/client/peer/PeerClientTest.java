@@ -527,15 +527,11 @@ class PeerClientTest {
   }
 
   private static PeerSettings settings(int silenceMillis, int connections) {
-    PeerSettings defaults = PeerSettings.defaults();
     return new PeerSettings(
         Duration.ofSeconds(2),
         Duration.ofMillis(silenceMillis),
         connections,
         Duration.ofMillis(100),
-        defaults.idleTimeout(),
-        3,
-        Duration.ofSeconds(5),
         Duration.ofSeconds(5));
   }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class PeerHealthTest {
   private static final PeerAddress PEER = new PeerAddress("10.0.0.7", 7071);
   private static final long FIRST = PeerSettings.defaults().firstPause().toNanos();
-  private static final long LONGEST = PeerSettings.defaults().longestPause().toNanos();
+  private static final long LONGEST = PeerSettings.LONGEST_PAUSE.toNanos();
 
   private static final long SECONDS_29 = Duration.ofSeconds(29).toNanos();
 

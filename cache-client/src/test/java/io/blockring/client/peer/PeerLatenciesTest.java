@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.flow.RetryBudget;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
@@ -75,7 +76,7 @@ class PeerLatenciesTest {
     for (int tries = 0; tries < 5; tries++) {
       assertThat(health.mayAsk(SLOW)).isTrue();
       latencies.brokeOff(SLOW, 2 * MILLI, 480 * MILLI, 50_000);
-      now.addAndGet(PeerSettings.defaults().longestPause().toNanos());
+      now.addAndGet(PeerSettings.LONGEST_PAUSE.toNanos());
     }
     assertThat(health.isLeftAlone(SLOW)).isTrue();
   }
@@ -130,7 +131,7 @@ class PeerLatenciesTest {
     latencies.waited(SLOW, 300 * MILLI, 0, 0);
     now.addAndGet(999 * MILLI);
     assertThat(health.mayAsk(SLOW)).isFalse();
-    now.addAndGet(PeerSettings.defaults().longestPause().toNanos());
+    now.addAndGet(PeerSettings.LONGEST_PAUSE.toNanos());
     assertThat(health.mayAsk(SLOW)).isTrue();
   }
 
@@ -143,7 +144,10 @@ class PeerLatenciesTest {
 
   @Test
   void one_read_in_25_may_cost_a_second_request() {
-    RetryBudget budget = HedgedRequest.newBudget();
+    PeerClient client =
+        new PeerClient(PeerSettings.defaults(), PeerCredentials.none(), (_, _) -> {});
+    client.close();
+    RetryBudget budget = client.hedges;
     int atFirst = 0;
     while (budget.mayRetry()) {
       atFirst++;

@@ -8,23 +8,8 @@ import org.junit.jupiter.api.Test;
 
 class WatchdogTest {
   private final List<Long> looks = new ArrayList<>();
-  private final Watchdog watchdog = new Watchdog(() -> {});
+  private final Watchdog watchdog = new Watchdog(now -> looks.add((now - this.start) / 1_000_000));
   private final long start = System.nanoTime();
-
-  WatchdogTest() {
-    watchdog.watch(
-        new Watchdog.Watched() {
-          @Override
-          public void closeIfOverdue(long nowNanos) {
-            looks.add((nowNanos - start) / 1_000_000);
-          }
-
-          @Override
-          public void close() {
-            looks.add(-1L);
-          }
-        });
-  }
 
   @Test
   void looks_at_every_tick_that_comes_in_time() {
@@ -51,13 +36,7 @@ class WatchdogTest {
     assertThat(looks).containsExactly(62_000L);
   }
 
-  @Test
-  void closes_what_is_watched_and_what_comes_later() {
-    watchdog.close();
-    assertThat(looks).containsExactly(-1L);
-  }
-
   private void tick(long atMillis, long lateMillis) {
-    watchdog.tick(start + atMillis * 1_000_000, lateMillis * 1_000_000);
+    watchdog.run(start + atMillis * 1_000_000, lateMillis * 1_000_000);
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.read.Routes;
-import io.blockring.client.read.StoredBytes;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteRequest;
@@ -79,8 +78,7 @@ class WriteCallTest {
       WriteCall call =
           new WriteCall(
               PUT,
-              (offset, length) -> new StoredBytes.Loaded(ByteBuffer.allocate(length), () -> {}),
-              WriteCall.Transfer.NONE,
+              (to, _, _) -> to.sendWrite(ByteBuffer.allocate(WriteClient.PIECE_BYTES)),
               () -> 0);
       FutureTask<WriteReply> reply = new FutureTask<>(() -> call.send(client.writesTo(member), ""));
       Thread.startVirtualThread(reply);

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -99,5 +101,40 @@ class ArrivingBlockTest {
             .isInstanceOf(IndexOutOfBoundsException.class);
       }
     }
+  }
+
+  @Test
+  @Timeout(60)
+  void readers_and_listeners_learn_how_far_the_block_came_and_why_it_ended() throws IOException {
+    ArrivingBlock block = new ArrivingBlock(100, 20);
+    assertThatThrownBy(() -> block.begin(ByteBuffer.allocate(99))).hasMessageContaining("99");
+    block.begin(ByteBuffer.allocate(100));
+    List<Integer> seen = new ArrayList<>();
+    Runnable listener = () -> seen.add(block.arrived());
+    block.onProgress(listener);
+    block.commit(10, TierName.ORIGIN);
+    block.commit(20, TierName.SSD);
+    assertThat(block.first()).isEqualTo(20);
+    assertThat(block.outcome()).isNull();
+
+    Content.Reader reader = new Content.Reader(100, 7);
+    assertThat(block.copyTo(reader, 25, 50, block::tier, ReadScope.forReader(0)))
+        .isEqualTo(new Answer.Failed("stalled at byte 50 of 100 until the deadline"));
+    assertThat(reader.bytes()).hasSize(25);
+    assertThat(reader.deepest).isEqualTo(TierName.ORIGIN);
+
+    ReadScope patient = ReadScope.forReader(600_000);
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(() -> block.await(50, 51, false, patient)).isInstanceOf(IOException.class);
+    assertThat(Thread.interrupted()).isTrue();
+
+    block.finish(new Answer.Changed("412"));
+    block.removeListener(listener);
+    block.finish(new Answer.Complete());
+    assertThat(seen).containsExactly(0, 10, 30, 30);
+    assertThat(block.copyTo(reader, 0, 1, block::tier, patient))
+        .isEqualTo(new Answer.Changed("412"))
+        .isEqualTo(block.outcome());
+    assertThat(block.copyTo(reader, 20, 30, block::tier, patient)).isEqualTo(new Answer.Complete());
   }
 }

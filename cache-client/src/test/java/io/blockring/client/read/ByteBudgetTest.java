@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.Permits.Holder;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -96,5 +97,55 @@ class ByteBudgetTest {
     assertThat(spare.inUse()).isOne();
     giveBack.run();
     assertThat(spare.inUse()).isZero();
+  }
+
+  @Test
+  void each_kind_of_work_has_its_part_of_the_buffers() {
+    ByteBudget twelve = new ByteBudget(12L * BUFFER + 1, BUFFER);
+    assertThat(twelve.totalBytes()).isEqualTo(12L * BUFFER);
+    assertThat(twelve.buffers()).isEqualTo(12);
+    assertThat(twelve.pools()).extracting(Permits::limit).containsExactly(12, 9, 6, 4, 6);
+    assertThat(
+            Stream.generate(() -> twelve.borrowForSave(Holder.SELF))
+                .limit(99)
+                .filter(Objects::nonNull))
+        .hasSize(6);
+    assertThat(
+            Stream.generate(() -> twelve.borrowForLoad(Holder.SELF))
+                .limit(99)
+                .filter(Objects::nonNull))
+        .as("the last quarter stays free")
+        .hasSize(3);
+    assertThat(twelve.isQuiet()).isFalse();
+    assertThat(twelve.trySending(Holder.SELF)).isNull();
+    assertThat(new ByteBudget(4, 1).buffers()).isEqualTo(4);
+    assertThatThrownBy(() -> new ByteBudget(3, 1)).hasMessageContaining("needs 4");
+  }
+
+  @Test
+  void a_refused_caller_keeps_no_permit_and_an_interrupted_one_stays_interrupted() {
+    for (int i = 0; i < 8; i++) {
+      budget.borrow(Holder.SELF, 0);
+    }
+    Thread.currentThread().interrupt();
+    assertThat(budget.borrowSpare(Holder.SELF, 60_000)).isNull();
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(budget.pools()).extracting(Permits::inUse).containsExactly(8, 0, 0, 0, 0);
+
+    ByteBudget other = new ByteBudget(8L * BUFFER, BUFFER);
+    other.pools().get(1).request(Holder.SELF, 6);
+    assertThat(other.borrowForLoad(Holder.SELF)).isNull();
+    assertThat(other.pools()).extracting(Permits::inUse).containsExactly(0, 6, 0, 0, 0);
+  }
+
+  @Test
+  void a_buffer_is_aligned_and_comes_back_cleared() {
+    ByteBuffer first;
+    try (ByteBudget.Loan loan = budget.borrow(Holder.SELF, 0)) {
+      first = Objects.requireNonNull(loan).buffer().putInt(7);
+    }
+    assertThat(first.alignmentOffset(0, 4096)).isZero();
+    assertThat(Objects.requireNonNull(budget.borrow(Holder.SELF, 0)).buffer()).isSameAs(first);
+    assertThat(first.remaining()).isEqualTo(BUFFER);
   }
 }

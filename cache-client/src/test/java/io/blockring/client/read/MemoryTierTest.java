@@ -6,6 +6,7 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -117,7 +118,57 @@ class MemoryTierTest {
       throws IOException {
     Content.Reader reader = new Content.Reader(range.length(), 1_500);
     assertThat(memory.read(below, range, reader, scope)).isInstanceOf(Answer.Complete.class);
-    assertThat(reader.bytes()).isEqualTo(Content.of(version, Content.start(range), range.length()));
+    assertThat(reader.bytes())
+        .isEqualTo(Content.of(range.version(), Content.start(range), range.length()));
     return reader;
+  }
+
+  @Test
+  void forgets_one_block_or_one_version_and_uses_their_segments_again() throws IOException {
+    MemoryTier memory = new MemoryTier(48 * SEGMENT, SEGMENT);
+    Content.Source below = new Content.Source(TierName.PEER, 1_000);
+    BlockRange first = BlockRange.whole(version, 0);
+    BlockRange last = BlockRange.whole(version, 4);
+    read(memory, below, BlockRange.whole(Content.version("other", "\"1\"", 10, 65_536), 0));
+    for (int round = 0; round < 5; round++) {
+      assertThat(read(memory, below, first).deepest).isEqualTo(TierName.PEER);
+      read(memory, below, last);
+      assertThat(memory.bytes()).isEqualTo((1 + 16 + 10) * SEGMENT);
+      memory.forget(first);
+      assertThat(memory.bytes()).isEqualTo((1 + 10) * SEGMENT);
+      assertThat(read(memory, below, last.after(5)).deepest).isEqualTo(TierName.MEMORY);
+      memory.forget(version.digest());
+      assertThat(memory.bytes()).isEqualTo(SEGMENT);
+    }
+  }
+
+  @Test
+  void reads_that_end_short_fail_and_lose_no_segment_and_an_eighth_stays_free() throws IOException {
+    MemoryTier memory = new MemoryTier(8 * SEGMENT, SEGMENT);
+    BlockRange block = BlockRange.whole(version, 0);
+    BlockSource liar =
+        (range, sink, _) -> {
+          Content.deliver(range, 9, sink, TierName.PEER, 9);
+          return new Answer.Complete();
+        };
+    for (int i = 0; i < 9; i++) {
+      assertThat(memory.read(liar, block, new Content.Reader(9, 9), scope))
+          .isInstanceOf(Answer.Failed.class);
+    }
+    read(memory, new Content.Source(TierName.PEER, 1_000), block);
+    assertThat(memory.bytes()).isEqualTo(7 * SEGMENT);
+  }
+
+  @Test
+  void a_segment_is_given_to_another_block_only_after_its_last_reader() {
+    SegmentPool pool = new SegmentPool(SEGMENT, SEGMENT);
+    SegmentPool.Segment only = Objects.requireNonNull(pool.take());
+    assertThat(only.hold()).isTrue();
+    only.release();
+    assertThat(pool.take()).isNull();
+    only.release();
+    assertThat(only.hold()).isFalse();
+    assertThat(only.hold()).isFalse();
+    assertThat(pool.take()).isNotNull();
   }
 }

@@ -12,12 +12,16 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -221,5 +225,118 @@ class ObjectReadsTest {
           ? new Answer.Complete()
           : new Answer.Busy("later", Duration.ofMillis(1));
     };
+  }
+
+  @Test
+  void a_stream_takes_its_prefetches_in_order_and_closes_those_that_it_never_reaches() {
+    List<String> steps = new ArrayList<>();
+    BlockSource source =
+        new BlockSource() {
+          @Override
+          public Answer read(BlockRange range, ByteSink sink, ReadScope s) throws IOException {
+            steps.add("read " + range.blockIndex() + " from " + range.offset());
+            return range.blockIndex() == 0
+                ? new Content.Source(TierName.SSD, BLOCK).read(range, sink, s)
+                : new Answer.Changed("412");
+          }
+
+          @Override
+          public Prefetch prefetch(BlockRange range, ReadScope s) {
+            int block = range.blockIndex();
+            steps.add(s.trafficClass().label() + " " + block);
+            return new Prefetch() {
+              @Override
+              public Answer copyTo(ByteSink sink, ReadScope reader) throws IOException {
+                Content.deliver(range, block == 1 ? BLOCK : 7, sink, TierName.PEER, BLOCK);
+                return block == 1 ? new Answer.Complete() : new Answer.Failed("reset");
+              }
+
+              @Override
+              public void close() {
+                steps.add("close " + block);
+              }
+            };
+          }
+        };
+    ObjectReads reads =
+        new ObjectReads(source, budget, new ReadAhead(source, 16, _ -> {}, Runnable::run), 1);
+    Content.Reader reader = new Content.Reader(7 * BLOCK, BLOCK);
+
+    assertThatThrownBy(() -> reads.stream(version, 0, 7 * BLOCK, reader, scope))
+        .hasMessageContaining("is gone");
+
+    assertThat(reader.bytes()).isEqualTo(Content.of(version, 0, 2 * BLOCK + 7));
+    assertThat(String.join(", ", steps))
+        .isEqualTo(
+            "read-ahead 1, read-ahead 2, read-ahead 3, read 0 from 0, read-ahead 4, read-ahead 5, "
+                + "close 1, read-ahead 6, close 2, read 2 from 7, close 3, close 4, close 5, close 6");
+  }
+
+  @Test
+  void a_source_without_room_of_its_own_is_read_ahead_into_buffers_and_asked_once()
+      throws Exception {
+    List<TrafficClass> asked = new CopyOnWriteArrayList<>();
+    Content.Source source = new Content.Source(TierName.PEER, 999);
+    ObjectReads reads =
+        reads(
+            (range, sink, s) -> {
+              asked.add(s.trafficClass());
+              return source.read(range, sink, s);
+            },
+            budget);
+    Content.Reader reader = new Content.Reader(2 * BLOCK, 999);
+    assertThat(reads.stream(version, version.size(), 0, reader, scope)).isEqualTo(TierName.MEMORY);
+    reads.stream(version, 0, 2 * BLOCK, reader, scope);
+    assertThat(asked).containsExactlyInAnyOrder(TrafficClass.READ, TrafficClass.READ_AHEAD);
+  }
+
+  @Test
+  void an_abandoned_prefetch_fetches_no_more_and_keeps_its_buffer_until_its_thread_ends()
+      throws Exception {
+    CompletableFuture<Thread> fetcher = new CompletableFuture<>();
+    Semaphore goOn = new Semaphore(0);
+    AtomicInteger claims = new AtomicInteger();
+    BlockSource slow =
+        (_, sink, _) -> {
+          fetcher.complete(Thread.currentThread());
+          goOn.acquireUninterruptibly();
+          claims.addAndGet(sink.claim(1).remaining());
+          return new Answer.Complete();
+        };
+    Objects.requireNonNull(
+            BufferedPrefetch.start(slow, BlockRange.whole(version, 1), budget, scope))
+        .close();
+    assertThat(budget.bytesInFlight()).isEqualTo(BLOCK);
+    goOn.release();
+    fetcher.get().join();
+    assertThat(claims).hasValue(0);
+    assertThat(budget.bytesInFlight()).isZero();
+  }
+
+  @Test
+  void a_bulk_read_stops_at_a_failure_that_a_short_wait_cannot_cure() {
+    for (Answer no :
+        List.of(
+            new Answer.Absent("no"),
+            new Answer.Failed("no"),
+            new Answer.Busy("no", Duration.ofHours(1)))) {
+      AtomicInteger asked = new AtomicInteger();
+      BlockSource source =
+          (_, _, _) -> {
+            asked.incrementAndGet();
+            return no;
+          };
+      ObjectReads reads = new ObjectReads(source, budget, new ReadAhead(source, 0), 1);
+      ByteBuffer target = ByteBuffer.allocate(5 * BLOCK);
+      assertThatThrownBy(() -> reads.bulk(version, 0, target, scope))
+          .isInstanceOf(ReadException.class)
+          .hasMessageEndingWith("no");
+      assertThat(asked).hasValue(1);
+      assertThat(target.position()).isZero();
+
+      Thread.currentThread().interrupt();
+      assertThatThrownBy(() -> reads.bulk(version, 0, target, scope)).hasMessage("interrupted");
+      assertThat(Thread.interrupted()).isTrue();
+    }
   }
 }

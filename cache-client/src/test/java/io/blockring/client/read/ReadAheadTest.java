@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -344,5 +345,110 @@ class ReadAheadTest {
     tick(10);
 
     assertThat(bursts).endsWith(1, 1, 1);
+  }
+
+  @Test
+  void a_run_is_sequential_after_a_quarter_of_a_block_and_reaches_eight_reads_far() {
+    int piece = MIB / 2;
+    for (int gap : List.of(0, 8 * piece, 8 * piece + 1, -8 * piece, -8 * piece - 1)) {
+      Version file = version("gap " + gap);
+      try (ReadAhead.Read first = waitingAt(file, 41 * MIB, piece); ) {
+        assertThat(first.isSequential()).isFalse();
+      }
+      assertThat(waitingAt(file, 41 * MIB + piece + gap, piece).isSequential())
+          .as("gap %d", gap)
+          .isEqualTo(gap % 2 == 0);
+    }
+  }
+
+  @Test
+  void a_version_keeps_its_32_latest_runs() {
+    for (int others : List.of(31, 32)) {
+      Version file = version("others " + others);
+      for (long run = 0; run <= others; run++) {
+        waitingAt(file, run * 10 * BLOCK, MIB / 2).close();
+      }
+      assertThat(waitingAt(file, MIB / 2, MIB / 2).isSequential()).isEqualTo(others == 31);
+    }
+  }
+
+  @Test
+  void near_blocks_grow_with_the_root_of_the_budget() {
+    assertThat(Stream.of(0, 32, 200).map(blocks -> withBudget(blocks).nearBlocks()))
+        .containsExactly(4, 8, 20);
+  }
+
+  @Test
+  void background_work_and_a_reader_without_a_budget_send_no_hints() {
+    ReadAhead.Read mirror = ahead.beginAlone(version, scope.as(TrafficClass.MIRROR));
+    mirror.waits(true);
+    assertThat(mirror.advance(0)).isEqualTo(5);
+    tick(10);
+    assertThat(lifted).isEmpty();
+    ahead = withBudget(0);
+    readInPieces(0, 5 * BLOCK);
+    assertThat(hinted).isEmpty();
+  }
+
+  @Test
+  void a_block_is_lifted_at_its_third_tick_and_only_while_its_reader_waits() {
+    ReadAhead.Read read = waitingAt(version, 0, version.size());
+    tick(2);
+    read.advance(1);
+    tick(2);
+    read.advance(1);
+    read.waits(false);
+    tick(2);
+    assertThat(lifted).isEmpty();
+    read.waits(true);
+    tick(1);
+    assertThat(lifted).containsExactly(1);
+  }
+
+  @Test
+  void at_most_four_threads_send_the_hints_of_a_window_with_its_latest_deadline() {
+    List<Runnable> senders = new ArrayList<>();
+    List<Long> deadlines = new ArrayList<>();
+    ReadAhead.Owners owners =
+        new ReadAhead.Owners() {
+          @Override
+          public List<Hint> hintAll(List<BlockRange> blocks, ReadScope asked) {
+            bursts.add(blocks.size());
+            deadlines.add(asked.deadlineNanos());
+            return ReadAhead.Owners.super.hintAll(blocks, asked);
+          }
+        };
+    ReadAhead.Read read =
+        new ReadAhead(owners, 128, due::add, senders::add).beginAlone(version, scope.ahead());
+    read.waits(true);
+    read.advance(0);
+    tick(10);
+    read.extendTo(7);
+    assertThat(senders).hasSize(4);
+
+    senders.forEach(Runnable::run);
+
+    assertThat(bursts).containsExactly(4, 12, 24, 32, 28, 8, 8, 8);
+    assertThat(deadlines).containsOnly(7L);
+  }
+
+  @Test
+  void a_reader_that_has_left_gives_its_share_back() {
+    ReadAhead.Read other = waitingAt(version("other"), 0, version.size());
+    readInPieces(0, 200L * BLOCK);
+    other.close();
+    waitingAt(version("last"), 0, version.size());
+    tick(10);
+    assertThat(hintedOf(version("last"))).last().isEqualTo(256);
+  }
+
+  @Test
+  void a_run_gets_a_head_start_once_it_has_passed_one_block() {
+    List<Integer> farthest = new ArrayList<>();
+    for (long at = 100L * BLOCK; at < 103L * BLOCK; at += MIB) {
+      readInPieces(at, at + MIB);
+      farthest.add(lastHinted());
+    }
+    assertThat(farthest).containsExactly(-1, -1, -1, -1, 102, 103, 103, 104, 104, 105, 105, 106);
   }
 }

@@ -203,7 +203,6 @@ public final class BlockTiers implements FillTiers {
         tiers.add(
             new Tier(
                 owner.id(),
-                true,
                 (range, sink, scope) -> {
                   Answer answer =
                       stored.read(
@@ -234,7 +233,6 @@ public final class BlockTiers implements FillTiers {
   private Tier remembered(Tier member) {
     return new Tier(
         member.name(),
-        true,
         (range, sink, scope) -> {
           asked.put(range.key(), member.name());
           Answer answer = member.source().read(range, sink, scope);
@@ -288,9 +286,7 @@ public final class BlockTiers implements FillTiers {
 
   /** Returns as many owners as the volume has replicas. The first one fills. */
   private List<Routes.Member> owners(BlockRange block) {
-    int replicas = replicas(block);
-    List<Routes.Member> order = routes.candidates(block.placementHash(), replicas);
-    return order.subList(0, Math.min(replicas, order.size()));
+    return routes.owners(block.placementHash(), replicas(block));
   }
 
   private int replicas(BlockRange block) {

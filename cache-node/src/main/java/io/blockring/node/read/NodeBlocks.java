@@ -1,5 +1,6 @@
 package io.blockring.node.read;
 
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -20,10 +21,10 @@ import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +41,8 @@ public final class NodeBlocks implements ServedBlocks {
   private final ReadCounters counters;
   private final NameCheck names;
   // Suspicions beyond this limit are ignored: a reader that meets the block reports it again.
-  private final Semaphore checks = new Semaphore(8);
+  private final WorkerPool checks =
+      WorkerPool.onVirtualThreads("suspect", 4, 4).endingIdleThreadsAfter(Duration.ofSeconds(1));
 
   /** See {@link ServedBlocks#checkName}. */
   public interface NameCheck {
@@ -109,19 +111,7 @@ public final class NodeBlocks implements ServedBlocks {
 
   @Override
   public void suspect(BlockKey key) {
-    if (!checks.tryAcquire()) {
-      return;
-    }
-    Thread.ofVirtual()
-        .name("suspect-" + key)
-        .start(
-            () -> {
-              try {
-                verify(key);
-              } finally {
-                checks.release();
-              }
-            });
+    checks.tryExecute(() -> verify(key));
   }
 
   @Override

@@ -179,33 +179,23 @@ public final class NodeNamespace implements ServedObjects {
             ReadException.Kind.CHANGED,
             object.name() + " has changed or got an identity since it was opened");
       }
-      skip(body, offset);
-      long left = length;
-      while (left > 0) {
-        int count = body.read(sink.claim((int) Math.min(left, STEP_BYTES)));
+      ByteBuffer skipped = ByteBuffer.allocateDirect((int) Math.min(offset, STEP_BYTES));
+      for (long at = 0; at < offset + length; ) {
+        int step = (int) Math.min((at < offset ? offset : offset + length) - at, STEP_BYTES);
+        int count = body.read(at < offset ? skipped.clear().limit(step) : sink.claim(step));
         if (count < 0) {
           throw new ReadException(
               ReadException.Kind.CHANGED, object.name() + " is shorter than it was when opened");
         }
-        counters.readThrough().add(tier, scope.trafficClass(), count);
-        sink.commit(count, tier);
-        left -= count;
+        if (at >= offset) {
+          counters.readThrough().add(tier, scope.trafficClass(), count);
+          sink.commit(count, tier);
+        }
+        at += count;
       }
       return tier;
     } catch (OriginException e) {
       throw MetadataClient.refusal(object.volume(), object.name().key(), e);
-    }
-  }
-
-  private static void skip(Origin.Body body, long bytes) throws OriginException {
-    ByteBuffer scratch = ByteBuffer.allocateDirect((int) Math.min(Math.max(1, bytes), STEP_BYTES));
-    long left = bytes;
-    while (left > 0) {
-      int count = body.read(scratch.clear().limit((int) Math.min(left, scratch.capacity())));
-      if (count < 0) {
-        return; // The reader meets the end with its first byte.
-      }
-      left -= count;
     }
   }
 

@@ -1,8 +1,8 @@
 package io.blockring.node.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.read.ReadScope;
-import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -16,27 +16,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReadLog {
   private static final Logger LOG = LoggerFactory.getLogger(ReadLog.class);
-  private static final long SECOND_NANOS = 1_000_000_000;
-  private static final long SLOW_NANOS = SECOND_NANOS;
-  private static final int LINES_PER_SECOND = 10;
-  private static final int DEBUG_LINES_PER_SECOND = 1_000;
+  private static final long SLOW_NANOS = 1_000_000_000;
   private static final String DEBUG = "debug";
-
-  /** Each reason has its own limit, so that slow and marked reads never hide a failure. */
-  private enum Reason {
-    FAILED,
-    SLOW,
-    MARKED
-  }
 
   private final Consumer<String> out;
   private final LongSupplier nanoTime;
 
-  @GuardedBy("this")
-  private long secondStartNanos;
-
-  @GuardedBy("this")
-  private final int[] lines = new int[Reason.values().length];
+  // Each reason has its own limit, so that slow and marked reads never hide a failure.
+  private final TokenBucket failed;
+  private final TokenBucket slow;
+  private final TokenBucket marked;
 
   @GuardedBy("this")
   private long suppressed;
@@ -48,7 +37,9 @@ public final class ReadLog {
   ReadLog(Consumer<String> out, LongSupplier nanoTime) {
     this.out = out;
     this.nanoTime = nanoTime;
-    this.secondStartNanos = nanoTime.getAsLong();
+    this.failed = new TokenBucket(10, 10, nanoTime);
+    this.slow = new TokenBucket(10, 10, nanoTime);
+    this.marked = new TokenBucket(1_000, 1_000, nanoTime);
   }
 
   /**
@@ -59,19 +50,15 @@ public final class ReadLog {
   public void ended(ReadScope scope, long begunNanos, Object step, @Nullable Object failure) {
     long now = nanoTime.getAsLong();
     if (failure != null || now - begunNanos >= SLOW_NANOS || scope.traceId().startsWith(DEBUG)) {
-      write(scope, now, (now - begunNanos) / 1_000_000, step, failure);
+      write(scope, (now - begunNanos) / 1_000_000, step, failure);
     }
   }
 
   private synchronized void write(
-      ReadScope scope, long now, long millis, Object step, @Nullable Object failure) {
-    if (now - secondStartNanos >= SECOND_NANOS) {
-      secondStartNanos = now;
-      Arrays.fill(lines, 0);
-    }
-    boolean isMarked = scope.traceId().startsWith(DEBUG);
-    Reason reason = isMarked ? Reason.MARKED : failure == null ? Reason.SLOW : Reason.FAILED;
-    if (lines[reason.ordinal()]++ >= (isMarked ? DEBUG_LINES_PER_SECOND : LINES_PER_SECOND)) {
+      ReadScope scope, long millis, Object step, @Nullable Object failure) {
+    TokenBucket lines =
+        scope.traceId().startsWith(DEBUG) ? marked : failure == null ? slow : failed;
+    if (lines.tryTake(1) > 0) {
       suppressed++;
       return;
     }

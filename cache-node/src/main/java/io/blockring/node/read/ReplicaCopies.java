@@ -2,13 +2,14 @@ package io.blockring.node.read;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
-import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
@@ -81,12 +82,10 @@ public final class ReplicaCopies implements AutoCloseable {
   }
 
   private List<Routes.Member> owners(BlockRange block) {
-    VolumeInfo volume = volumes.of(block.version()).info();
-    return volume.replicas() == 1
-        ? List.of()
-        : routes.candidates(block.placementHash(), volume.replicas()).stream()
-            .limit(volume.replicas())
-            .toList();
+    // A fill may outlive its volume.
+    Volume volume = volumes.byId(block.version().name().volume());
+    int replicas = volume == null ? 1 : volume.info().replicas();
+    return replicas == 1 ? List.of() : routes.owners(block.placementHash(), replicas);
   }
 
   /** The number of copies that members were asked to make. */
@@ -119,18 +118,10 @@ public final class ReplicaCopies implements AutoCloseable {
           block.version(),
           List.of(block.blockIndex()),
           scope,
-          this::ended);
+          copy -> dropped.add(ControlWire.isResident(copy) ? 0 : 1));
     } catch (ControlException e) {
       dropped.increment();
       LOG.debug("{} did not copy {}", owner.id(), block, e);
-    }
-  }
-
-  private void ended(FillResult copy) {
-    switch (copy.getOutcome()) {
-      case RESIDENT_BEFORE, FETCHED -> {}
-      case CHANGED, FAILED, NO_SPACE -> dropped.increment();
-      default -> {}
     }
   }
 

@@ -158,4 +158,19 @@ class BlockTiersTest {
 
     assertThat(waits).hasValue(1);
   }
+
+  @Test
+  void a_near_second_owner_is_peeked_at_before_a_far_first_one_fills() {
+    Routes.Member far = new Routes.Member("far", "10.1.0.1", 1, 2, false, false);
+    assertThat(fillers(2, far, B, SELF)).containsExactly("b", "far", "b");
+    assertThat(fillers(2, B, far, SELF)).containsExactly("b", "far");
+    assertThat(fillers(3, far, B, C, D, E, SELF)).hasSize(5).endsWith("far", "b", "c", "d");
+  }
+
+  @Test
+  void a_stand_in_peeks_at_the_owner_before_the_bucket() {
+    assertThat(tiers(1, B, SELF).own(block))
+        .extracting(Tier::name)
+        .containsExactly("own SSD", "b", "bucket");
+  }
 }

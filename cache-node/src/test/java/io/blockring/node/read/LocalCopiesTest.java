@@ -17,6 +17,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Prefetch;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
@@ -146,7 +147,9 @@ class LocalCopiesTest {
   @Test
   void a_block_read_whole_crosses_the_network_once() throws Exception {
     useMemory(4 * BLOCK);
+    assertThat(reads.hint(block, ReadScope.forReader(60_000))).isEqualTo(ReadAhead.Hint.NEEDLESS);
     assertThat(read(block)).isEqualTo(TierName.PEER);
+    assertThat(tiers.askedFor(block.key())).isEqualTo("owner");
     expectCopy();
     assertThat(peers.counters().bytes.sum()).isEqualTo(BLOCK);
   }

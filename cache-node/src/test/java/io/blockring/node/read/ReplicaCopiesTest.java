@@ -2,6 +2,7 @@ package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
@@ -16,6 +17,7 @@ import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.FillResult;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -116,6 +118,35 @@ class ReplicaCopiesTest {
     @Override
     public String fingerprint() {
       return "";
+    }
+  }
+
+  @Test
+  void a_fill_that_outlives_its_volume_asks_nobody() {
+    try (var copies =
+        new ReplicaCopies(new VolumeTable(List.of()), new TwoOwners(), (_, _, _, _, _) -> {})) {
+      fill(copies);
+      assertThat(copies.asked()).isZero();
+    }
+  }
+
+  @Test
+  void copies_that_fail_or_find_the_queue_full_are_counted() throws Exception {
+    ReplicaCopies.Asking failing =
+        (_, _, blocks, _, onBlock) -> {
+          awaitUninterruptibly();
+          if (blocks.getFirst() == 0) {
+            throw new ControlException(ControlException.Kind.SILENT, "gone", new IOException());
+          }
+          onBlock.accept(ControlWire.filled(1, FillResult.Outcome.NO_SPACE, ""));
+        };
+    try (var copies = new ReplicaCopies(volumes, new TwoOwners(), failing)) {
+      for (int i = 0; i < 4 + 1024 + 2; i++) {
+        copies.filled(BlockRange.whole(VERSION, Math.min(i, 1)));
+      }
+      assertThat(copies.dropped()).isEqualTo(2);
+      hang.countDown();
+      Eventually.within(SOON, () -> copies.dropped() == 1030, copies::dropped);
     }
   }
 }

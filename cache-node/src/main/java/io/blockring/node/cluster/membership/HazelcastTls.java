@@ -7,6 +7,7 @@ import com.hazelcast.internal.networking.OutboundHandler;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.peer.TlsChannel;
+import io.blockring.client.peer.TlsEngines;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Map;
 import java.util.WeakHashMap;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
@@ -32,13 +34,15 @@ final class HazelcastTls {
   /** A finished handshake, and the encrypted bytes that arrived behind it. */
   private record Session(SSLEngine engine, ByteBuffer unread) {}
 
-  private final PeerTls tls;
+  private final Supplier<SSLEngine> callers;
+  private final Supplier<SSLEngine> servers;
 
   /** The keys are weak, because Hazelcast may drop a socket between its two calls. */
   private final Map<Socket, Session> sessions = Collections.synchronizedMap(new WeakHashMap<>());
 
   HazelcastTls(PeerTls tls) {
-    this.tls = tls;
+    this.callers = TlsEngines.ofJdk(tls, true);
+    this.servers = TlsEngines.ofJdk(tls, false);
   }
 
   /**
@@ -47,10 +51,7 @@ final class HazelcastTls {
    * @throws IOException when the other end does not prove the role member
    */
   void handshake(Socket socket, boolean isCaller) throws IOException {
-    SSLEngine engine =
-        isCaller
-            ? tls.clientEngine(socket.getInetAddress().getHostAddress(), socket.getPort())
-            : tls.serverEngine();
+    SSLEngine engine = isCaller ? callers.get() : servers.get();
     SSLParameters parameters = engine.getSSLParameters();
     parameters.setMaximumPacketSize(RECORD_BYTES);
     engine.setSSLParameters(parameters);

@@ -51,9 +51,9 @@ final class Fill {
   private final List<Tier> fillers;
   private volatile ByteBudget.@Nullable Loan loan;
   private volatile BlockStore.@Nullable Reservation reservation;
-  // Only the filling thread writes these two.
-  private volatile boolean cameFromMember;
-  private volatile boolean cameFromElsewhere;
+
+  /** Whether another fill of this node brought bytes in. That one counts and keeps the block. */
+  volatile boolean isDuplicate;
 
   /**
    * The caller has the first reference.
@@ -102,20 +102,9 @@ final class Fill {
     return fillers;
   }
 
-  /** Notes that a source delivered bytes. A member has counted and reported where it got them. */
-  void brought(boolean isMember) {
-    cameFromMember |= isMember;
-    cameFromElsewhere |= !isMember;
-  }
-
-  /** Whether another fill of this node brought the block in. That one counts and keeps it. */
-  boolean isDuplicate() {
-    return !fillers.isEmpty() && cameFromElsewhere;
-  }
-
-  /** Returns the deepest tier that this node itself asked. */
+  /** Returns the deepest tier that this node itself asked. A filler counts its own sources. */
   TierName ownTier() {
-    return cameFromMember && !cameFromElsewhere ? TierName.PEER : arriving.tier();
+    return fillers.isEmpty() ? arriving.tier() : TierName.PEER;
   }
 
   /** Completes when the transfer and the write to the store have both ended, well or not. */

@@ -34,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -368,7 +367,12 @@ public final class Fills {
    */
   public void adopt(Version version, Origin.Body body, TierName tier, ReadScope scope) {
     BlockRange block = BlockRange.whole(version, 0);
-    BlockSource open = (range, sink, _) -> pourOpenBody(body, range, sink, tier);
+    BlockSource open =
+        (range, sink, _) -> {
+          try (body) { // A request for the rest may need its place in the bucket's budget.
+            return OriginSource.pour(body, range.length(), sink, tier, () -> TrafficClass.READ);
+          }
+        };
     Fill fill = new Fill(block, 0, scope.trafficClass(), List.of(), limits.lag(), budget);
     if (store.contains(block.key()) || running.putIfAbsent(block.key(), fill) != null) {
       body.close();
@@ -388,20 +392,6 @@ public final class Fills {
       work.run(); // The bytes come with their head, and the caller would only wait for them.
     } else {
       start(scope, work);
-    }
-  }
-
-  /**
-   * The bucket's trouble would end the fill, so a body that breaks off is only a failure. The next
-   * tier brings the rest, and may need the body's place in the bucket's budget.
-   */
-  private static Answer pourOpenBody(
-      Origin.Body body, BlockRange range, ByteSink sink, TierName tier) throws IOException {
-    try (body) {
-      Answer answer = OriginSource.pour(body, range.length(), sink, tier, () -> TrafficClass.READ);
-      return answer instanceof Answer.OriginTrouble trouble
-          ? new Answer.Failed(trouble.reason())
-          : answer;
     }
   }
 
@@ -488,6 +478,8 @@ public final class Fills {
       }
 
       answer = bring(fill, first, scope);
+    } catch (IOException e) {
+      throw new IllegalStateException("an arriving block never refuses bytes", e);
     } finally {
       count(fill, answer, scope);
       fill.arriving().finish(answer);
@@ -542,7 +534,7 @@ public final class Fills {
   }
 
   private void notifyListeners(Fill fill, Answer answer) {
-    if (answer instanceof Answer.Complete && !fill.isDuplicate()) {
+    if (answer instanceof Answer.Complete && !fill.isDuplicate) {
       countDetour(fill);
       listeners.forEach(listener -> listener.accept(fill.block()));
     }
@@ -560,12 +552,13 @@ public final class Fills {
   }
 
   /** Reads the block from the first wanted byte to its end, and then its front. */
-  private Answer bring(Fill fill, @Nullable BlockSource open, ReadScope scope) {
+  private Answer bring(Fill fill, @Nullable BlockSource open, ReadScope scope) throws IOException {
     BlockRange block = fill.block();
     int first = fill.arriving().first();
     if (open != null) {
-      Answer answer = read(List.of(new Tier("open body", open)), block, fill, scope);
-      return answer instanceof Answer.Failed
+      Answer answer = open.read(block, fill.arriving(), scope);
+      // A body that breaks off does not end the fill: the tiers bring the rest.
+      return answer instanceof Answer.OriginTrouble
           ? look(block.after(fill.arriving().arrived()), fill, scope)
           : answer;
     }
@@ -579,62 +572,35 @@ public final class Fills {
         : answer;
   }
 
-  private Answer look(BlockRange part, Fill fill, ReadScope scope) {
-    return read(
-        fill.fillers().isEmpty()
-            ? tiers.own(part)
-            : Stream.concat(
-                    fill.fillers().stream(), Stream.of(new Tier("own fill", this::copyFromRunning)))
-                .toList(),
-        part,
-        fill,
-        scope);
-  }
-
-  private static Answer read(List<Tier> tiers, BlockRange part, Fill fill, ReadScope scope) {
-    List<Tier> path = new ArrayList<>(tiers);
-    path.replaceAll(tier -> noting(tier, fill));
-    try {
-      return ReadPath.read(path, part, fill.arriving(), scope);
-    } catch (IOException e) {
-      throw new IllegalStateException("an arriving block never refuses bytes", e);
+  private Answer look(BlockRange part, Fill fill, ReadScope scope) throws IOException {
+    if (fill.fillers().isEmpty()) {
+      return ReadPath.read(tiers.own(part), part, fill.arriving(), scope);
     }
+    List<Tier> path = new ArrayList<>(fill.fillers());
+    path.add(new Tier("own fill", (rest, sink, _) -> copyFromRunning(fill, rest, sink, scope)));
+    return ReadPath.read(path, part, fill.arriving(), scope);
   }
 
   /**
    * Fetches what no member delivered, through a fill of the other kind. A member may have started
    * that fill meanwhile, so the bucket is not asked twice. Returns when the block is stored.
    */
-  private Answer copyFromRunning(BlockRange range, ByteSink sink, ReadScope scope)
+  private Answer copyFromRunning(Fill fill, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
     try (Fill.View view = follow(range, scope, Kind.FILL)) {
       Answer answer =
           view.arriving()
               .copyTo(sink, range.offset(), range.length(), view.arriving()::tier, scope);
+      if (view.availableFrom(range.offset()) > 0) {
+        fill.isDuplicate = true;
+      }
       view.end().join();
       return answer;
     }
   }
 
-  /** Wraps a tier so that the fill learns when it delivered bytes. */
-  private static Tier noting(Tier tier, Fill fill) {
-    return new Tier(
-        tier.name(),
-        tier.isMember(),
-        (range, sink, scope) -> {
-          int before = fill.arriving().arrived();
-          try {
-            return tier.source().read(range, sink, scope);
-          } finally {
-            if (fill.arriving().arrived() > before) {
-              fill.brought(tier.isMember());
-            }
-          }
-        });
-  }
-
   private void count(Fill fill, Answer answer, ReadScope scope) {
-    if (!fill.isDuplicate()) {
+    if (!fill.isDuplicate) {
       counters.fetched().add(fill.ownTier(), scope.trafficClass(), fill.arriving().arrived());
     }
     switch (answer) {
@@ -653,7 +619,7 @@ public final class Fills {
     BlockStore.Reservation reservation = fill.reservation();
     boolean isWorthKeeping =
         answer instanceof Answer.Complete
-            && !fill.isDuplicate()
+            && !fill.isDuplicate
             && fill.arriving().tier() != TierName.SSD;
     if (reservation == null || !isWorthKeeping) {
       if (reservation != null) {

@@ -27,7 +27,7 @@ public final class FakeStore implements BlockStore {
   public final Set<BlockKey> copies = ConcurrentHashMap.newKeySet();
   public final AtomicInteger openReservations = new AtomicInteger();
   public final AtomicInteger commits = new AtomicInteger();
-  final AtomicInteger directCommits = new AtomicInteger();
+  public final AtomicInteger directCommits = new AtomicInteger();
   public final Set<BlockKey> expected = ConcurrentHashMap.newKeySet();
   public volatile int maxExpected = Integer.MAX_VALUE;
   public volatile boolean isRefusing;

@@ -181,6 +181,8 @@ class FillsTest {
     await(() -> asking.inFlight() == 0);
     assertThat(origin.gets).hasValue(1);
     assertThat(notified).hasValue(1);
+    assertThat(counters.besideOwner.sum()).isOne();
+    assertThat(store.commits).hasValue(1);
     assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
     assertThat(store.contains(version.block(0))).isTrue();
     assertThat(store.openReservations).hasValue(0);
@@ -247,7 +249,7 @@ class FillsTest {
         budget,
         store,
         new FixedTiers(
-            List.of(new Tier("first owner", true, member)),
+            List.of(new Tier("first owner", member)),
             List.of(new Tier("bucket", new OriginSource(origin, TierName.ORIGIN)))),
         new Fills.Limits(Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofSeconds(1)),
         counters,

@@ -489,10 +489,7 @@ class BlockPortReadTest {
             Duration.ofMillis(silenceMillis),
             32,
             Duration.ofSeconds(60),
-            defaults.idleTimeout(),
-            3,
-            defaults.firstPause(),
-            defaults.longestPause()),
+            defaults.firstPause()),
         shown,
         (peer, ring) -> {});
   }

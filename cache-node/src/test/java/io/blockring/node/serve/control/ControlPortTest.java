@@ -348,7 +348,7 @@ class ControlPortTest {
     assertThat(member.getAlive()).isTrue();
     assertThat(topology.getVolumesList())
         .containsExactly(ControlWire.wire(ALIAS, 0), ControlWire.wire(VOLUME, Long.MAX_VALUE));
-    try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "", null)) {
+    try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "", null, Duration.ZERO)) {
       assertThat(watch.ring().fingerprint()).isEqualTo(topology.getRingFingerprint());
       assertThat(watch.volumes()).containsExactly(immutable(ALIAS), immutable(VOLUME));
     }

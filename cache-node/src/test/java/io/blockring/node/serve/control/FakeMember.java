@@ -105,7 +105,12 @@ public class FakeMember {
             reply,
             () ->
                 HeldObjects.newBuilder()
-                    .setIndexes(ControlWire.wire(held(ControlWire.versions(request))))
+                    .setIndexes(
+                        ControlWire.wire(
+                            held(
+                                request.getVersionsList().stream()
+                                    .map(ControlWire::version)
+                                    .toList())))
                     .build());
       }
 

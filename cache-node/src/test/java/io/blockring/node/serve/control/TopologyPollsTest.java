@@ -13,6 +13,7 @@ import io.blockring.wire.v1.RingParameters;
 import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.TopologyRequest;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -74,7 +75,7 @@ class TopologyPollsTest {
       ControlAddress seed =
           new ControlAddress("127.0.0.1", topology.getMembers(0).getControlPort());
       while (watches.size() < WATCHES) {
-        watches.add(new ClusterWatch(client, List.of(seed), "", null));
+        watches.add(new ClusterWatch(client, List.of(seed), "", null, Duration.ZERO));
         watches.getLast().refreshNow();
       }
 
