@@ -43,7 +43,10 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
 import java.util.Map;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
@@ -98,10 +101,13 @@ class TlsEnginesTest {
     PeerTls mount =
         PeerTls.open(issue("mount", "reader", "EC"), key("mount"), trust("node", "mount"));
     Path ca = Files.copy(trust("node", "mount"), folder.resolve("ca-of-node.pem"));
+    SSLContext sessions = SSLContext.getInstance(PeerTls.PROTOCOL);
+    sessions.init(
+        new KeyManager[] {mount.identity()}, new TrustManager[] {mount.authority()}, null);
     try (PortFixture node = node(PeerTls.open(certificate("node"), key("node"), ca))) {
-      assertThat(isAnswered(mount, node)).isTrue();
+      assertThat(isAnswered(sessions, node)).isTrue();
       Files.copy(certificate("node"), ca, StandardCopyOption.REPLACE_EXISTING);
-      PortFixture.eventually("the reader is refused", () -> !isAnswered(mount, node));
+      PortFixture.eventually("the reader is refused", () -> !isAnswered(sessions, node));
     }
   }
 
@@ -155,11 +161,12 @@ class TlsEnginesTest {
   }
 
   /** Asks with the JDK's engine, which resumes a session whenever it has a ticket. */
-  private static boolean isAnswered(PeerTls caller, PortFixture node) {
+  private static boolean isAnswered(SSLContext caller, PortFixture node) {
+    SSLEngine engine = caller.createSSLEngine("127.0.0.1", node.number);
+    engine.setUseClientMode(true);
     try (TlsChannel channel =
         new TlsChannel(
-            SocketChannel.open(new InetSocketAddress("127.0.0.1", node.number)),
-            caller.clientEngine("127.0.0.1", node.number))) {
+            SocketChannel.open(new InetSocketAddress("127.0.0.1", node.number)), engine)) {
       channel.handshake();
       channel.write(StandardCharsets.US_ASCII.encode(PortFixture.request(FILE, 0)));
       return channel.read(ByteBuffer.allocate(1)) == 1;
