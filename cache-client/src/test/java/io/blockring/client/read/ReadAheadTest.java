@@ -451,4 +451,14 @@ class ReadAheadTest {
     }
     assertThat(farthest).containsExactly(-1, -1, -1, -1, 102, 103, 103, 104, 104, 105, 105, 106);
   }
+
+  @Test
+  void a_warm_file_gets_one_hint_for_eight_blocks() {
+    warmBlocks = 2_000;
+    ahead = withBudget(64);
+    waitingAt(version, 0, version.size());
+    tick(10);
+    assertThat(hintedOf(version))
+        .containsExactly(5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 25, 33, 41, 49, 57);
+  }
 }

@@ -46,23 +46,31 @@ class ReadThroughTest {
       Callable<TierName> read =
           () ->
               NodeNamespace.readThrough(
-                  bound, object, 1, 4, new Sink(bytes.clear()), scope, counters);
-      read.call();
+                  bound, object, 1, 4, new ByteSink.IntoBuffer(bytes.clear()), scope, counters);
+      assertThat(read.call()).isEqualTo(TierName.ORIGIN);
+      assertThat(bytes.position()).isEqualTo(4);
       assertThat(bytes.array()).asString().isEqualTo("irst");
       assertThat(counters.originBytesForReaders(new TierCounts())).isEqualTo(4);
+
+      assertThatThrownBy(
+              () ->
+                  NodeNamespace.readThrough(
+                      bound,
+                      object,
+                      Integer.MAX_VALUE,
+                      1,
+                      new ByteSink.IntoBuffer(bytes),
+                      scope,
+                      counters))
+          .hasMessageContaining("byte 2147483648 lies beyond");
+      assertThatThrownBy(
+              () ->
+                  NodeNamespace.readThrough(
+                      bound, object, 4, 2, new ByteSink.IntoBuffer(bytes.clear()), scope, counters))
+          .hasMessageContaining("is shorter");
 
       Files.setLastModifiedTime(Files.writeString(file, "other"), FileTime.fromMillis(1_000));
       assertThatThrownBy(read::call).hasMessageContaining("has changed");
     }
-  }
-
-  private record Sink(ByteBuffer bytes) implements ByteSink {
-    @Override
-    public ByteBuffer claim(int maxBytes) {
-      return bytes;
-    }
-
-    @Override
-    public void commit(int count, TierName tier) {}
   }
 }

@@ -440,4 +440,37 @@ class FillsTest {
       Thread.yield();
     }
   }
+
+  @Test
+  void readers_of_a_local_copy_share_one_transfer_and_none_waits_for_room() throws Exception {
+    Fills asking = fillsThatAskAnother(new CountDownLatch(0));
+    BlockRange block = BlockRange.whole(version, 0);
+    ByteBuffer bytes = ByteBuffer.allocate(BLOCK);
+    store.isBehind = true;
+    assertThat(asking.copy(block, into(bytes), scope)).isInstanceOf(Answer.Absent.class);
+    store.isBehind = false;
+    store.disk = new CompletableFuture<>();
+    for (int reader = 0; reader < 2; reader++) {
+      assertThat(asking.copy(block, into(bytes.clear()), scope)).isEqualTo(new Answer.Complete());
+      assertThat(bytes.array()).isEqualTo(slice(0, BLOCK));
+    }
+    assertThat(origin.gets).hasValue(1);
+    assertThat(asking.isRunning(block.key())).isTrue();
+    assertThat(asking.inFlight()).isOne();
+    store.disk.complete(true);
+    await(() -> budget.bytesInFlight() == 0);
+  }
+
+  @Test
+  void blocks_that_other_members_send_ahead_take_half_of_the_buffers() {
+    origin.put("large", "\"1\"", new byte[5 * BLOCK]);
+    Version large = origin.version(new ObjectName(name.volume(), "large"), BLOCK);
+    CountDownLatch gate = new CountDownLatch(1);
+    Fills asking = fillsThatAskAnother(gate);
+    for (int block = 0; block < 5; block++) {
+      assertThat(asking.prefetch(BlockRange.whole(large, block), scope) != null)
+          .isEqualTo(block < 4);
+    }
+    gate.countDown();
+  }
 }
