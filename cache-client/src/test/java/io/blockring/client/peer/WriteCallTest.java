@@ -7,13 +7,17 @@ import io.blockring.client.read.Routes;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteRequest;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.List;
+import java.util.Random;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -86,6 +90,54 @@ class WriteCallTest {
         socket.getOutputStream().write(said.getBytes(StandardCharsets.US_ASCII));
         return reply.get();
       }
+    }
+  }
+
+  @Test
+  void a_body_leaves_by_the_kernel_where_that_works_and_else_in_pieces() throws Exception {
+    byte[] content = new byte[2 * WriteClient.PIECE_BYTES + 99];
+    new Random(1).nextBytes(content);
+    WriteClient.Bytes bytes =
+        new WriteClient.Bytes() {
+          @Override
+          public void read(long offset, ByteBuffer target) {
+            assertThat(offset).isPositive();
+            target.put(content, (int) offset, target.remaining());
+          }
+
+          @Override
+          public long transferTo(long offset, long count, WritableByteChannel socket)
+              throws IOException {
+            return offset == 0 ? socket.write(ByteBuffer.wrap(content, 0, 7)) : 0;
+          }
+        };
+    Change put =
+        PUT.getChange().toBuilder().setVolumeId("0".repeat(32)).setLength(content.length).build();
+    String said =
+        wants(WriteRequest.newBuilder().setChange(put).build().getSerializedSize())
+            + wants(content.length)
+            + wants(0);
+    try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        PeerClient client =
+            new PeerClient(PeerSettings.of(PATIENT), PeerCredentials.none(), (_, _) -> {})) {
+      WriteClient writes = new WriteClient(client, new OneNode(node.getLocalPort(), ""), () -> "");
+      Thread.startVirtualThread(new FutureTask<>(() -> writes.send(put, bytes, () -> 0)));
+      try (Socket socket = node.accept()) {
+        socket.getOutputStream().write(said.getBytes(StandardCharsets.US_ASCII));
+        assertThat(socket.getInputStream().readAllBytes()).endsWith(content);
+      }
+    }
+  }
+
+  private record OneNode(int port, String fingerprint) implements Routes {
+    @Override
+    public List<Member> candidates(long placementHash, int replicas) {
+      return List.of(new Member("a", "127.0.0.1", port, 0, false, true));
+    }
+
+    @Override
+    public List<Member> previousOwners(long placementHash) {
+      return List.of();
     }
   }
 }
