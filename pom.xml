@@ -50,6 +50,7 @@
     <google-auth.version>1.61.0</google-auth.version>
     <grpc.version>1.85.1</grpc.version>
     <guava.version>33.7.1-jre</guava.version>
+    <gson.version>2.14.0</gson.version>
     <h2-mvstore.version>2.5.252</h2-mvstore.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -149,6 +150,7 @@
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>${protobuf.version}</version></dependency>
       <!-- gRPC and S3Proxy ask for different versions, and the programs of a release share one folder of libraries. -->
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
       <dependency>
         <groupId>com.azure</groupId>
         <artifactId>azure-storage-common</artifactId>

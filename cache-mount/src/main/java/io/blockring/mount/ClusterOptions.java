@@ -1,5 +1,7 @@
 package io.blockring.mount;
 
+import static io.blockring.mount.MountFailure.wrong;
+
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
@@ -22,6 +24,7 @@ import java.util.Properties;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
 /** How a mount reaches its cluster: addresses and credentials. */
@@ -89,20 +92,16 @@ final class ClusterOptions {
   @Option(
       names = "--wait",
       paramLabel = "TIME",
-      defaultValue = "60s",
       description = "How long to wait for a node that is still starting. Default: 60s.")
-  private Duration maxWait = Duration.ZERO;
+  private Duration maxWait = Duration.ofSeconds(60);
 
   void check() throws MountFailure {
     long mtls = Stream.of(mtlsCertificate, mtlsKey, mtlsCa).filter(Objects::nonNull).count();
     if (mtls % 3 != 0) {
-      throw new MountFailure(
-          MountFailure.USAGE,
-          "--mtls-certificate, --mtls-key and --mtls-ca are only used together");
+      throw wrong("--mtls-certificate, --mtls-key and --mtls-ca are only used together");
     }
     if (mtls > 0 && tokenFile != null) {
-      throw new MountFailure(
-          MountFailure.USAGE, "--mtls-… and --token-file are two ways for one purpose: give one");
+      throw wrong("--mtls-… and --token-file are two ways for one purpose: give one");
     }
   }
 
@@ -146,24 +145,14 @@ final class ClusterOptions {
     } catch (IOException e) {
       throw new MountFailure(MountFailure.CONFIG, file + " cannot be read: " + e.getMessage(), e);
     }
-    List<String> options =
+    // The other words are for the unit, which passes on the whole line.
+    String[] options =
         Stream.of(defaults.getProperty("MOUNT_CONNECTION", "").split(" +"))
-            .filter(word -> word.contains("="))
-            .toList();
-    for (String option : options) {
-      String value = option.substring(option.indexOf('=') + 1);
-      switch (option.substring(0, option.indexOf('='))) {
-        case "--node" -> nodes = List.of(value.split(","));
-        case "--token-file" -> tokenFile = Path.of(value);
-        case "--mtls-ca" -> mtlsCa = Path.of(value);
-        case "--mtls-certificate" -> mtlsCertificate = Path.of(value);
-        case "--mtls-key" -> mtlsKey = Path.of(value);
-        default -> {} // It is for the unit, which passes on the whole line.
-      }
-    }
-    return options.stream()
-        .filter(option -> option.matches("--(node|token-file|mtls-\\w+)=.*"))
-        .toList();
+            .filter(word -> word.matches("--(node|token-file|mtls-\\w+)=.*"))
+            .toArray(String[]::new);
+    // picocli takes the present values of the fields for their defaults.
+    Mount.withUnits(new CommandLine(this)).parseArgs(options);
+    return List.of(options);
   }
 
   private ContextFile.@Nullable Context context(Map<String, String> environment)
@@ -284,8 +273,7 @@ final class ClusterOptions {
       try {
         addresses.add(ControlAddress.ofNode(one));
       } catch (IllegalArgumentException e) {
-        throw new MountFailure(
-            MountFailure.USAGE, "the address of a node is HOST or HOST:PORT, not '" + one + "'", e);
+        throw wrong("the address of a node is HOST or HOST:PORT, not '" + one + "'");
       }
     }
     return addresses;

@@ -47,7 +47,7 @@ final class CsiCommand implements Callable<Integer> {
   @Override
   public Integer call() throws MountFailure, IOException, InterruptedException {
     Path socket = kubelet.resolve("plugins_registry", CsiPlugin.NAME + ".sock");
-    MountPoint readOnlyHost = Target.of(directory).point();
+    MountPoint readOnlyHost = Mount.pointAt(directory);
     MountPoint writableHost = writableHost();
     CsiPlugin plugin;
     try {
@@ -71,6 +71,6 @@ final class CsiCommand implements Callable<Integer> {
       return null;
     }
     SecretFile.createDirectories(writable.toAbsolutePath().resolveSibling(""));
-    return Target.of(writable).point();
+    return Mount.pointAt(writable);
   }
 }

@@ -23,15 +23,14 @@ import io.blockring.mount.staging.Journal;
 import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
+import java.time.Duration;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +43,7 @@ final class Daemon {
   private static final int MAX_READ_BYTES = 1 << 20;
 
   private static final int LAST_LOGS_SECONDS = 8;
+  private static final Duration REPORT_PAUSE = Duration.ofSeconds(1);
   private static final int PROCESSORS = HostShare.current().processors();
   private static final int BACKGROUND_READS = HostShare.scale(64, PROCESSORS);
   private static final int CHANNELS = Math.min(PROCESSORS, HostShare.scale(4, PROCESSORS));
@@ -71,31 +71,35 @@ final class Daemon {
     pools.putIfAbsent("io.netty.eventLoopThreads", "" + CHANNELS);
   }
 
-  /** Mounts, and serves until the directory is unmounted. */
-  void mount(Target target) throws MountFailure, IOException, InterruptedException {
+  /** Mounts or takes over, and serves until the directory is unmounted. */
+  void run() throws MountFailure, IOException, InterruptedException {
     Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
-    CacheDirectory cacheDirectory = options.fileCache.open();
+    try {
+      if (state != null && state.isResumable()) {
+        takeOver(state);
+      } else {
+        mount(Mount.pointAt(options.target));
+      }
+    } finally {
+      isEnding.set(true); // A failure leaves the mount to the next daemon.
+    }
+  }
+
+  private void mount(MountPoint target) throws MountFailure, IOException, InterruptedException {
+    CacheDirectory cacheDirectory = options.openFileCache();
     Path topologyFile = state == null ? null : state.topologyFile();
     try (CacheClient cluster = options.cluster.awaitCluster(topologyFile, this::warn)) {
       checkPathExists(cluster);
-      writing =
-          options.staging.open(
-              cluster, target.point().target(), options.timeout, options.isConfined, false);
+      writing = options.staging.open(cluster, target.target(), options, false);
       checkWritable(cluster);
       FuseDevice device = mountDevice(target);
-      MountState.Mounted mounted =
-          new MountState.Mounted(target.point().target(), target.point().device(), device.agreed());
+      var mounted = new MountState.Mounted(target.target(), target.device(), device.agreed());
       try {
-        target.point().setReadAhead((int) options.kernelReadAhead.bytes());
+        target.setReadAhead((int) options.kernelReadAhead.bytes());
       } catch (IOException e) {
         log.warn("the kernel reads only 128 KiB ahead, so maps are slow: {}", e.toString());
       }
-      ReadAhead readAhead = options.readAhead(cluster);
-      BackingFiles backing = backingFiles(cluster, readAhead, device, cacheDirectory);
-      if (backing != null && options.isInBackground) {
-        System.out.println(backing.describe());
-      }
-      KernelSession session = serve(cluster, readAhead, device, mounted, backing);
+      KernelSession session = serve(cluster, device, mounted, cacheDirectory);
       if (target.probe() == MountPoint.State.STALE) {
         target.detach();
         throw new MountFailure(MountFailure.INTERNAL, target + " does not answer after mounting");
@@ -109,39 +113,31 @@ final class Daemon {
         warn("the user of --uid cannot enter " + target + " without --allow-other");
       }
       log.info("mounted {} at {}, pid {}", options.path, target, ProcessHandle.current().pid());
-      if (options.isInBackground) {
-        System.out.println(Supervisor.READY);
-      }
+      tell(Supervisor.READY);
       awaitUnmount(session, cluster, mounted);
-    } finally {
-      isEnding.set(true);
     }
   }
 
   /** Must not touch the mounted directory: the call would wait for this very process. */
-  void takeOver() throws MountFailure, IOException, InterruptedException {
-    Thread.ofPlatform().daemon().name("link-system-calls").start(FuseDevice::prepare);
-    MountState inherited = Objects.requireNonNull(state);
-    MountState.Mounted mounted = inherited.load();
-    try (CacheClient cluster = options.cluster.connect(inherited.topologyFile())) {
-      writing =
-          options.staging.open(
-              cluster, mounted.target(), options.timeout, options.isConfined, true);
+  private void takeOver(MountState earlier) throws MountFailure, IOException, InterruptedException {
+    MountState.Mounted mounted = earlier.load();
+    try (CacheClient cluster = options.cluster.connect(earlier.topologyFile())) {
+      writing = options.staging.open(cluster, mounted.target(), options, true);
       FuseDevice device =
-          FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), inherited::mayRetry);
-      ReadAhead readAhead = options.readAhead(cluster);
-      BackingFiles backing = backingFiles(cluster, readAhead, device, reopenFileCache(inherited));
-      KernelSession session = serve(cluster, readAhead, device, mounted, backing);
+          FuseDevice.takeOver(Supervisor.DESCRIPTOR, mounted.features(), earlier::mayRetry);
+      KernelSession session = serve(cluster, device, mounted, reopenFileCache(earlier));
       log.info("took over {}, pid {}", mounted.target(), ProcessHandle.current().pid());
       awaitUnmount(session, cluster, mounted);
-    } finally {
-      // A failure leaves the mount to the next daemon.
-      isEnding.set(true);
     }
   }
 
   private void warn(String line) {
     log.warn("{}", line);
+    tell(line);
+  }
+
+  /** Prints a line for the command that mounts. */
+  private void tell(String line) {
     if (options.isInBackground) {
       System.out.println(line);
     }
@@ -196,7 +192,7 @@ final class Daemon {
     }
   }
 
-  private FuseDevice mountDevice(Target target) throws MountFailure {
+  private FuseDevice mountDevice(MountPoint target) throws MountFailure, IOException {
     try {
       FuseDevice device =
           state == null ? FuseDevice.open() : FuseDevice.inherit(Supervisor.DESCRIPTOR);
@@ -210,7 +206,7 @@ final class Daemon {
           MAX_READ_BYTES, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS, writing != null);
       return device;
     } catch (SystemCallException e) {
-      throw Target.refused(e);
+      throw e;
     } catch (IOException e) {
       throw new MountFailure(MountFailure.NO_FUSE, String.valueOf(e.getMessage()), e);
     }
@@ -218,18 +214,23 @@ final class Daemon {
 
   private KernelSession serve(
       CacheClient cluster,
-      ReadAhead readAhead,
       FuseDevice device,
       MountState.Mounted mounted,
-      @Nullable BackingFiles backing)
+      @Nullable CacheDirectory cache)
       throws IOException {
+    FileSystem.Options settings = settings();
+    ReadAhead readAhead = options.readAhead(cluster);
+    BackingFiles backing = null;
+    if (cache != null) {
+      var cacheOptions = new FileCache.Options(cache, readAhead, options.timeout);
+      backing = new BackingFiles(cluster, cacheOptions, device, settings.stateDirectory());
+      log.info("{}", backing.describe());
+      tell(backing.describe());
+      new FileScrub(cache).start();
+    }
     FileSystem files =
         new FileSystem(
-            cluster, cluster.folders(), readAhead, settings(), backing, writing, System::nanoTime);
-    List<FuseDevice> channels = new ArrayList<>(List.of(device));
-    while (channels.size() < CHANNELS) {
-      channels.add(device.another());
-    }
+            cluster, cluster.folders(), readAhead, settings, backing, writing, System::nanoTime);
     if (state != null) {
       state.markServing();
     }
@@ -237,7 +238,8 @@ final class Daemon {
       writing.journal().start();
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(mounted), "unmount"));
-    return KernelSession.start(files, channels);
+    return KernelSession.start(
+        files, Stream.iterate(device, FuseDevice::another).limit(CHANNELS).toList());
   }
 
   /**
@@ -247,28 +249,11 @@ final class Daemon {
   private @Nullable CacheDirectory reopenFileCache(MountState inherited)
       throws IOException, InterruptedException {
     try {
-      return options.fileCache.open();
+      return options.openFileCache();
     } catch (MountFailure e) {
       log.warn("going on without the file cache: {}", e.getMessage());
       return new CacheDirectory(inherited.directory(), 0);
     }
-  }
-
-  private @Nullable BackingFiles backingFiles(
-      CacheClient cluster,
-      ReadAhead readAhead,
-      FuseDevice device,
-      @Nullable CacheDirectory directory)
-      throws IOException {
-    if (directory == null) {
-      return null;
-    }
-    var cacheOptions = new FileCache.Options(directory, readAhead, options.timeout);
-    BackingFiles backing =
-        new BackingFiles(cluster, cacheOptions, device, state == null ? null : state.directory());
-    log.info("{}", backing.describe());
-    new FileScrub(directory).start();
-    return backing;
   }
 
   private FileSystem.Options settings() throws IOException {
@@ -292,11 +277,12 @@ final class Daemon {
     Consumer<MountReport.Builder> failedCommits =
         journal == null ? _ -> {} : report -> journal.describe(report, token);
     lastReport = () -> session.waits().report(cluster::report, path, failedCommits);
-    try (PeriodicTask _ = session.waits().reportTo(cluster::report, path, failedCommits)) {
-      session.awaitEnd();
-    }
-    if (session.isBroken()) {
-      throw new MountFailure(MountFailure.INTERNAL, "the daemon cannot read the kernel's requests");
+    try (var reports = PeriodicTask.onVirtualThread("reports", REPORT_PAUSE, lastReport::run)) {
+      reports.start();
+      if (!session.awaitEnd()) {
+        throw new MountFailure(
+            MountFailure.INTERNAL, "the daemon cannot read the kernel's requests");
+      }
     }
     if (writing != null) {
       writing.commits().awaitClosing("/");

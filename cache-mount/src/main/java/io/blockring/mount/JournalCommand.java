@@ -1,5 +1,6 @@
 package io.blockring.mount;
 
+import com.google.gson.GsonBuilder;
 import io.blockring.mount.staging.Journal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -58,10 +60,9 @@ final class JournalCommand implements Callable<Integer> {
   private Output output = Output.table;
 
   @Override
-  public Integer call() throws MountFailure {
+  public Integer call() throws MountFailure, IOException {
     if ((isRetry && isDiscard) || (!id.isEmpty() && !isRetry && !isDiscard)) {
-      throw new MountFailure(
-          MountFailure.USAGE, "name either --retry or --discard; --id needs one of them");
+      throw MountFailure.wrong("name either --retry or --discard; --id needs one of them");
     }
     var attributes = Files.getFileAttributeView(directory, UserDefinedFileAttributeView.class);
     List<Journal.Entry> entries = entries(attributes, ATTRIBUTE);
@@ -90,8 +91,6 @@ final class JournalCommand implements Callable<Integer> {
                 + (reason.endsWith("denied")
                     ? ". Only its writer and root may retry or discard a file."
                     : ""));
-      } catch (IOException e) {
-        throw new MountFailure(MountFailure.INTERNAL, e.toString(), e);
       }
       List<Journal.Entry> before = entries;
       entries = entries(attributes, ATTRIBUTE);
@@ -99,7 +98,7 @@ final class JournalCommand implements Callable<Integer> {
         printDiscarded(before, entries);
       }
     }
-    System.out.println(output == Output.json ? json(entries) : table(entries));
+    System.out.println(output == Output.json ? json(Map.of("entries", entries)) : table(entries));
     return entries.isEmpty() ? 0 : NOT_EMPTY;
   }
 
@@ -107,8 +106,7 @@ final class JournalCommand implements Callable<Integer> {
     for (Journal.Entry entry : before) {
       if ((id.isEmpty() || id.equals(entry.id()))
           && left.stream().noneMatch(one -> one.id().equals(entry.id()))) {
-        System.err.println(
-            "discarded %d bytes of %s".formatted(entry.size(), quoted(entry.path())));
+        System.err.println("discarded %d bytes of %s".formatted(entry.size(), json(entry.path())));
       }
     }
   }
@@ -160,28 +158,11 @@ final class JournalCommand implements Callable<Integer> {
     return table.toString().replaceAll("[\\p{Cc}&&[^\n]]", "?");
   }
 
-  private static String json(List<Journal.Entry> entries) {
-    return entries.stream()
-        .map(
-            entry ->
-                "{\"id\":%s,\"state\":%s,\"size\":%d,\"path\":%s,\"data\":%s,\"error\":%s}"
-                    .formatted(
-                        quoted(entry.id()),
-                        quoted(entry.state()),
-                        entry.size(),
-                        quoted(entry.path()),
-                        quoted(entry.data()),
-                        quoted(entry.error())))
-        .collect(Collectors.joining(",", "{\"entries\":[", "]}"));
-  }
-
-  private static String quoted(String text) {
+  /** The text is plain ASCII, so no locale damages a name, and no name controls the terminal. */
+  private static String json(Object value) {
+    String text = new GsonBuilder().disableHtmlEscaping().create().toJson(value);
     return text.chars()
-        .mapToObj(
-            c ->
-                c < ' ' || c > '~' || c == '"' || c == '\\'
-                    ? "\\u%04x".formatted(c)
-                    : Character.toString(c))
-        .collect(Collectors.joining("", "\"", "\""));
+        .mapToObj(c -> c > '~' ? "\\u%04x".formatted(c) : Character.toString(c))
+        .collect(Collectors.joining());
   }
 }

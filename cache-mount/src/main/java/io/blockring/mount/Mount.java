@@ -2,9 +2,16 @@ package io.blockring.mount;
 
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.kernel.MountPoint;
+import io.blockring.mount.kernel.SystemCallException;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -14,7 +21,7 @@ import picocli.CommandLine.TypeConversionException;
 
 /** The commands {@code cachectl mount}, {@code umount}, {@code journal} and {@code csi}. */
 @Command(name = "cachectl", synopsisSubcommandLabel = "COMMAND")
-public final class Mount implements Runnable {
+public final class Mount {
   /** Begins the one line that says what is wrong. */
   static final String PREFIX = "cachectl: ";
 
@@ -36,14 +43,21 @@ public final class Mount implements Runnable {
    */
   public static void main(String[] arguments) {
     System.setProperty("logback.configurationFile", "mount-logback.xml");
-    System.exit(commandLine(arguments).execute(arguments));
+    System.exit(commandLine().execute(withNewNames(arguments)));
+  }
+
+  /** A supervisor is never upgraded, and may pass the names of version 0.2 to each new daemon. */
+  static String[] withNewNames(String... arguments) {
+    return Stream.of(arguments)
+        .map(word -> word.replaceFirst("^--local-", "--file-cache-"))
+        .toArray(String[]::new);
   }
 
   /** Builds the command line. The reference page is generated from it too. */
-  static CommandLine commandLine(String... arguments) {
+  static CommandLine commandLine() {
     CommandLine line =
         new CommandLine(new Mount())
-            .addSubcommand(new MountCommand(arguments))
+            .addSubcommand(new MountCommand())
             .addSubcommand(new UmountCommand())
             .addSubcommand(new JournalCommand())
             .addSubcommand(new CsiCommand());
@@ -70,11 +84,18 @@ public final class Mount implements Runnable {
     }
   }
 
-  /** Runs only when no command was named. */
-  @Override
-  public void run() {
-    throw new ParameterException(
-        new CommandLine(this), "name a command: mount, umount, journal or csi");
+  /** Resolves links only above the directory, unless it is one, because it may be a dead mount. */
+  static MountPoint pointAt(Path written) throws MountFailure {
+    Path absolute = written.toAbsolutePath().normalize();
+    if (absolute.getNameCount() == 0) {
+      throw MountFailure.wrong("nothing can be mounted on /");
+    }
+    try {
+      Path real = absolute.resolveSibling(".").toRealPath().resolve(absolute.getFileName());
+      return new MountPoint(Files.isSymbolicLink(real) ? real.toRealPath() : real);
+    } catch (IOException e) {
+      throw new MountFailure(MountFailure.NOT_FOUND, absolute + ": no such directory", e);
+    }
   }
 
   private static int refuse(ParameterException failure) {
@@ -88,6 +109,17 @@ public final class Mount implements Runnable {
     if (failure instanceof MountFailure expected) {
       System.err.println(PREFIX + expected.getMessage());
       return expected.status();
+    }
+    if (failure instanceof SystemCallException call
+        && List.of(Errno.EPERM, Errno.EACCES, Errno.ENODEV, Errno.ENOENT).contains(call.errno())) {
+      System.err.printf(
+          "%sFUSE is not permitted here: %s; it takes /dev/fuse and root (CAP_SYS_ADMIN)%n",
+          PREFIX, call.getMessage());
+      return MountFailure.NO_FUSE;
+    }
+    if (failure instanceof IOException) {
+      System.err.println(PREFIX + failure);
+      return MountFailure.INTERNAL;
     }
     System.err.println(PREFIX + "a fault of the mount itself; please report it:");
     failure.printStackTrace();

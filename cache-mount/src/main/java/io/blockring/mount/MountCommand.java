@@ -1,12 +1,16 @@
 package io.blockring.mount;
 
+import io.blockring.mount.kernel.MountPoint;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 @Command(
     name = "mount",
@@ -25,31 +29,26 @@ import picocli.CommandLine.Mixin;
 final class MountCommand implements Callable<Integer> {
   @Mixin private final MountOptions options = new MountOptions();
 
-  private final List<String> arguments;
-
-  MountCommand(String[] arguments) {
-    this.arguments = List.of(arguments);
-  }
+  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Override
-  public Integer call() throws MountFailure, InterruptedException {
+  public Integer call() throws MountFailure, IOException, InterruptedException {
     options.check();
-    try {
-      if (options.state == null) {
-        start();
-      } else {
-        runAsDaemon(new MountState(options.state));
-      }
-      return 0;
-    } catch (IOException e) {
-      throw new MountFailure(MountFailure.INTERNAL, "the mount does not start: " + e, e);
+    if (options.state == null) {
+      start();
+    } else if (options.isCheckingTakeover) {
+      checkTakeover(new MountState(options.state));
+    } else {
+      new Daemon(options, new MountState(options.state)).run();
     }
+    return 0;
   }
 
   private void start() throws MountFailure, IOException, InterruptedException {
     List<String> forDaemons = new ArrayList<>(options.cluster.fillIn(System.getenv()));
+    List<String> arguments = spec.root().commandLine().getParseResult().originalArgs();
     forDaemons.addAll(arguments.subList(1, arguments.size()));
-    Target target = Target.of(options.target);
+    MountPoint target = Mount.pointAt(options.target);
     Path shared = options.handoverDirectory;
     MountState.Holder holder =
         shared == null ? null : MountState.findHolder(shared.toAbsolutePath());
@@ -60,11 +59,9 @@ final class MountCommand implements Callable<Integer> {
       options.cluster.awaitCluster(null, System.out::println).close();
       new Supervisor(forDaemons, target, holder.state()).join(holder.process());
     }
-    if (target.clear()) {
-      System.out.println("a dead mount at " + target + " was taken away");
-    }
+    clear(target);
     if (options.isUnsupervised) {
-      new Daemon(options, null).mount(target);
+      new Daemon(options, null).run();
       return;
     }
     Path parent = shared != null ? shared.toAbsolutePath() : Supervisor.writableOrTemporary("/run");
@@ -83,14 +80,24 @@ final class MountCommand implements Callable<Integer> {
     options.staging.token();
   }
 
-  private void runAsDaemon(MountState state)
+  /** Makes sure that the directory is free for a mount, and removes a dead mount. */
+  private static void clear(MountPoint target)
       throws MountFailure, IOException, InterruptedException {
-    if (options.isCheckingTakeover) {
-      checkTakeover(state);
-    } else if (state.isResumable()) {
-      new Daemon(options, state).takeOver();
-    } else {
-      new Daemon(options, state).mount(Target.of(options.target));
+    MountPoint.State state = target.probe();
+    for (; state == MountPoint.State.STALE; state = target.probe()) {
+      target.detach();
+      System.out.println("a dead mount at " + target + " was taken away");
+    }
+    if (state != MountPoint.State.FREE) {
+      String advice =
+          state == MountPoint.State.ALIVE
+              ? " already; cachectl umount " + target + " ends it"
+              : " and does not answer; cachectl umount --lazy " + target + " takes it away";
+      throw new MountFailure(
+          MountFailure.CONFLICT, target.source() + " is mounted at " + target + advice);
+    }
+    if (!Files.isDirectory(target.target())) {
+      throw new MountFailure(MountFailure.NOT_FOUND, target + ": no such directory");
     }
   }
 }

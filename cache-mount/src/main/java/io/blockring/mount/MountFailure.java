@@ -1,5 +1,7 @@
 package io.blockring.mount;
 
+import java.io.IOException;
+
 /** Ends a command with one line and an exit status. The statuses are those of all of cachectl. */
 final class MountFailure extends Exception {
   static final int USAGE = 64;
@@ -26,6 +28,15 @@ final class MountFailure extends Exception {
   MountFailure(int status, String message, Throwable cause) {
     super(message, cause);
     this.status = status;
+  }
+
+  /** The command line breaks a rule. */
+  static MountFailure wrong(String message) {
+    return new MountFailure(USAGE, message);
+  }
+
+  static MountFailure unusable(String input, IOException cause) {
+    return new MountFailure(CONFIG, input + " cannot be used: " + cause.getMessage(), cause);
   }
 
   int status() {

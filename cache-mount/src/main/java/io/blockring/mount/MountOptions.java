@@ -1,9 +1,12 @@
 package io.blockring.mount;
 
+import static io.blockring.mount.MountFailure.wrong;
+
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.client.units.ByteSize;
+import io.blockring.mount.filecache.CacheDirectory;
 import io.blockring.mount.kernel.Ownership;
 import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
@@ -34,7 +37,19 @@ final class MountOptions {
   Path target = Path.of("");
 
   @Mixin final ClusterOptions cluster = new ClusterOptions();
-  @Mixin final FileCacheOptions fileCache = new FileCacheOptions();
+
+  @Option(
+      names = "--file-cache-dir",
+      paramLabel = "DIRECTORY",
+      description =
+          "Keep the files that programs read, whole, in this directory on a local SSD. Each mount needs its own.")
+  private @Nullable Path cacheDirectory;
+
+  @Option(
+      names = "--file-cache-size",
+      paramLabel = "SIZE",
+      description = "How much the file cache may take. Required with --file-cache-dir.")
+  private @Nullable ByteSize cacheSize;
 
   @Mixin final StagingOptions staging = new StagingOptions();
 
@@ -186,7 +201,7 @@ final class MountOptions {
             allowsOthers,
             !ownership().isCaller(),
             kernelReadAhead.bytes(),
-            fileCache.directory != null,
+            cacheDirectory != null,
             staging.isWritable ? Objects.toString(staging.directory, "default") : "none");
   }
 
@@ -194,8 +209,14 @@ final class MountOptions {
     if (handoverDirectory != null && (!isForeground || isUnsupervised)) {
       throw wrong("--handover-dir needs --foreground, and does not work with --no-restart");
     }
-    fileCache.check(target);
-    staging.check(target);
+    if ((cacheDirectory == null) != (cacheSize == null)) {
+      throw wrong("--file-cache-dir and --file-cache-size are only used together");
+    }
+    if (!staging.isWritable && (staging.directory != null || staging.tokenFile != null)) {
+      throw wrong("--staging-dir and --write-token-file need --writable");
+    }
+    checkOutside("--file-cache-dir", cacheDirectory);
+    checkOutside("--staging-dir", staging.directory);
     if (!path.startsWith("/") || path.contains("//")) {
       throw wrong("what to mount is a path as /models or /models/sd, not '" + path + "'");
     }
@@ -225,8 +246,21 @@ final class MountOptions {
     }
   }
 
-  private static MountFailure wrong(String message) {
-    return new MountFailure(MountFailure.USAGE, message);
+  private void checkOutside(String option, @Nullable Path path) throws MountFailure {
+    if (path != null && (!path.isAbsolute() || path.normalize().startsWith(target.normalize()))) {
+      throw wrong(option + " is " + path + ", but must be an absolute path outside " + target);
+    }
+  }
+
+  /** Locks the directory until the process ends; null when no file cache is wanted. */
+  @Nullable CacheDirectory openFileCache() throws MountFailure, InterruptedException {
+    try {
+      return cacheDirectory == null || cacheSize == null
+          ? null
+          : new CacheDirectory(cacheDirectory, cacheSize.bytes());
+    } catch (IOException e) {
+      throw MountFailure.unusable("--file-cache-dir " + cacheDirectory, e);
+    }
   }
 
   /** Creates the read-ahead that all readers of the mount share. */

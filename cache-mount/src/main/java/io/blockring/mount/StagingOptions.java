@@ -13,7 +13,6 @@ import io.blockring.mount.staging.StagingDirectory;
 import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -43,22 +42,9 @@ final class StagingOptions {
       paramLabel = "FILE",
       description =
           "The token of a key with the role mount. Its paths say where the mount may write.")
-  private @Nullable Path tokenFile;
+  @Nullable Path tokenFile;
 
   private @Nullable Supplier<String> token;
-
-  void check(Path target) throws MountFailure {
-    if (!isWritable && (directory != null || tokenFile != null)) {
-      throw new MountFailure(
-          MountFailure.USAGE, "--staging-dir and --write-token-file need --writable");
-    }
-    if (directory != null
-        && (!directory.isAbsolute() || directory.normalize().startsWith(target.normalize()))) {
-      throw new MountFailure(
-          MountFailure.USAGE,
-          "--staging-dir is " + directory + ", but must be an absolute path outside " + target);
-    }
-  }
 
   /** Returns the token as its file has it now; empty without a file. */
   Supplier<String> token() throws MountFailure {
@@ -87,7 +73,7 @@ final class StagingOptions {
    * @return null for a mount that is not writable
    */
   FileSystem.@Nullable Writing open(
-      CacheClient cluster, Path target, Duration timeout, boolean isConfined, boolean isTakeover)
+      CacheClient cluster, Path target, MountOptions mount, boolean isTakeover)
       throws MountFailure {
     if (!isWritable) {
       return null;
@@ -96,15 +82,14 @@ final class StagingOptions {
     Path path = Objects.requireNonNullElse(directory, DEFAULT_PARENT.resolve(name));
     try {
       User everyUser =
-          User.newBuilder().setHost(ThisProcess.host()).setIsConfined(isConfined).build();
-      Bucket bucket = new Bucket(cluster.writes(token()), everyUser, timeout);
+          User.newBuilder().setHost(ThisProcess.host()).setIsConfined(mount.isConfined).build();
+      Bucket bucket = new Bucket(cluster.writes(token()), everyUser, mount.timeout);
       StagedFiles files =
-          new StagedFiles(new StagingDirectory(path), cluster, bucket, timeout, isTakeover);
+          new StagedFiles(new StagingDirectory(path), cluster, bucket, mount.timeout, isTakeover);
       Commits commits = new Commits(files, bucket);
       return new FileSystem.Writing(bucket, files, commits, new Journal(files, commits, bucket));
     } catch (IOException e) {
-      throw new MountFailure(
-          MountFailure.CONFIG, "--staging-dir " + path + " cannot be used: " + e.getMessage(), e);
+      throw MountFailure.unusable("--staging-dir " + path, e);
     }
   }
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param options the options of {@code cachectl mount}, which each daemon gets
  */
-record Supervisor(List<String> options, Target target, MountState state) {
+record Supervisor(List<String> options, MountPoint target, MountState state) {
   /** The daemon prints this line once the mount answers. Earlier lines are for the user. */
   static final String READY = "ready";
 

@@ -3,6 +3,7 @@ package io.blockring.mount;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -29,8 +30,8 @@ final class UmountCommand implements Callable<Integer> {
   private boolean isLazy;
 
   @Override
-  public Integer call() throws MountFailure, InterruptedException {
-    Target target = Target.of(written);
+  public Integer call() throws MountFailure, IOException, InterruptedException {
+    MountPoint target = Mount.pointAt(written);
     MountPoint.State state = target.probe();
     String source = target.source();
     if (state == MountPoint.State.FREE) {
@@ -39,7 +40,7 @@ final class UmountCommand implements Callable<Integer> {
     }
     // A daemon that hangs must not keep its mount from ending.
     String unsaved =
-        CompletableFuture.supplyAsync(() -> JournalCommand.unsaved(target.point().target()))
+        CompletableFuture.supplyAsync(() -> JournalCommand.unsaved(target.target()))
             .completeOnTimeout("", 5, TimeUnit.SECONDS)
             .join();
     if (isLazy || state == MountPoint.State.STALE) {
@@ -60,19 +61,20 @@ final class UmountCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static void unmount(Target target) throws MountFailure {
+  private static void unmount(MountPoint target) throws MountFailure, IOException {
     try {
-      target.point().unmount();
+      target.unmount();
     } catch (SystemCallException e) {
-      throw e.errno() == Errno.EBUSY
-          ? new MountFailure(
-              MountFailure.CONFLICT,
-              ("%s is in use (fuser -vm %s shows by whom). Stop those programs, then unmount"
-                      + " again. With --lazy they keep their open files, but every new open of this path"
-                      + " fails")
-                  .formatted(target, target),
-              e)
-          : Target.refused(e);
+      if (e.errno() != Errno.EBUSY) {
+        throw e;
+      }
+      throw new MountFailure(
+          MountFailure.CONFLICT,
+          ("%s is in use (fuser -vm %s shows by whom). Stop those programs, then unmount"
+                  + " again. With --lazy they keep their open files, but every new open of this path"
+                  + " fails")
+              .formatted(target, target),
+          e);
     }
   }
 }

@@ -20,7 +20,7 @@ import picocli.CommandLine;
 class MountOptionsTest {
   private static MountOptions parse(String... arguments) {
     MountOptions options = new MountOptions();
-    Mount.withUnits(new CommandLine(options)).parseArgs(arguments);
+    Mount.withUnits(new CommandLine(options)).parseArgs(Mount.withNewNames(arguments));
     return options;
   }
 
@@ -135,6 +135,9 @@ class MountOptionsTest {
         home.resolve("mount.env"),
         "MOUNT_CONNECTION=" + connection + "\nMOUNT_OPTIONS=--allow-other\n");
     assertThat(filledIn(home, "--zone=z")).isEqualTo(connection);
+    MountOptions options = parse("/m", "/mnt", "--zone=z");
+    assertThat(nodes(options, Map.of("CACHECTL_ETC", "" + home))).hasSize(2);
+    assertThat(options.cluster.zone).isEqualTo("z");
     assertThat(filledIn(home, "--node=x")).isEmpty();
     assertThat(filledIn(home, "--token-file=t")).isEqualTo("--node=127.0.0.1");
   }

@@ -42,14 +42,15 @@ record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
       long unique = asked.header().unique();
       switch (asked) {
         case FuseRequest.Lookup _ ->
-            device.answer(
+            device.reply(
                 unique,
+                0,
                 REPLIES.entry(new Attributes.Entry(unique, attributes(unique), VALID, VALID)));
         case FuseRequest.GetAttributes _ ->
-            device.answer(unique, REPLIES.attributes(attributes(asked.header().inode()), VALID));
+            device.reply(unique, 0, REPLIES.attributes(attributes(asked.header().inode()), VALID));
         case FuseRequest.Open _ -> {
           opened.run();
-          device.answer(unique, Replies.opened(unique, 0));
+          device.reply(unique, 0, Replies.opened(unique, 0));
         }
         case FuseRequest.Read read -> {
           bytes.clear().limit(read.size());
@@ -57,15 +58,16 @@ record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
             socket.read(bytes);
           }
           crc.update(bytes.flip());
-          device.answer(unique, bytes.flip());
+          device.reply(unique, 0, bytes.flip());
         }
         case FuseRequest.Forget _ -> {}
-        default -> device.refuse(unique, Errno.ENOSYS);
+        default -> device.reply(unique, Errno.ENOSYS);
       }
     }
   }
 
   private static Attributes attributes(long inode) {
-    return new Attributes(inode, inode == 1, GIB, 0);
+    return new Attributes(
+        inode, inode == 1 ? Attributes.Type.DIRECTORY : Attributes.Type.FILE, GIB, 0);
   }
 }

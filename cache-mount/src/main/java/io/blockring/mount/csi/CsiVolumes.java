@@ -237,7 +237,7 @@ final class CsiVolumes {
     return point;
   }
 
-  private interface Change {
+  interface Change {
     void run() throws IOException, StatusException;
   }
 

@@ -35,26 +35,25 @@ final class NodeService extends NodeGrpc.NodeImplBase {
 
   @Override
   public void nodePublishVolume(NodePublishVolumeRequest request, StreamObserver<Empty> reply) {
-    try {
-      Path target = target(request.getVolumeId(), request.getTargetPath());
-      require(request.getVolumeCapability().hasMount(), "volumeMode", "Block", "Filesystem");
-      for (String flag : request.getVolumeCapability().getMount().getMountFlagsList()) {
-        require(flag.matches("ro|nosuid|nodev"), "a mount option", flag, "ro, nosuid or nodev");
-      }
-      for (String name : request.getVolumeContextMap().keySet()) {
-        boolean isOfKubernetes = name.contains("/");
-        require(
-            name.matches("path|writable") || isOfKubernetes,
-            "a volume attribute",
-            name,
-            "path or writable");
-      }
-      String path = request.getVolumeContextOrDefault("path", "");
-      volumes.publish(path("the volume attribute path", path), target, isWritable(request));
-      CsiPlugin.send(reply, Empty.getDefaultInstance());
-    } catch (IOException | StatusException e) {
-      fail(reply, e);
+    answer(reply, () -> publish(request));
+  }
+
+  private void publish(NodePublishVolumeRequest request) throws IOException, StatusException {
+    Path target = target(request.getVolumeId(), request.getTargetPath());
+    require(request.getVolumeCapability().hasMount(), "volumeMode", "Block", "Filesystem");
+    for (String flag : request.getVolumeCapability().getMount().getMountFlagsList()) {
+      require(flag.matches("ro|nosuid|nodev"), "a mount option", flag, "ro, nosuid or nodev");
     }
+    for (String name : request.getVolumeContextMap().keySet()) {
+      boolean isOfKubernetes = name.contains("/");
+      require(
+          name.matches("path|writable") || isOfKubernetes,
+          "a volume attribute",
+          name,
+          "path or writable");
+    }
+    String path = request.getVolumeContextOrDefault("path", "");
+    volumes.publish(path("the volume attribute path", path), target, isWritable(request));
   }
 
   /**
@@ -81,12 +80,7 @@ final class NodeService extends NodeGrpc.NodeImplBase {
 
   @Override
   public void nodeUnpublishVolume(NodeUnpublishVolumeRequest request, StreamObserver<Empty> reply) {
-    try {
-      volumes.unpublish(target(request.getVolumeId(), request.getTargetPath()));
-      CsiPlugin.send(reply, Empty.getDefaultInstance());
-    } catch (IOException | StatusException e) {
-      fail(reply, e);
-    }
+    answer(reply, () -> volumes.unpublish(target(request.getVolumeId(), request.getTargetPath())));
   }
 
   private static Path target(String volumeId, String written) throws StatusException {
@@ -111,10 +105,14 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     }
   }
 
-  private static void fail(StreamObserver<Empty> reply, Exception e) {
-    reply.onError(
-        e instanceof StatusException
-            ? e
-            : Status.INTERNAL.withDescription(e.toString()).asException());
+  private static void answer(StreamObserver<Empty> reply, CsiVolumes.Change change) {
+    try {
+      change.run();
+      CsiPlugin.send(reply, Empty.getDefaultInstance());
+    } catch (StatusException e) {
+      reply.onError(e);
+    } catch (IOException e) {
+      reply.onError(Status.INTERNAL.withDescription(e.toString()).asException());
+    }
   }
 }

@@ -1,21 +1,19 @@
 package io.blockring.mount.filecache;
 
-import io.blockring.client.flow.Backoff;
-import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadAhead;
-import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.mount.kernel.ErrnoException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -33,7 +31,6 @@ final class Fetcher implements AutoCloseable {
   private static final int MAX_COMPLETING = 4;
   private static final int MAX_FAILURES = 3;
   static final int MAX_QUEUED = 1024;
-  private static final Backoff PAUSES = Backoff.exact(Duration.ofMillis(50), Duration.ofSeconds(1));
 
   /** Small enough to stay in the processor's cache between the socket and the file. */
   private static final ThreadLocal<ByteBuffer> BUFFER =
@@ -41,14 +38,13 @@ final class Fetcher implements AutoCloseable {
 
   private final Namespace cluster;
   private final HeldFiles held;
-  private final ReadAhead readAhead;
-  private final Duration deadline;
+  private final FileCache.Options options;
   private final Consumer<Version> onComplete;
-  private final ExecutorService demand = workers("copy-demand-", DEMAND_WORKERS);
+  private final WorkerPool demand = workers("copy-demand-", DEMAND_WORKERS);
   private final WorkerPool prefetch;
   private final WorkerPool completing =
       WorkerPool.onPlatformThreads("copy-rest-", MAX_COMPLETING, MAX_QUEUED);
-  private final ExecutorService sync = workers("copy-sync-", SYNC_WORKERS);
+  private final WorkerPool sync = workers("copy-sync-", SYNC_WORKERS);
 
   private volatile boolean isClosed;
 
@@ -56,11 +52,11 @@ final class Fetcher implements AutoCloseable {
       Namespace cluster, HeldFiles held, FileCache.Options options, Consumer<Version> onComplete) {
     this.cluster = cluster;
     this.held = held;
-    this.readAhead = options.readAhead();
-    this.deadline = options.deadline();
+    this.options = options;
     this.onComplete = onComplete;
     this.prefetch =
-        WorkerPool.onPlatformThreads("copy-prefetch-", readAhead.nearBlocks(), MAX_QUEUED);
+        WorkerPool.onPlatformThreads(
+            "copy-prefetch-", options.readAhead().nearBlocks(), MAX_QUEUED);
   }
 
   /** Returns threads that may wait for the disk. With a full queue the caller does the work. */
@@ -73,8 +69,7 @@ final class Fetcher implements AutoCloseable {
   /** Starts to fetch a block that somebody waits for, unless it is there or on its way. */
   void demand(CachedFile cached, int block, ReadScope scope) {
     if (cached.take(block)) {
-      held.hold(cached.version.digest());
-      demand.execute(() -> fetchAndRelease(cached, block, scope));
+      whileHeld(demand, cached, () -> bring(cached, block, scope));
     }
   }
 
@@ -91,9 +86,8 @@ final class Fetcher implements AutoCloseable {
   }
 
   private void fetchAhead(CachedFile cached, int block) {
-    if (cached.take(block)) {
-      held.hold(cached.version.digest());
-      fetchAndRelease(cached, block, ReadScope.of(TrafficClass.READ_AHEAD, deadline));
+    if (isWanted(cached) && cached.take(block)) {
+      bring(cached, block, ReadScope.of(TrafficClass.READ_AHEAD, options.deadline()));
     }
   }
 
@@ -108,9 +102,7 @@ final class Fetcher implements AutoCloseable {
     Runnable task =
         () -> {
           try {
-            if (isWanted(cached)) {
-              work.run();
-            }
+            work.run();
           } finally {
             held.release(digest);
           }
@@ -129,12 +121,14 @@ final class Fetcher implements AutoCloseable {
     Version version = cached.version;
     int failures = 0;
     try (ReadAhead.Read read =
-        readAhead.beginAlone(version, ReadScope.of(TrafficClass.READ_AHEAD, deadline))) {
+        options
+            .readAhead()
+            .beginAlone(version, ReadScope.of(TrafficClass.READ_AHEAD, options.deadline()))) {
       read.waits(true);
       for (int block = cached.nextMissing(0);
           block < version.blockCount() && failures < MAX_FAILURES && isWanted(cached);
           block = cached.nextMissing(block)) {
-        read.extendTo(System.nanoTime() + deadline.toNanos());
+        read.extendTo(System.nanoTime() + options.deadline().toNanos());
         fetchNear(cached, block + 1, read.advance(block));
         fetchAhead(cached, block);
         failures = cached.arrival(block).get() ? 0 : failures + 1;
@@ -144,24 +138,17 @@ final class Fetcher implements AutoCloseable {
     }
   }
 
-  private void fetchAndRelease(CachedFile cached, int block, ReadScope scope) {
+  private void bring(CachedFile cached, int block, ReadScope scope) {
     boolean isPresent = false;
     try {
       isPresent = cached.file.has(block, BUFFER.get()) || fetch(cached, block, scope);
-    } catch (ReadException e) {
-      // A program that needs the block asks the cluster itself, and gets the error.
-      log.debug("block {} of {} was not copied", block, cached.version, e);
     } catch (IOException e) {
       held.discard(cached, e);
     } catch (RuntimeException e) {
       log.error("copying block {} of {} failed here", block, cached.version, e);
     } finally {
-      boolean isLast = cached.finish(block, isPresent);
-
-      if (isLast) {
-        sync.execute(() -> commitAndRelease(cached));
-      } else {
-        held.release(cached.version.digest());
+      if (cached.finish(block, isPresent)) {
+        whileHeld(sync, cached, () -> commit(cached));
       }
     }
   }
@@ -170,47 +157,38 @@ final class Fetcher implements AutoCloseable {
    * Prefetching waits through an interruption. A demand does not, because its program goes on to
    * wait for the cluster by itself, and other programs need the worker.
    *
-   * @return false when the disk has no room for the block
+   * @return false when the disk has no room for the block, or the cluster does not give it
    */
-  private boolean fetch(CachedFile cached, int block, ReadScope scope)
-      throws ReadException, IOException {
+  private boolean fetch(CachedFile cached, int block, ReadScope scope) throws IOException {
     int length = cached.version.blockLength(block);
     if (!held.makeRoom(cached, length)) {
       return false;
     }
+    long start = (long) block * cached.version.blockBytes();
+    ErrnoException.Question<TierName> copy =
+        () -> {
+          ByteSink sink = cached.file.writer(start, length, BUFFER.get());
+          return cluster.read(cached.object, start, length, sink, scope);
+        };
+    boolean waits = scope.trafficClass() == TrafficClass.READ_AHEAD;
     try {
-      copy(cached, (long) block * cached.version.blockBytes(), length, scope);
+      ErrnoException.retrying(
+          waits ? scope : scope.until(System.nanoTime()), () -> isWanted(cached), copy);
       return true;
-    } finally {
-      held.endWrite(length);
-    }
-  }
-
-  private void copy(CachedFile cached, long start, int length, ReadScope scope)
-      throws ReadException, IOException {
-    Retry retry = new Retry(PAUSES).until(scope.deadlineNanos()).maxRetryAfter(PAUSES.longest());
-    while (true) {
-      try {
-        cluster.read(
-            cached.object, start, length, cached.file.writer(start, length, BUFFER.get()), scope);
-        return;
-      } catch (ReadException e) {
-        boolean mayHelp =
-            switch (e.kind()) {
-              case THROTTLED, BUSY, UNAVAILABLE -> scope.trafficClass() == TrafficClass.READ_AHEAD;
-              case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
-            };
-        if (!mayHelp || !isWanted(cached) || !retry.pause(e.retryAfter())) {
-          throw e;
-        }
+    } catch (ErrnoException e) {
+      if (e.getCause() instanceof IOException ofDisk) {
+        throw ofDisk;
       }
+      // A program that needs the block asks the cluster itself, and gets the error.
+      log.debug("block {} of {} was not copied", block, cached.version, e);
+      return false;
+    } finally {
+      options.directory().release(length);
     }
   }
 
-  private void commitAndRelease(CachedFile cached) {
-    boolean isComplete = held.commit(cached);
-    held.release(cached.version.digest());
-    if (isComplete) {
+  private void commit(CachedFile cached) {
+    if (held.commit(cached)) {
       onComplete.accept(cached.version);
     }
   }
@@ -219,6 +197,6 @@ final class Fetcher implements AutoCloseable {
   @Override
   public void close() {
     isClosed = true;
-    List.of(completing, prefetch, demand, sync).forEach(ExecutorService::close);
+    List.of(completing, prefetch, demand, sync).forEach(WorkerPool::close);
   }
 }

@@ -8,7 +8,6 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TrafficClass;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -44,11 +43,6 @@ public final class FileCache implements AutoCloseable {
    *     it
    */
   public record Options(CacheDirectory directory, ReadAhead readAhead, Duration deadline) {}
-
-  /** Takes verified bytes, which are valid only during the call. */
-  public interface Receiver {
-    void accept(ByteBuffer bytes) throws IOException;
-  }
 
   private final Options options;
   private final HeldFiles held;
@@ -109,6 +103,7 @@ public final class FileCache implements AutoCloseable {
    *
    * @param maxBytes at most 1 MiB; fewer come only at the end of the object
    * @param nearBlock the blocks between the read and this one are fetched ahead
+   * @param receiver takes verified bytes, which are valid only during its call
    * @return false when the receiver did not get the bytes; a slow disk may still deliver them later
    */
   public boolean read(
@@ -116,7 +111,7 @@ public final class FileCache implements AutoCloseable {
       long offset,
       int maxBytes,
       int nearBlock,
-      Receiver receiver,
+      Consumer<ByteBuffer> receiver,
       ReadScope scope) {
     int count = Math.clamp(object.size() - offset, 0, maxBytes);
     Version version = object.version();
@@ -126,11 +121,8 @@ public final class FileCache implements AutoCloseable {
         || count > MAX_READ_BYTES) {
       return false;
     }
-    ReadScope shorter =
-        new ReadScope(
-            scope.traceId(),
-            TrafficClass.READ,
-            scope.deadlineNanos() - TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 4));
+    long spareNanos = TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 4);
+    ReadScope shorter = scope.until(scope.deadlineNanos() - spareNanos);
     held.hold(version.digest());
     try {
       CachedFile known = held.current(version.digest());
@@ -189,8 +181,8 @@ public final class FileCache implements AutoCloseable {
     return true;
   }
 
-  private boolean deliver(CachedFile cached, long offset, int count, Receiver receiver)
-      throws IOException {
+  private boolean deliver(
+      CachedFile cached, long offset, int count, Consumer<ByteBuffer> receiver) {
     int before = (int) (offset % CELL);
     long start = offset - before;
     int length =

@@ -130,11 +130,6 @@ final class HeldFiles {
     }
   }
 
-  /** Ends a write that {@link #makeRoom} has allowed. */
-  void endWrite(int bytes) {
-    directory.release(bytes);
-  }
-
   /** See {@link CacheDirectory#giveWay}. */
   void giveWay() {
     try {

@@ -27,12 +27,8 @@ public record Attributes(long inode, Type type, long size, Instant modified, Ins
   }
 
   /** Creates attributes whose times are all the same. */
-  public Attributes(long inode, boolean isDirectory, long size, long epochMillis) {
-    this(inode, isDirectory ? Type.DIRECTORY : Type.FILE, size, Instant.ofEpochMilli(epochMillis));
-  }
-
-  public Attributes(long inode, Type type, long size, Instant time) {
-    this(inode, type, size, time, time);
+  public Attributes(long inode, Type type, long size, long epochMillis) {
+    this(inode, type, size, Instant.ofEpochMilli(epochMillis), Instant.ofEpochMilli(epochMillis));
   }
 
   /**

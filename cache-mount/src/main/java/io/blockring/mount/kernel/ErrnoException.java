@@ -4,6 +4,7 @@ import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,15 +21,30 @@ public sealed class ErrnoException extends Exception {
     this.errno = errno;
   }
 
-  public ErrnoException(ReadException cause) {
-    super(cause.getMessage(), cause);
-    this.errno =
-        switch (cause.kind()) {
-          case NOT_FOUND -> Errno.ENOENT;
-          case CHANGED -> Errno.ESTALE;
-          case DENIED, ARCHIVED -> Errno.EACCES;
-          case THROTTLED, BUSY, UNAVAILABLE -> Errno.EIO;
-        };
+  private ErrnoException(int errno, @Nullable String message, Throwable cause) {
+    super(message, cause);
+    this.errno = errno;
+  }
+
+  /** Returns the error that a program gets for a failure. */
+  public static ErrnoException of(Throwable failure) {
+    return switch (failure) {
+      case ErrnoException known -> known;
+      case ReadException e -> new ErrnoException(errnoOf(e), e.getMessage(), e);
+      default ->
+          failure.getCause() instanceof ErrnoException wrapped
+              ? wrapped
+              : new ErrnoException(Errno.EIO, failure.toString(), failure);
+    };
+  }
+
+  private static int errnoOf(ReadException failure) {
+    return switch (failure.kind()) {
+      case NOT_FOUND -> Errno.ENOENT;
+      case CHANGED -> Errno.ESTALE;
+      case DENIED, ARCHIVED -> Errno.EACCES;
+      case THROTTLED, BUSY, UNAVAILABLE -> Errno.EIO;
+    };
   }
 
   /** A node has refused a change because of the folder's owner. */
@@ -52,10 +68,10 @@ public sealed class ErrnoException extends Exception {
         || errno == Errno.EBADMSG;
   }
 
-  /** Something that may fail for a while. */
+  /** Something that may fail for a while. An IOException is that of its sink, and is final. */
   @FunctionalInterface
   public interface Question<T extends @Nullable Object> {
-    T ask() throws ReadException;
+    T ask() throws ReadException, IOException;
   }
 
   /** Whether no node, or no bucket, has answered. */
@@ -88,15 +104,14 @@ public sealed class ErrnoException extends Exception {
       try {
         return question.ask();
       } catch (ReadException e) {
-        boolean mayHelp =
-            switch (e.kind()) {
-              case THROTTLED, BUSY -> true;
-              case UNAVAILABLE -> waitsForAnswer.getAsBoolean();
-              case NOT_FOUND, CHANGED, DENIED, ARCHIVED -> false;
-            };
-        if (!mayHelp || !retry.pause(e.retryAfter())) {
-          throw new ErrnoException(e);
+        ErrnoException error = of(e);
+        if (error.errno != Errno.EIO
+            || (error.isUnavailable() && !waitsForAnswer.getAsBoolean())
+            || !retry.pause(e.retryAfter())) {
+          throw error;
         }
+      } catch (IOException e) {
+        throw of(e);
       }
     }
   }

@@ -44,7 +44,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
 
   /** Links the system calls, which takes time that other work of a start can overlap. */
   public static void prepare() {
-    Libc.link();
+    Libc.function("mount");
   }
 
   /**
@@ -56,8 +56,9 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   public static ByteBuffer newAnswerBuffer(int bytes) {
     MemorySegment memory = Arena.ofAuto().allocate(bytes, HUGE_PAGE_BYTES);
     try {
-      Libc.madvise(memory, Libc.MADV_HUGEPAGE);
-      Libc.madvise(memory, Libc.MADV_DONTNEED); // Java has zeroed it, in small pages.
+      Libc.call("madvise", memory.address(), bytes, Libc.MADV_HUGEPAGE);
+      // Java has zeroed it, in small pages.
+      Libc.call("madvise", memory.address(), bytes, Libc.MADV_DONTNEED);
     } catch (SystemCallException e) {
       // This kernel has no huge pages.
     }
@@ -66,7 +67,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
 
   /** Opens a device that is not mounted yet. */
   public static FuseDevice open() throws SystemCallException {
-    return inherit(Libc.open(PATH, Libc.O_RDWR | Libc.O_CLOEXEC));
+    return inherit(Libc.call("open " + PATH, PATH, Libc.O_RDWR | Libc.O_CLOEXEC));
   }
 
   /** Wraps a descriptor that is open, but not mounted yet. */
@@ -83,7 +84,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   public static FuseDevice takeOver(int fd, long agreed, ResendLimit resends) throws IOException {
     FuseDevice device = new FuseDevice(fd, agreed, resends);
     try {
-      device.write(header(OUT_HEADER_BYTES, Protocol.NOTIFY_RESEND, 0));
+      device.reply(0, -Protocol.NOTIFY_RESEND);
     } catch (SystemCallException e) {
       // Newer kernels say EINVAL when the mount has ended meanwhile; the first read finds that too.
       if (e.errno() != Errno.EINVAL) {
@@ -119,7 +120,8 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   public void mount(
       String source, String target, Ownership owner, boolean allowsOthers, boolean isWritable)
       throws IOException {
-    Libc.mount(
+    Libc.call(
+        "mount " + target,
         source,
         target,
         MountPoint.TYPE,
@@ -153,7 +155,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
     long flags = init.flags() & (Protocol.WANTED | (isWritable ? Protocol.WANTED_FOR_WRITES : 0));
     agreed = flags | (init.flags() & Protocol.HAS_RESEND);
     request = requestBuffer(agreed);
-    answer(init.header().unique(), Replies.init(init, flags, largestRead, readAhead, background));
+    reply(init.header().unique(), 0, Replies.init(init, flags, largestRead, readAhead, background));
   }
 
   @Override
@@ -176,7 +178,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
             || resends.mayRetry(header.id())) {
           return next;
         }
-        refuse(header.unique(), Errno.EIO);
+        reply(header.unique(), Errno.EIO);
       } catch (SystemCallException e) {
         switch (e.errno()) {
           case Errno.ENODEV -> {
@@ -191,36 +193,40 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   }
 
   @Override
-  public boolean answer(long unique, ByteBuffer... pieces) throws IOException {
+  public boolean reply(long unique, int errno, ByteBuffer... pieces) throws IOException {
     int length = OUT_HEADER_BYTES;
     for (ByteBuffer piece : pieces) {
       length += piece.remaining();
     }
     ByteBuffer[] all = new ByteBuffer[pieces.length + 1];
-    all[0] = header(length, 0, unique);
+    all[0] = ByteBuffer.allocate(OUT_HEADER_BYTES).order(ByteOrder.nativeOrder());
+    all[0].putInt(length).putInt(-errno).putLong(unique).flip();
     System.arraycopy(pieces, 0, all, 1, pieces.length);
-    return write(all);
-  }
-
-  @Override
-  public boolean refuse(long unique, int errno) throws IOException {
-    return write(header(OUT_HEADER_BYTES, -errno, unique));
+    try {
+      Libc.writev(fd, all);
+      return true;
+    } catch (SystemCallException e) {
+      if (e.errno() == Errno.ENOENT || e.errno() == Errno.ENODEV) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   @Override
   public int openBacking(Path file) throws IOException {
-    int backing = Libc.open(file.toString(), Libc.O_RDONLY | Libc.O_CLOEXEC);
+    int backing = Libc.call("open " + file, file.toString(), Libc.O_RDONLY | Libc.O_CLOEXEC);
     try {
-      return Libc.ioctl(fd, Protocol.IOC_BACKING_OPEN, "BACKING_OPEN", backing, 0, 0, 0);
+      return Libc.call("ioctl", fd, Protocol.IOC_BACKING_OPEN, new int[] {backing, 0, 0, 0});
     } finally {
-      Libc.close(backing);
+      Libc.call("close", backing);
     }
   }
 
   @Override
   public void closeBacking(int id) throws IOException {
     try {
-      Libc.ioctl(fd, Protocol.IOC_BACKING_CLOSE, "BACKING_CLOSE", id);
+      Libc.call("ioctl", fd, Protocol.IOC_BACKING_CLOSE, new int[] {id});
     } catch (SystemCallException e) {
       if (e.errno() != Errno.ENOENT) {
         throw e;
@@ -232,27 +238,6 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   public void dropPages(long inode) throws IOException {
     // Offset 0 and length 0 name the whole file.
     ByteBuffer range = ByteBuffer.allocate(24).order(ByteOrder.nativeOrder()).putLong(0, inode);
-    write(header(OUT_HEADER_BYTES + range.limit(), Protocol.NOTIFY_INVAL_INODE, 0), range);
-  }
-
-  private boolean write(ByteBuffer... pieces) throws IOException {
-    try {
-      Libc.writev(fd, pieces);
-      return true;
-    } catch (SystemCallException e) {
-      if (e.errno() == Errno.ENOENT || e.errno() == Errno.ENODEV) {
-        return false;
-      }
-      throw e;
-    }
-  }
-
-  private static ByteBuffer header(int length, int error, long unique) {
-    return ByteBuffer.allocate(OUT_HEADER_BYTES)
-        .order(ByteOrder.nativeOrder())
-        .putInt(length)
-        .putInt(error)
-        .putLong(unique)
-        .flip();
+    reply(0, -Protocol.NOTIFY_INVAL_INODE, range);
   }
 }

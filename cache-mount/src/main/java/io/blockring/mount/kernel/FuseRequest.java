@@ -9,6 +9,11 @@ public sealed interface FuseRequest {
 
   Header header();
 
+  /** Whether this request changes something, or opens a file for that. */
+  default boolean isChange() {
+    return this instanceof Change || (this instanceof Open open && open.isForWriting());
+  }
+
   /**
    * What every request begins with.
    *
@@ -17,10 +22,6 @@ public sealed interface FuseRequest {
    * @param processId the id of the thread that asks; 0 when the kernel asks for itself
    */
   record Header(int opcode, long unique, long inode, int processId, int userId, int groupId) {
-    /** Creates the header of a request of root. */
-    public Header(int opcode, long unique, long inode, int processId) {
-      this(opcode, unique, inode, processId, 0, 0);
-    }
 
     /** Names one request for the life of the mount, also when a new daemon gets it again. */
     public long id() {
@@ -66,9 +67,6 @@ public sealed interface FuseRequest {
    *     0.3 has begun
    */
   record Open(Header header, int flags, boolean hidesTruncation) implements FuseRequest {
-    public Open(Header header, int flags) {
-      this(header, flags, false);
-    }
 
     public boolean isTruncating() {
       return (flags & Libc.O_TRUNC) != 0;
@@ -122,9 +120,6 @@ public sealed interface FuseRequest {
    * @param target the {@code unique} of that request
    */
   record Interrupt(Header header, long target) implements FuseRequest {}
-
-  /** The last request of a mount. */
-  record Destroy(Header header) implements FuseRequest {}
 
   /** A request that only a writable mount carries out. Its names are null unless they are UTF-8. */
   sealed interface Change extends FuseRequest {}

@@ -20,11 +20,9 @@ public interface KernelChannel {
   /**
    * Answers with what remains of these buffers, one after the other.
    *
+   * @param errno one of {@link Errno}, or 0. A notice has the request 0, and its negated code here
    * @return false when the kernel no longer waits; the caller must then undo what the reply gave,
    *     such as a handle
    */
-  boolean answer(long unique, ByteBuffer... pieces) throws IOException;
-
-  /** Answers with one of {@link Errno}. */
-  boolean refuse(long unique, int errno) throws IOException;
+  boolean reply(long unique, int errno, ByteBuffer... pieces) throws IOException;
 }

@@ -1,11 +1,9 @@
 package io.blockring.mount.kernel;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import java.lang.foreign.AddressLayout;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -14,9 +12,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
-/** The system calls of this module. Each throws an exception when the kernel returns an error. */
+/** Calls the C library. A call throws an exception when the kernel returns an error. */
 final class Libc {
   static final int O_RDONLY = 0;
   static final int O_WRONLY = 1;
@@ -36,88 +36,69 @@ final class Libc {
   static final int MADV_HUGEPAGE = 14;
 
   // The numbers are the same on all processors. glibc has these functions only from version 2.36.
-  private static final long PIDFD_OPEN = 434;
-  private static final long PIDFD_GETFD = 438;
+  static final long PIDFD_OPEN = 434;
+  static final long PIDFD_GETFD = 438;
 
-  private static final int STATFS_BYTES = 256;
+  static final int STATFS_BYTES = 256;
   private static final int IOVEC_BYTES = 16;
 
   private static final Linker LINKER = Linker.nativeLinker();
   private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
-  private static final AddressLayout TEXT =
-      ADDRESS.withTargetLayout(MemoryLayout.sequenceLayout(256, JAVA_BYTE));
 
-  private static final MethodHandle OPEN =
-      variadic("open", 2, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT);
-  private static final MethodHandle IOCTL =
-      variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
-  private static final MethodHandle SYSCALL =
-      variadic("syscall", 1, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
-  private static final MethodHandle DUP = call("dup", JAVA_INT, JAVA_INT);
-  private static final MethodHandle CLOSE = call("close", JAVA_INT, JAVA_INT);
-  private static final MethodHandle READ = call("read", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
-  private static final MethodHandle WRITEV = call("writev", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT);
-  private static final MethodHandle MOUNT =
-      call("mount", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
-  private static final MethodHandle UMOUNT2 = call("umount2", JAVA_INT, ADDRESS, JAVA_INT);
-  private static final MethodHandle STATFS = call("statfs", JAVA_INT, ADDRESS, ADDRESS);
-  private static final MethodHandle MADVISE =
-      call("madvise", JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT);
-  private static final MethodHandle EXECV = call("execv", JAVA_INT, ADDRESS, ADDRESS);
-  private static final MethodHandle STRERROR =
+  /**
+   * Calls any function. On x86-64 and ARM64, Linux passes each number and address in a register of
+   * its own, and a function ignores the registers that it does not need.
+   */
+  private static final MethodHandle FUNCTION =
       LINKER.downcallHandle(
-          LINKER.defaultLookup().findOrThrow("strerror"), FunctionDescriptor.of(TEXT, JAVA_INT));
+          FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+          Linker.Option.captureCallState("errno"),
+          Linker.Option.firstVariadicArg(1));
+
+  private static final MemorySegment READ = function("read");
+  private static final MemorySegment WRITEV = function("writev");
 
   private Libc() {}
 
-  static int open(String path, int flags) throws SystemCallException {
-    return (int)
-        run(
-            "open " + path,
-            (arena, state) -> (int) OPEN.invokeExact(state, arena.allocateFrom(path), flags, 0));
+  /**
+   * Calls a function whose result is negative after an error.
+   *
+   * @param what the function's name. A space and its subject may follow, for the message of an
+   *     error
+   * @param arguments at most five. Strings, lists of strings and arrays of int go as pointers to
+   *     copies
+   */
+  static int call(String what, Object... arguments) throws SystemCallException {
+    try (Arena arena = Arena.ofConfined()) {
+      long[] words = Stream.of(arguments).mapToLong(one -> word(arena, one)).toArray();
+      return run(arena, what, function(what.split(" ", 2)[0]), Arrays.copyOf(words, 5));
+    }
   }
 
-  static void close(int fd) throws SystemCallException {
-    run("close", (_, state) -> (int) CLOSE.invokeExact(state, fd));
-  }
-
-  static int copyDescriptor(long process, int fd) throws SystemCallException {
-    long handle = syscall("pidfd_open", PIDFD_OPEN, process, 0);
-    int copy = (int) syscall("pidfd_getfd", PIDFD_GETFD, handle, fd);
-    // An exec closes that copy, but not its duplicate.
-    return (int) run("dup", (_, state) -> (int) DUP.invokeExact(state, copy));
-  }
-
-  private static long syscall(String name, long number, long first, long second)
-      throws SystemCallException {
-    return run(name, (_, state) -> (long) SYSCALL.invokeExact(state, number, first, second, 0L));
-  }
-
-  /** An ioctl whose argument is a structure of 32-bit numbers. */
-  static int ioctl(int fd, long request, String name, int... argument) throws SystemCallException {
-    return (int)
-        run(
-            "ioctl " + name,
-            (arena, state) ->
-                (int)
-                    IOCTL.invokeExact(state, fd, request, arena.allocateFrom(JAVA_INT, argument)));
+  private static long word(Arena arena, Object argument) {
+    return switch (argument) {
+      case String text -> arena.allocateFrom(text).address();
+      case int[] structure -> arena.allocateFrom(JAVA_INT, structure).address();
+      case List<?> list -> {
+        long[] words = list.stream().mapToLong(one -> word(arena, one)).toArray();
+        yield arena.allocateFrom(JAVA_LONG, Arrays.copyOf(words, words.length + 1)).address();
+      }
+      default -> ((Number) argument).longValue();
+    };
   }
 
   /** Reads into a direct buffer, from its start, and sets its limit to the number of bytes read. */
   static void read(int fd, ByteBuffer direct) throws SystemCallException {
-    MemorySegment room = MemorySegment.ofBuffer(direct.clear());
-    long count =
-        run("read", (_, state) -> (long) READ.invokeExact(state, fd, room, room.byteSize()));
-    direct.limit((int) count);
+    long address = MemorySegment.ofBuffer(direct.clear()).address();
+    try (Arena arena = Arena.ofConfined()) {
+      direct.limit(run(arena, "read", READ, fd, address, direct.limit(), 0, 0));
+    }
   }
 
   /** Writes what remains of all buffers in one call; heap buffers cost a copy. */
-  static long writev(int fd, ByteBuffer... buffers) throws SystemCallException {
-    try {
-      return run(
-          "writev",
-          (arena, state) ->
-              (long) WRITEV.invokeExact(state, fd, vector(arena, buffers), buffers.length));
+  static void writev(int fd, ByteBuffer... buffers) throws SystemCallException {
+    try (Arena arena = Arena.ofConfined()) {
+      run(arena, "writev", WRITEV, fd, vector(arena, buffers).address(), buffers.length, 0, 0);
     } finally {
       // The kernel has read them by address only.
       Reference.reachabilityFence(buffers);
@@ -138,103 +119,30 @@ final class Libc {
     return vector;
   }
 
-  static void mount(String source, String target, String type, long flags, String data)
+  private static int run(Arena arena, String what, MemorySegment function, long... words)
       throws SystemCallException {
-    run(
-        "mount " + target,
-        (arena, state) ->
-            (int)
-                MOUNT.invokeExact(
-                    state,
-                    arena.allocateFrom(source),
-                    arena.allocateFrom(target),
-                    arena.allocateFrom(type),
-                    flags,
-                    arena.allocateFrom(data)));
+    MemorySegment state = arena.allocate(STATE);
+    int result = (int) invoke(function, state, words);
+    if (result < 0) {
+      int errno = state.get(JAVA_INT, 0);
+      var meaning = MemorySegment.ofAddress(invoke(function("strerror"), state, errno, 0, 0, 0, 0));
+      throw new SystemCallException(what, errno, meaning.reinterpret(256).getString(0));
+    }
+    return result;
   }
 
-  static void umount2(String target, int flags) throws SystemCallException {
-    run(
-        "umount " + target,
-        (arena, state) -> (int) UMOUNT2.invokeExact(state, arena.allocateFrom(target), flags));
-  }
-
-  /** Calls statfs only to see whether it succeeds. */
-  static void statfs(String path) throws SystemCallException {
-    run(
-        "statfs " + path,
-        (arena, state) ->
-            (int)
-                STATFS.invokeExact(
-                    state, arena.allocateFrom(path), arena.allocate(STATFS_BYTES, 8)));
-  }
-
-  static void execv(List<String> command) throws SystemCallException {
-    run(
-        "exec " + command.getFirst(),
-        (arena, state) -> {
-          MemorySegment words = arena.allocate(ADDRESS, command.size() + 1L);
-          for (int i = 0; i < command.size(); i++) {
-            words.setAtIndex(ADDRESS, i, arena.allocateFrom(command.get(i)));
-          }
-          return (int) EXECV.invokeExact(state, words.get(ADDRESS, 0), words);
-        });
-  }
-
-  static void madvise(MemorySegment memory, int advice) throws SystemCallException {
-    run(
-        "madvise",
-        (_, state) -> (int) MADVISE.invokeExact(state, memory, memory.byteSize(), advice));
-  }
-
-  static void link() {
-    // Initialising this class does the work.
-  }
-
-  /** Takes memory for its arguments from the arena, and leaves errno in the state. */
-  private interface SystemCall {
-    long invoke(Arena arena, MemorySegment state) throws Throwable;
-  }
-
-  private static long run(String what, SystemCall call) throws SystemCallException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      long result = call.invoke(arena, state);
-      if (result < 0) {
-        int errno = state.get(JAVA_INT, 0);
-        throw new SystemCallException(what, errno, meaning(errno));
-      }
-      return result;
-    } catch (SystemCallException | RuntimeException | Error e) {
-      throw e;
+  /** Leaves errno in the state. */
+  private static long invoke(MemorySegment function, MemorySegment state, long... words) {
+    try {
+      return (long)
+          FUNCTION.invokeExact(function, state, words[0], words[1], words[2], words[3], words[4]);
     } catch (Throwable e) {
       // Method handles declare any Throwable; only unchecked ones come.
       throw new IllegalStateException(e);
     }
   }
 
-  private static String meaning(int errno) {
-    try {
-      return ((MemorySegment) STRERROR.invokeExact(errno)).getString(0);
-    } catch (Throwable e) {
-      return "error";
-    }
-  }
-
-  /** The handle takes the segment for errno before the function's own arguments. */
-  private static MethodHandle call(String name, MemoryLayout result, MemoryLayout... arguments) {
-    return LINKER.downcallHandle(
-        LINKER.defaultLookup().findOrThrow(name),
-        FunctionDescriptor.of(result, arguments),
-        Linker.Option.captureCallState("errno"));
-  }
-
-  private static MethodHandle variadic(
-      String name, int fixed, MemoryLayout result, MemoryLayout... arguments) {
-    return LINKER.downcallHandle(
-        LINKER.defaultLookup().findOrThrow(name),
-        FunctionDescriptor.of(result, arguments),
-        Linker.Option.captureCallState("errno"),
-        Linker.Option.firstVariadicArg(fixed));
+  static MemorySegment function(String name) {
+    return LINKER.defaultLookup().findOrThrow(name);
   }
 }

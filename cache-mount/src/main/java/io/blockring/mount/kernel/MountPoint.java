@@ -85,7 +85,7 @@ public record MountPoint(Path target) {
   /** Asks a mount whether it lives, and waits as long as the mount hangs. */
   public State ask() {
     try {
-      Libc.statfs(target.toString());
+      Libc.call("statfs", toString(), new int[Libc.STATFS_BYTES / Integer.BYTES]);
       return State.ALIVE;
     } catch (SystemCallException e) {
       boolean isDead = e.errno() == Errno.ENOTCONN || e.errno() == Errno.ECONNABORTED;
@@ -100,21 +100,21 @@ public record MountPoint(Path target) {
    */
   public void bind(Path folder) throws IOException {
     // A descriptor keeps its folder, even if a writer swaps a part of the path for a link.
-    int descriptor = Libc.open(folder.toString(), Libc.O_PATH | Libc.O_CLOEXEC);
+    int descriptor = Libc.call("open " + folder, folder.toString(), Libc.O_PATH | Libc.O_CLOEXEC);
     try {
       Path opened = Path.of("/proc/self/fd/" + descriptor);
       if (!Files.readSymbolicLink(opened).equals(folder)) {
         throw new IOException(folder + " has moved, or leads through a symbolic link");
       }
-      Libc.mount(opened.toString(), target.toString(), "", Libc.MS_BIND, "");
+      Libc.call("mount " + target, opened.toString(), target.toString(), "", Libc.MS_BIND, "");
     } finally {
-      Libc.close(descriptor);
+      Libc.call("close", descriptor);
     }
   }
 
   /** Unmounts; refused with {@link Errno#EBUSY} while files are open. */
   public void unmount() throws SystemCallException {
-    Libc.umount2(target.toString(), 0);
+    Libc.call("umount2 " + target, target.toString(), 0);
   }
 
   /**
@@ -122,7 +122,7 @@ public record MountPoint(Path target) {
    * closed.
    */
   public void detach() throws SystemCallException {
-    Libc.umount2(target.toString(), Libc.MNT_DETACH);
+    Libc.call("umount2 " + target, target.toString(), Libc.MNT_DETACH);
   }
 
   /**
@@ -131,18 +131,24 @@ public record MountPoint(Path target) {
    * @throws IOException when it may not be set here
    */
   public void setReadAhead(int bytes) throws IOException {
-    Mounted mounted = mounted();
-    if (mounted == null) {
-      throw new IOException("nothing is mounted at " + target);
-    }
-    Files.writeString(
-        Path.of("/sys/class/bdi", mounted.device(), "read_ahead_kb"), bytes / 1024 + "\n");
+    Files.writeString(Path.of("/sys/class/bdi", device(), "read_ahead_kb"), bytes / 1024 + "\n");
   }
 
   /** Returns the {@code major:minor} of the mount here; empty when there is none. */
   public String device() throws IOException {
     Mounted mounted = mounted();
     return mounted == null ? "" : mounted.device();
+  }
+
+  /** Names what is mounted here, for messages. */
+  public String source() throws IOException {
+    Mounted mounted = mounted();
+    return mounted == null ? "nothing" : mounted.source();
+  }
+
+  @Override
+  public String toString() {
+    return target.toString();
   }
 
   /** Returns the topmost mount at exactly this directory, or null. */

@@ -89,8 +89,8 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
         .clear();
   }
 
-  /** Encodes the reply to OPEN of a file whose bytes can change. */
-  public static ByteBuffer openedStaged(long handle) {
+  /** Encodes the reply to OPENDIR, or to OPEN of a file whose bytes can change. */
+  public static ByteBuffer opened(long handle) {
     return buffer(16).putLong(handle).clear();
   }
 
@@ -104,19 +104,9 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
     return out.putInt(lock.type() == FileLock.Type.SHARED ? 0 : 1).putInt(lock.process()).flip();
   }
 
-  /** Encodes the reply to WRITE. */
-  public static ByteBuffer written(int bytes) {
+  /** Encodes the reply to WRITE, or to a GETXATTR that asks only how long the value is. */
+  public static ByteBuffer length(int bytes) {
     return buffer(8).putInt(0, bytes);
-  }
-
-  /** Encodes the reply to a GETXATTR that asks only how long the value is. */
-  public static ByteBuffer valueLength(int bytes) {
-    return buffer(8).putInt(0, bytes);
-  }
-
-  /** Encodes the reply to OPENDIR. */
-  public static ByteBuffer openedDirectory(long handle) {
-    return buffer(16).putLong(handle).clear();
   }
 
   /**

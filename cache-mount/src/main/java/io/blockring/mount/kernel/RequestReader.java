@@ -30,7 +30,6 @@ final class RequestReader {
   static final int RELEASEDIR = 29;
   static final int ACCESS = 34;
   static final int INTERRUPT = 36;
-  static final int DESTROY = 38;
   static final int IOCTL = 39;
   static final int BATCH_FORGET = 42;
   static final int READDIRPLUS = 44;
@@ -71,22 +70,20 @@ final class RequestReader {
    * @throws IllegalArgumentException when it is shorter than it must be
    */
   static FuseRequest read(ByteBuffer message) {
-    ByteBuffer in = message.duplicate().order(ByteOrder.nativeOrder());
-    if (in.remaining() < HEADER_BYTES || in.getInt(in.position()) != in.remaining()) {
+    ByteBuffer in = message.slice().order(ByteOrder.nativeOrder());
+    if (in.limit() < HEADER_BYTES || in.getInt(0) != in.limit()) {
       throw new IllegalArgumentException(
-          "a FUSE message of " + in.remaining() + " bytes is shorter than it says");
+          "a FUSE message of " + in.limit() + " bytes is shorter than it says");
     }
-    int at = in.position();
     FuseRequest.Header header =
         new FuseRequest.Header(
-            in.getInt(at + 4),
-            in.getLong(at + 8),
-            in.getLong(at + 16),
-            in.getInt(at + 32),
-            in.getInt(at + 24),
-            in.getInt(at + 28));
-    in.position(at + HEADER_BYTES);
-    ByteBuffer body = in.slice().order(ByteOrder.nativeOrder());
+            in.getInt(4),
+            in.getLong(8),
+            in.getLong(16),
+            in.getInt(32),
+            in.getInt(24),
+            in.getInt(28));
+    ByteBuffer body = from(in, HEADER_BYTES).order(ByteOrder.nativeOrder());
     try {
       return body(header, body);
     } catch (IndexOutOfBoundsException e) {
@@ -106,7 +103,7 @@ final class RequestReader {
       case BATCH_FORGET -> new FuseRequest.Forget(header, forgotten(body));
       case GETATTR -> new FuseRequest.GetAttributes(header);
       case GETXATTR -> new FuseRequest.GetXattr(header, name(from(body, 8)), body.getInt(0));
-      case OPEN -> new FuseRequest.Open(header, body.getInt(0));
+      case OPEN -> new FuseRequest.Open(header, body.getInt(0), false);
       case READ -> new FuseRequest.Read(header, body.getLong(0), body.getLong(8), body.getInt(16));
       case RELEASE -> new FuseRequest.Release(header, body.getLong(0));
       case READLINK -> new FuseRequest.ReadLink(header);
@@ -118,7 +115,6 @@ final class RequestReader {
       case ACCESS -> new FuseRequest.Access(header, body.getInt(0));
       case STATFS -> new FuseRequest.StatFs(header);
       case INTERRUPT -> new FuseRequest.Interrupt(header, body.getLong(0));
-      case DESTROY -> new FuseRequest.Destroy(header);
       default -> change(header, body);
     };
   }
@@ -168,7 +164,10 @@ final class RequestReader {
         yield new FuseRequest.SetXattr(
             header, name(rest), StandardCharsets.UTF_8.decode(value).toString());
       }
-      default -> new FuseRequest.Unsupported(header, refusal(header.opcode()));
+      case IOCTL -> new FuseRequest.Unsupported(header, Errno.ENOTTY);
+      case MKNOD, LINK -> new FuseRequest.Unsupported(header, Errno.EPERM);
+      // After one ENOSYS, the kernel handles such requests itself.
+      default -> new FuseRequest.Unsupported(header, Errno.ENOSYS);
     };
   }
 
@@ -200,15 +199,6 @@ final class RequestReader {
 
   private static ByteBuffer from(ByteBuffer body, int offset) {
     return body.slice(offset, body.limit() - offset);
-  }
-
-  private static int refusal(int opcode) {
-    return switch (opcode) {
-      case IOCTL -> Errno.ENOTTY;
-      case MKNOD, LINK -> Errno.EPERM;
-      // After one ENOSYS, the kernel handles such requests itself.
-      default -> Errno.ENOSYS;
-    };
   }
 
   private static FuseRequest.Init init(FuseRequest.Header header, ByteBuffer body) {

@@ -26,11 +26,13 @@ public final class ThisProcess {
 
   /** Copies a descriptor of another process. The copy outlasts {@link #replaceWith}. */
   public static int copyDescriptor(long process, int descriptor) throws SystemCallException {
-    return Libc.copyDescriptor(process, descriptor);
+    int handle = Libc.call("syscall pidfd_open", Libc.PIDFD_OPEN, process, 0);
+    int copy = Libc.call("syscall pidfd_getfd", Libc.PIDFD_GETFD, handle, descriptor, 0);
+    return Libc.call("dup", copy); // An exec closes that copy, but not its duplicate.
   }
 
   /** Runs another program under this process's id; returns only by throwing. */
   public static void replaceWith(List<String> command) throws SystemCallException {
-    Libc.execv(command);
+    Libc.call("execv " + command.getFirst(), command.getFirst(), command);
   }
 }

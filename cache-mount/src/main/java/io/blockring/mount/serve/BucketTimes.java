@@ -6,7 +6,6 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -15,7 +14,6 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.tree.Inode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -74,7 +72,6 @@ final class BucketTimes {
   /** What programs were last told. It is out of date when the mount's count of changes differs. */
   private record Known(Stored stored, Instant time, long changes, long expiresNanos) {}
 
-  private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
   private final FolderTimes polled;
@@ -86,13 +83,7 @@ final class BucketTimes {
   /** How many names this mount has changed in each folder, without a pause of a second. */
   private final Cache<String, Integer> bursts;
 
-  BucketTimes(
-      Namespace cluster,
-      Folders folders,
-      Lookups lookups,
-      FolderTimes polled,
-      LongSupplier nanoTime) {
-    this.cluster = cluster;
+  BucketTimes(Folders folders, Lookups lookups, FolderTimes polled, LongSupplier nanoTime) {
     this.folders = folders;
     this.lookups = lookups;
     this.polled = polled;
@@ -165,32 +156,14 @@ final class BucketTimes {
     changes.incrementAndGet();
   }
 
-  /** Returns a folder's marker; null if it has none that this mount may read. */
-  static @Nullable OpenObject marker(
-      Namespace cluster, VolumeInfo volume, String prefix, ReadScope scope) throws ReadException {
-    try {
-      return cluster.open(volume, prefix, Namespace.Intent.STAT, scope);
-    } catch (ReadException e) {
-      if (e.kind() != ReadException.Kind.NOT_FOUND && e.kind() != ReadException.Kind.DENIED) {
-        throw e;
-      }
-      return null;
-    }
-  }
-
   private Stored ask(VolumeInfo volume, String prefix, ReadScope scope) throws ReadException {
-    OpenObject marker = marker(cluster, volume, prefix, scope);
+    OpenObject marker = lookups.marker(volume, prefix, scope);
     if (marker == null) {
       Duration valid = Collections.min(List.of(volume.freshness(), LONGEST_UNMARKED));
       return new Stored(UNMARKED, false, nanoTime.getAsLong() + valid.toNanos());
     }
-    List<ListPage.Entry> names = new ArrayList<>();
-    String next = "";
-    do {
-      ListPage page = folders.listFolder(volume, prefix, next, scope).page();
-      page.entries().stream().limit(MAX_NAMES - names.size()).forEach(names::add);
-      next = page.nextStartAfter();
-    } while (!next.isEmpty() && names.size() < MAX_NAMES);
+    List<ListPage.Entry> names =
+        Lookups.first(MAX_NAMES, after -> folders.listFolder(volume, prefix, after, scope).page());
     long second =
         names.stream()
                 .mapToLong(ListPage.Entry::lastModifiedEpochMillis)

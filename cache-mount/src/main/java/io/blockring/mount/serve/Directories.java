@@ -16,7 +16,6 @@ import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,8 +42,6 @@ final class Directories {
   private final Lookups lookups;
   private final InodeTable inodes;
   private final KeptNames kept;
-  private final ListingsAhead ahead;
-  private final Replies replies;
   private final LongSupplier nanoTime;
   private final FolderTimes times;
   private final BucketTimes bucketTimes;
@@ -56,7 +53,6 @@ final class Directories {
       Folders folders,
       Lookups lookups,
       InodeTable inodes,
-      ListingsAhead ahead,
       FileSystem.Options settings,
       LongSupplier nanoTime) {
     this.cluster = cluster;
@@ -64,71 +60,41 @@ final class Directories {
     this.lookups = lookups;
     this.inodes = inodes;
     this.kept = new KeptNames(inodes, nanoTime);
-    this.ahead = ahead;
-    this.replies = new Replies(settings.owner());
     this.nanoTime = nanoTime;
-    this.times =
-        new FolderTimes(cluster, folders, lookups, nanoTime, settings.stateFile("mounted"));
-    this.bucketTimes = new BucketTimes(cluster, folders, lookups, times, nanoTime);
-    this.walks = new Runs(folders, ahead, ListingsAhead.MAX_RUNNING);
+    this.times = new FolderTimes(cluster, lookups, nanoTime, settings.stateFile("mounted"));
+    this.bucketTimes = new BucketTimes(folders, lookups, times, nanoTime);
+    this.walks = new Runs(folders, lookups, Lookups.MAX_LISTS_AHEAD);
   }
 
-  /**
-   * Answers LOOKUP.
-   *
-   * @param scope null to leave the request unanswered rather than block
-   */
+  /** Answers LOOKUP. */
   void answer(
-      Inode.Directory parent,
-      @Nullable String name,
-      Lookups.Found found,
-      PendingRequest pending,
-      @Nullable ReadScope scope)
-      throws IOException {
+      Inode.Directory parent, @Nullable String name, Lookups.Found found, PendingRequest pending) {
     Children.Child child = found.child();
+    Duration valid = lookups.forKernel(parent, found.valid());
     if (child == null) {
       if (name != null) {
-        kept.missing(parent, name, found.valid());
+        kept.missing(parent, name, valid);
       }
-      pending.answer(Replies.noEntry(KeptNames.timeout(found.valid())));
-      return;
-    }
-    FolderTimes.Shown folder = null;
-    if (parent.child(child) instanceof Inode.Directory directory) {
-      folder = attributes(directory, scope);
-      if (folder == null) {
-        return;
+      pending.answer(Replies.noEntry(KeptNames.timeout(valid)));
+    } else if (refresh(parent.child(child), pending)) {
+      Attributes.Entry entry = counted(parent, child, valid);
+      if (!pending.answer(pending.replies().entry(entry))) {
+        inodes.forget(entry.id(), 1);
       }
-    }
-    Inode inode = present(parent, child, found.valid());
-    Attributes.Entry entry = entry(inode, folder, found.valid());
-    if (!pending.answer(replies.to(pending.request(), pending.folder).entry(entry))) {
-      inodes.forget(entry.id(), 1);
     }
   }
 
-  /**
-   * Answers GETATTR.
-   *
-   * @param scope null to leave the request unanswered rather than block
-   */
-  void answerAttributes(Inode inode, PendingRequest pending, @Nullable ReadScope scope)
-      throws ErrnoException, IOException {
-    FolderTimes.Shown shown =
-        inode instanceof Inode.Directory directory
-            ? attributes(directory, scope)
-            : new FolderTimes.Shown(inode.attributes(), FILE_ATTRIBUTES_VALID);
+  /** Answers GETATTR. */
+  void answerAttributes(Inode inode, PendingRequest pending) throws ErrnoException {
+    FolderTimes.Shown shown = refresh(inode, pending) ? last(inode) : null;
     if (shown != null
         && shown.valid().isZero()
         && inode instanceof Inode.Directory directory
         && isWritten(directory)) {
-      shown = scope == null ? null : bucketTimes.current(directory, scope);
+      shown = pending.mayBlock ? bucketTimes.current(directory, pending.scope()) : null;
     }
     if (shown != null) {
-      pending.answer(
-          replies
-              .to(pending.request(), pending.folder)
-              .attributes(shown.attributes(), shown.valid()));
+      pending.answer(pending.replies().attributes(shown.attributes(), shown.valid()));
     }
   }
 
@@ -136,13 +102,10 @@ final class Directories {
    * An answer ends with its part of the listing, because the kernel may ask for a part of the
    * answer again.
    */
-  void read(
-      Inode.Directory directory,
-      FuseRequest.ReadDirectory asked,
-      PendingRequest pending,
-      ReadScope scope)
-      throws ErrnoException, IOException {
-    Replies.Names names = replies.to(asked, pending.folder).new Names(asked);
+  void read(Inode.Directory directory, FuseRequest.ReadDirectory asked, PendingRequest pending)
+      throws ErrnoException {
+    ReadScope scope = pending.scope();
+    Replies.Names names = pending.replies().new Names(asked);
     for (long dots = asked.offset() + 1; dots <= DirectoryStream.AFTER_DOTS; dots++) {
       names.add(".".repeat((int) dots), dots, shown(directory.attributes()));
     }
@@ -196,7 +159,7 @@ final class Directories {
     if (startAfter.isEmpty() && !prefix.isEmpty()) {
       for (ListPage.Entry sibling : walks.visit(volume, prefix)) {
         if (sibling.isPrefix()) {
-          ahead.start(volume, sibling.name(), "");
+          lookups.listAhead(volume, sibling.name(), "");
         }
       }
     }
@@ -205,7 +168,7 @@ final class Directories {
     Folders.Listing listing =
         ErrnoException.retrying(scope, () -> folders.listFolder(volume, prefix, startAfter, scope));
     if (!listing.page().isLast() && listing.valid().isPositive()) {
-      ahead.start(volume, prefix, listing.page().nextStartAfter());
+      lookups.listAhead(volume, prefix, listing.page().nextStartAfter());
     }
     return unsaved.isEmpty() ? listing : withStaged(listing, prefix, startAfter, unsaved);
   }
@@ -244,7 +207,7 @@ final class Directories {
     Stamp listed = child.stamp();
     if (listed == null) {
       // Only a look-up finds the owner of a top-level folder.
-      return !parent.prefix().isEmpty() || !showsWrites(parent);
+      return !parent.prefix().isEmpty() || !lookups.showsWrites(parent);
     }
     if (lookups.mayBeStaged(parent, child.name(), listed)) {
       return false;
@@ -259,63 +222,52 @@ final class Directories {
     return entry != null && listed.matches(Stamp.of(entry));
   }
 
-  private FolderTimes.@Nullable Shown attributes(
-      Inode.Directory directory, @Nullable ReadScope scope) {
-    if (directory.isListOfVolumes()) {
-      CRC32C digest = new CRC32C();
-      FolderTimes.digest(digest, new Children("").of(volumes().page().entries()));
-      times.read(directory, digest.getValue(), Duration.ZERO, true);
-    }
-    if (isWritten(directory)) {
-      return bucketTimes.last(directory);
-    }
-    return scope == null ? times.cached(directory) : times.current(directory, scope);
-  }
-
   /** Moves the time of a folder whose names are about to change. */
   void moveTime(Inode.Directory directory) {
     times.change(directory);
     bucketTimes.change(directory);
   }
 
+  /** Brings the time of a folder that programs poll up to date. Returns false rather than block. */
+  private boolean refresh(Inode inode, PendingRequest pending) {
+    if (!(inode instanceof Inode.Directory directory) || isWritten(directory)) {
+      return true;
+    }
+    if (directory.isListOfVolumes()) {
+      CRC32C digest = new CRC32C();
+      FolderTimes.digest(digest, new Children("").of(volumes().page().entries()));
+      times.read(directory, digest.getValue(), Duration.ZERO, true);
+    }
+    if (pending.mayBlock) {
+      times.refresh(directory, pending.scope());
+    }
+    return pending.mayBlock || !times.needsListing(directory);
+  }
+
   private Attributes.Entry counted(Inode.Directory parent, Children.Child child, Duration valid) {
-    Inode inode = present(parent, child, valid);
-    return entry(inode, inode instanceof Inode.Directory folder ? last(folder) : null, valid);
-  }
-
-  /** A saved file has the same time on every host, whether a listing or a header has told it. */
-  private Inode present(Inode.Directory parent, Children.Child child, Duration valid) {
     Stamp stamp = child.stamp();
-    return kept.present(
-        parent,
-        stamp != null && showsWrites(parent)
-            ? new Children.Child(child.name(), stamp.inWholeSeconds(), child.isLink())
-            : child,
-        valid);
+    // A saved file has the same time on every host, whether a listing or a header has told it.
+    if (stamp != null && lookups.showsWrites(parent)) {
+      child = new Children.Child(child.name(), stamp.inWholeSeconds(), child.isLink());
+    }
+    Inode inode = kept.present(parent, child, valid);
+    FolderTimes.Shown shown = last(inode);
+    return new Attributes.Entry(
+        inode.id(), shown.attributes(), KeptNames.timeout(valid), shown.valid());
   }
 
-  private FolderTimes.Shown last(Inode.Directory directory) {
-    return isWritten(directory) ? bucketTimes.last(directory) : times.last(directory);
+  private FolderTimes.Shown last(Inode inode) {
+    if (inode instanceof Inode.Directory directory) {
+      return isWritten(directory) ? bucketTimes.last(directory) : times.last(directory);
+    }
+    return new FolderTimes.Shown(inode.attributes(), FILE_ATTRIBUTES_VALID);
   }
 
   /** The mount's root must answer in every outage, and has no siblings to be sorted among. */
   private boolean isWritten(Inode.Directory directory) {
     return directory.id() != InodeTable.ROOT
         && !directory.prefix().isEmpty()
-        && showsWrites(directory);
-  }
-
-  private boolean showsWrites(Inode.Directory directory) {
-    VolumeInfo volume = cluster.volume(directory.volume());
-    return volume != null && folders.showsWrites(volume);
-  }
-
-  private static Attributes.Entry entry(
-      Inode inode, FolderTimes.@Nullable Shown folder, Duration valid) {
-    Duration timeout = KeptNames.timeout(valid);
-    return folder == null
-        ? new Attributes.Entry(inode.id(), inode.attributes(), timeout, FILE_ATTRIBUTES_VALID)
-        : new Attributes.Entry(inode.id(), folder.attributes(), timeout, folder.valid());
+        && lookups.showsWrites(directory);
   }
 
   private static Attributes.Entry shown(Attributes attributes) {

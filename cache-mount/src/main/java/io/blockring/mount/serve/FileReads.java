@@ -6,12 +6,10 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Answers reads of open files. A sequential reader gets whole windows, and those that {@link
@@ -38,35 +36,43 @@ record FileReads(Namespace cluster, Windows windows) {
       long nearEnd,
       PendingRequest pending,
       ReadScope scope)
-      throws ErrnoException, IOException {
+      throws ErrnoException {
     Retry retry = ErrnoException.pauses(scope);
     while (true) {
       try {
-        answer(object, offset, count, nearEnd, pending, scope);
-        return;
+        if (answer(object, offset, count, nearEnd, pending, scope)) {
+          return;
+        }
       } catch (ErrnoException e) {
         if (!e.isUnavailable() || pending.isAnswered() || !retry.pause(Duration.ZERO)) {
           throw e;
         }
-        nearEnd = 0;
       }
+      nearEnd = 0;
     }
   }
 
-  private void answer(
+  /** Returns false when a shared window has failed. Its error may not hold for this reader. */
+  private boolean answer(
       OpenObject object,
       long offset,
       int count,
       long nearEnd,
       PendingRequest pending,
       ReadScope scope)
-      throws ErrnoException, IOException {
+      throws ErrnoException {
     List<Piece> pieces = new ArrayList<>();
     try {
       collect(object, offset, count, nearEnd > 0, pieces, scope);
       fetchNear(object, offset + count, nearEnd, scope);
-      for (int i = 0; i < pieces.size(); i++) {
-        pieces.set(i, arrived(object, pieces.get(i), scope));
+      for (Piece piece : pieces) {
+        if (!piece.window().await(piece.offset(), piece.count(), scope)) {
+          windows.drop(object, piece.window());
+          if (scope.isExpired()) {
+            throw piece.window().failure();
+          }
+          return false;
+        }
       }
       pending.answer(pieces.stream().map(Piece::bytes).toArray(ByteBuffer[]::new));
       for (Piece piece : pieces) {
@@ -74,6 +80,7 @@ record FileReads(Namespace cluster, Windows windows) {
           windows.dropTaken(object, piece.window());
         }
       }
+      return true;
     } finally {
       pieces.forEach(piece -> piece.window().release());
     }
@@ -88,17 +95,13 @@ record FileReads(Namespace cluster, Windows windows) {
       List<Piece> pieces,
       ReadScope scope)
       throws ErrnoException {
-    int size = Windows.bytes(Objects.requireNonNull(object.version()));
+    int size = Windows.bytes(object);
     long end = offset + count;
     for (long at = offset; at < end; ) {
       int part = (int) Math.min(end - at, size - at % size);
       Window window = windows.find(object, at, part);
       if (window == null && isSequential) {
-        window = windows.open(object, at, scope);
-        if (!window.covers(at, part)) {
-          window.release();
-          window = null;
-        }
+        window = windows.open(object, at, part, scope);
       }
       if (window == null) {
         window = windows.alone(object, at, part, scope);
@@ -112,32 +115,10 @@ record FileReads(Namespace cluster, Windows windows) {
   }
 
   private void fetchNear(OpenObject object, long from, long nearEnd, ReadScope scope) {
-    int size = Windows.bytes(Objects.requireNonNull(object.version()));
+    int size = Windows.bytes(object);
     long end = Math.min(object.size(), nearEnd);
     for (long at = (from + size - 1) / size * size; at < end; at += size) {
       windows.ahead(object, at, at - from < size, scope);
     }
-  }
-
-  /** Waits for a piece; one that was fetched for others and failed is asked for once more. */
-  private Piece arrived(OpenObject object, Piece piece, ReadScope scope) throws ErrnoException {
-    try {
-      piece.window().await(piece.offset(), piece.count(), scope);
-      return piece;
-    } catch (ErrnoException e) {
-      windows.drop(object, piece.window());
-      if (scope.isExpired()) {
-        throw e;
-      }
-    }
-    Window own = windows.alone(object, piece.offset(), piece.count(), scope);
-    try {
-      own.fetch(cluster, scope);
-    } catch (ErrnoException e) {
-      own.release();
-      throw e;
-    }
-    piece.window().release();
-    return new Piece(own, piece.offset(), piece.count());
   }
 }

@@ -23,7 +23,6 @@ import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -35,12 +34,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster's files as the kernel's requests see them. Every method may block until the request's
- * deadline, except for those that {@link #isQuick} names. Safe for many threads.
+ * A cluster's files as the kernel's requests see them. A request comes first on its channel's
+ * thread, where it must not block. If that leaves it unanswered, it comes again on a thread of its
+ * own. Safe for many threads.
  */
 public final class FileSystem {
+  final Replies replies;
   private final Options settings;
-  private final Namespace cluster;
   private final InodeTable inodes;
   private final Lookups lookups;
   private final Directories directories;
@@ -55,10 +55,9 @@ public final class FileSystem {
   private final RenameTurns turns;
 
   // These are null for a mount that is not writable.
-  private final @Nullable SharedInodes shared;
-  private final @Nullable FileWrites writes;
-  private final @Nullable NameChanges names;
-  private final Links.@Nullable Writer linkWriter;
+  private @Nullable SharedInodes shared;
+  private @Nullable FileWrites writes;
+  private @Nullable NameChanges names;
 
   /** Each handle reads one version until it is closed. */
   private final Map<Long, OpenObject> files = new ConcurrentHashMap<>();
@@ -76,35 +75,26 @@ public final class FileSystem {
       @Nullable BackingFiles backing,
       @Nullable Writing writing,
       LongSupplier nanoTime) {
-    this.cluster = cluster;
     this.backing = backing;
     this.settings = settings;
     this.inodes =
         new InodeTable(settings.volume(), settings.prefix(), settings.stateFile("inodes"));
-    ListingsAhead ahead = new ListingsAhead(folders, settings.deadline());
     StagedFiles staged = writing == null ? null : writing.files();
-    this.lookups = new Lookups(cluster, folders, inodes, staged, settings.freshness());
+    this.lookups = new Lookups(cluster, folders, inodes, staged, settings);
     this.permissions = new Permissions(cluster, folders, lookups, inodes, settings, nanoTime);
     this.locks = new Locks(settings.stateFile("locks"));
     this.turns = new RenameTurns(inodes);
-    this.shared = staged == null ? null : new SharedInodes(inodes, staged, backing);
-    this.writes =
-        writing == null
-            ? null
-            : new FileWrites(writing, Objects.requireNonNull(shared), settings.owner());
-    this.names =
-        writing == null
-            ? null
-            : new NameChanges(
-                cluster, folders, lookups, Objects.requireNonNull(shared), writing, permissions);
-    this.directories =
-        new Directories(cluster, folders, lookups, inodes, ahead, settings, nanoTime);
+    this.replies = new Replies(settings.owner());
     this.links = new Links(cluster, lookups);
-    this.linkWriter =
-        writing == null || names == null ? null : links.new Writer(names, writing, this::scope);
+    if (writing != null) {
+      this.shared = new SharedInodes(inodes, writing.files(), backing);
+      this.writes = new FileWrites(writing, shared);
+      this.names = new NameChanges(cluster, folders, lookups, shared, writing, permissions, links);
+    }
+    this.directories = new Directories(cluster, folders, lookups, inodes, settings, nanoTime);
     long largestSmall = backing == null ? SmallFiles.LARGEST_BYTES : FileCache.MIN_FILE_BYTES - 1;
     this.smallFiles =
-        new SmallFiles(cluster, folders, ahead, inodes, largestSmall, settings.memoryBytes());
+        new SmallFiles(cluster, folders, lookups, inodes, largestSmall, settings.memoryBytes());
     this.readAhead = readAhead;
     this.reads = new FileReads(cluster, new Windows(cluster, settings.memoryBytes()));
   }
@@ -130,7 +120,6 @@ public final class FileSystem {
           FuseRequest.ReleaseDirectory _,
           FuseRequest.StatFs _,
           FuseRequest.Interrupt _,
-          FuseRequest.Destroy _,
           FuseRequest.Unsupported _ ->
           true;
     };
@@ -141,29 +130,35 @@ public final class FileSystem {
    *
    * @throws ErrnoException with the error that the kernel must get instead
    */
-  void handle(PendingRequest pending) throws ErrnoException, IOException {
-    if (writes != null && isAboutStagedFile(pending.request())) {
-      if (admit(pending, true)) {
-        writes.handle(pending, true);
+  void handle(PendingRequest pending) throws ErrnoException {
+    FuseRequest request = pending.request();
+    if (writes != null && isAboutStagedFile(request)) {
+      if (!pending.mayBlock && request instanceof FuseRequest.Flush asked) {
+        locks.close(asked, lockPath(asked));
+      } else if (!pending.mayBlock && request instanceof FuseRequest.Release asked) {
+        locks.release(asked.handle());
       }
-      return;
-    }
-    Runnable endTurn = turns.await(pending.request());
-    try {
-      if (admit(pending, true)) {
+      // A change that needs a permission is answered only where it may block.
+      if ((!pending.mayBlock && request instanceof FuseRequest.Change) || admit(pending)) {
+        writes.handle(pending);
+      }
+    } else if (pending.mayBlock) {
+      Runnable endTurn = turns.await(request);
+      try {
         handleInTurn(pending);
+      } finally {
+        endTurn.run();
       }
-    } finally {
-      endTurn.run();
+    } else if (!request.isChange() && !turns.isMoving(request)) {
+      handleInTurn(pending);
     }
   }
 
-  private boolean admit(PendingRequest pending, boolean mayBlock)
-      throws ErrnoException, IOException {
+  private boolean admit(PendingRequest pending) throws ErrnoException {
     boolean isAdmitted =
         !permissions.concern(pending.request())
-            || permissions.admit(pending, staged(pending.request()), mayBlock ? scope() : null);
-    if (!isAdmitted && mayBlock && names != null) {
+            || permissions.admit(pending, staged(pending.request()));
+    if (!isAdmitted && pending.mayBlock && names != null) {
       names.reportRefusal(pending);
     }
     return isAdmitted;
@@ -171,17 +166,13 @@ public final class FileSystem {
 
   /** Answers with a name of a directory. A top-level folder brings its own owner. */
   private void answer(
-      Inode.Directory parent,
-      @Nullable String name,
-      Lookups.Found found,
-      PendingRequest pending,
-      @Nullable ReadScope scope)
-      throws ErrnoException, IOException {
+      Inode.Directory parent, @Nullable String name, Lookups.Found found, PendingRequest pending)
+      throws ErrnoException {
     Children.Child child = found.child();
     if (child == null
         || !parent.prefix().isEmpty()
-        || permissions.admitTo(pending, parent.child(child), 0, scope)) {
-      directories.answer(parent, name, found, pending, scope);
+        || permissions.admitTo(pending, parent.child(child), 0)) {
+      directories.answer(parent, name, found, pending);
     }
   }
 
@@ -190,54 +181,65 @@ public final class FileSystem {
     return locks.refuse(unique, Errno.EINTR);
   }
 
-  private void handleInTurn(PendingRequest pending) throws ErrnoException, IOException {
+  private void handleInTurn(PendingRequest pending) throws ErrnoException {
+    if (!admit(pending)) {
+      return;
+    }
+    long id = pending.request().header().inode();
     switch (pending.request()) {
       case FuseRequest.Locking asked -> locks.handle(asked, lockPath(asked), pending);
       case FuseRequest.Change asked -> change(asked, pending);
       case FuseRequest.Lookup asked -> {
-        Inode.Directory parent = directory(asked);
+        Inode.Directory parent = directory(id);
         if (writes != null && writes.lookUp(parent, asked.name(), pending)) {
           return;
         }
-        ReadScope scope = scope();
-        Lookups.Found found = lookups.find(parent, asked.name(), scope);
-        if (writes == null || !writes.lookUp(parent, found, pending)) {
-          answer(parent, asked.name(), found, pending, scope);
+        Lookups.Found found =
+            pending.mayBlock
+                ? lookups.find(parent, asked.name(), scope())
+                : lookups.cached(parent, asked.name());
+        if (found != null && (writes == null || !writes.lookUp(parent, found, pending))) {
+          answer(parent, asked.name(), found, pending);
         }
       }
-      case FuseRequest.Forget forgotten -> forgotten.inodes().forEach(this::forget);
-      case FuseRequest.GetAttributes asked ->
-          directories.answerAttributes(inode(asked), pending, scope());
-      case FuseRequest.GetXattr asked -> pending.answer(xattr(asked));
+      case FuseRequest.Forget asked -> {
+        for (FuseRequest.Forgotten one : asked.inodes()) {
+          if (inodes.forget(one.inode(), one.lookups())) {
+            countHandles(one.inode(), 0);
+          }
+        }
+      }
+      case FuseRequest.GetAttributes asked -> directories.answerAttributes(inode(asked), pending);
+
       case FuseRequest.Open asked -> open(asked, pending);
       case FuseRequest.Read asked -> read(asked, pending);
       case FuseRequest.Release asked -> {
         locks.release(asked.handle());
-        release(asked.header().inode(), asked.handle());
+        release(id, asked.handle());
         // In doubt, a handle counts until the kernel forgets its inode.
-        countHandles(asked.header().inode(), asked.header().isResent() ? 0 : -1);
+        countHandles(id, asked.header().isResent() ? 0 : -1);
         pending.answer();
       }
+      case FuseRequest.GetXattr _, FuseRequest.ReadLink _, FuseRequest.ReadDirectory _
+          when !pending.mayBlock -> {}
+      case FuseRequest.GetXattr asked -> pending.answer(xattr(asked));
       case FuseRequest.ReadLink asked -> pending.answer(links.read(inode(asked), scope()));
-      case FuseRequest.OpenDirectory asked ->
-          pending.answer(Replies.openedDirectory(asked.header().id()));
-      case FuseRequest.ReadDirectory asked ->
-          directories.read(directory(asked), asked, pending, scope());
+      case FuseRequest.OpenDirectory asked -> pending.answer(Replies.opened(asked.header().id()));
+      case FuseRequest.ReadDirectory asked -> directories.read(directory(id), asked, pending);
       case FuseRequest.ReleaseDirectory asked -> {
         directories.release(asked.handle());
         pending.answer();
       }
       case FuseRequest.Access asked -> access(asked, pending);
       case FuseRequest.StatFs _ -> pending.answer(Replies.fileSystem());
-      case FuseRequest.Destroy _ -> pending.answer();
+
       case FuseRequest.Unsupported asked -> pending.refuse(asked.errno());
       case FuseRequest.Init _, FuseRequest.Interrupt _ -> pending.refuse(Errno.ENOSYS);
     }
   }
 
   /** The folder has allowed this. A file runs only if {@code --mode} says so too. */
-  private void access(FuseRequest.Access asked, PendingRequest pending)
-      throws ErrnoException, IOException {
+  private void access(FuseRequest.Access asked, PendingRequest pending) throws ErrnoException {
     if ((asked.wanted() & FolderOwner.SEARCH) != 0
         && (settings.owner().fileMode() & 0111) == 0
         && (staged(asked) != null || inode(asked) instanceof Inode.File)) {
@@ -275,12 +277,6 @@ public final class FileSystem {
         : file.isDeleted() ? "" : file + "/";
   }
 
-  private void forget(FuseRequest.Forgotten forgotten) {
-    if (inodes.forget(forgotten.inode(), forgotten.lookups())) {
-      countHandles(forgotten.inode(), 0);
-    }
-  }
-
   private void countHandles(long inode, int more) {
     if (shared != null) {
       shared.count(inode, more);
@@ -288,17 +284,17 @@ public final class FileSystem {
   }
 
   /** Answers a change of a directory, or of a file that is not staged. */
-  private void change(FuseRequest.Change request, PendingRequest pending)
-      throws ErrnoException, IOException {
-    if (writes == null || names == null || linkWriter == null) {
+  private void change(FuseRequest.Change request, PendingRequest pending) throws ErrnoException {
+    if (writes == null || names == null) {
       // After ENOSYS, the kernel answers these two by itself.
       boolean isHarmless =
           request instanceof FuseRequest.Flush || request instanceof FuseRequest.Sync;
       throw new ErrnoException(isHarmless ? Errno.ENOSYS : Errno.EROFS, "the mount is read-only");
     }
+    long id = request.header().inode();
     switch (request) {
       case FuseRequest.Create asked -> {
-        Inode.Directory parent = changing(asked.header().inode());
+        Inode.Directory parent = changing(id);
         String key = NameChanges.key(parent, asked.name());
         Links.requirePlain(key);
         lookups.expectNewNames(lookups.volume(parent.volume()), parent.prefix(), scope());
@@ -311,43 +307,34 @@ public final class FileSystem {
         }
         if (inode(asked) instanceof Inode.Directory folder
             && names.changeOwner(folder, asked, pending)) {
-          permissions.admitTo(pending, folder, 0, scope());
+          permissions.admitTo(pending, folder, 0);
         }
-        directories.answerAttributes(inode(asked), pending, scope());
+        directories.answerAttributes(inode(asked), pending);
       }
       case FuseRequest.MakeDirectory asked -> {
-        names.makeDirectory(pending.user(), changing(asked.header().inode()), asked);
+        names.makeDirectory(pending.user(), changing(id), asked);
         var made = new Children.Child(Objects.requireNonNull(asked.name()), null);
-        answer(
-            directory(asked),
-            asked.name(),
-            new Lookups.Found(made, Duration.ZERO),
-            pending,
-            scope());
+        answer(directory(id), asked.name(), new Lookups.Found(made, Duration.ZERO), pending);
       }
       case FuseRequest.MakeLink asked -> {
-        Inode.Directory parent = changing(asked.header().inode());
+        Inode.Directory parent = changing(id);
         directories.answer(
-            parent, asked.name(), linkWriter.make(pending.user(), parent, asked), pending, null);
+            parent, asked.name(), names.makeLink(pending.user(), parent, asked), pending);
       }
       case FuseRequest.Unlink asked -> {
-        linkWriter.unlink(pending.user(), changing(asked.header().inode()), asked);
+        names.unlink(pending.user(), changing(id), asked);
         locks.rename(lockPath(asked) + asked.name() + "/", "");
       }
       case FuseRequest.RemoveDirectory asked ->
-          names.removeDirectory(pending.user(), changing(asked.header().inode()), asked, scope());
+          names.removeDirectory(pending.user(), changing(id), asked);
       case FuseRequest.Rename asked -> {
-        linkWriter.rename(
-            pending.user(),
-            changing(asked.header().inode()),
-            changing(asked.newDirectory()),
-            asked);
+        names.rename(pending.user(), changing(id), changing(asked.newDirectory()), asked);
         String to = inodes.pathOf(asked.newDirectory()) + asked.newName() + "/";
         locks.rename(to, "");
         locks.rename(lockPath(asked) + asked.name() + "/", to);
       }
       case FuseRequest.SetXattr asked when Journal.ATTRIBUTE.equals(asked.name()) ->
-          writes.command(asked.header().userId(), directory(asked), asked.value());
+          writes.command(asked.header().userId(), inodes.pathOf(directory(id).id()), asked.value());
       case FuseRequest.SetXattr _, FuseRequest.Write _, FuseRequest.Allocate _ ->
           throw new ErrnoException(Errno.EOPNOTSUPP, "an object cannot be changed in this way");
       case FuseRequest.Flush _, FuseRequest.Sync _ -> {} // An object has no unsaved bytes.
@@ -357,63 +344,16 @@ public final class FileSystem {
 
   /** The kernel lets nobody list a directory during a change, and then asks for its time again. */
   private Inode.Directory changing(long id) throws ErrnoException {
-    Inode.Directory directory = directory(inode(id));
+    Inode.Directory directory = directory(id);
     directories.moveTime(directory);
     return directory;
-  }
-
-  /** Answers a request that is not always quick, if the answer is in memory. Does not block. */
-  void handleCached(PendingRequest pending) throws ErrnoException, IOException {
-    FuseRequest request = pending.request();
-    // A change that needs a permission is never answered here.
-    if (!(request instanceof FuseRequest.Change) && !admit(pending, false)) {
-      return;
-    }
-    if (writes != null && isAboutStagedFile(request)) {
-      if (request instanceof FuseRequest.Flush asked) {
-        locks.close(asked, lockPath(asked));
-      } else if (request instanceof FuseRequest.Release asked) {
-        locks.release(asked.handle());
-      }
-      writes.handle(pending, false);
-    } else if (turns.isMoving(request)) {
-      return;
-    } else if (request instanceof FuseRequest.Lookup asked) {
-      Inode.Directory parent = directory(asked);
-      if (writes != null && writes.lookUp(parent, asked.name(), pending)) {
-        return;
-      }
-      Lookups.Found found = lookups.cached(parent, asked.name());
-      if (found != null && (writes == null || !writes.lookUp(parent, found, pending))) {
-        answer(parent, asked.name(), found, pending, null);
-      }
-    } else if (request instanceof FuseRequest.OpenDirectory
-        || request instanceof FuseRequest.Access) {
-      handleInTurn(pending);
-    } else if (request instanceof FuseRequest.GetAttributes asked) {
-      directories.answerAttributes(inode(asked), pending, null);
-    } else if (request instanceof FuseRequest.Open asked
-        && !asked.isForWriting()
-        && inode(asked) instanceof Inode.File file
-        && smallFiles.isSmall(file.stamp().size())) {
-      OpenObject current = smallFiles.openCached(lookups.volume(file.volume()), file, scope());
-      if (current != null) {
-        open(file, current, pending);
-      }
-    } else if (request instanceof FuseRequest.Read asked) {
-      OpenObject file = files.get(asked.handle());
-      if (file != null) {
-        smallFiles.answer(file, asked, pending);
-      }
-    }
   }
 
   /**
    * Asks which version is current. When it is not the inode's, the kernel learns that the inode is
    * stale: it then looks the name up again by itself and opens what that finds.
    */
-  private void open(FuseRequest.Open asked, PendingRequest pending)
-      throws ErrnoException, IOException {
+  private void open(FuseRequest.Open asked, PendingRequest pending) throws ErrnoException {
     if (!(inode(asked) instanceof Inode.File file)) {
       throw new ErrnoException(Errno.EISDIR, "a directory is no file");
     }
@@ -425,7 +365,10 @@ public final class FileSystem {
       return;
     }
     try {
-      open(file, current(lookups.volume(file.volume()), file, scope()), pending);
+      OpenObject current = current(file, pending.mayBlock);
+      if (current != null) {
+        open(file, current, pending);
+      }
     } catch (ErrnoException e) {
       // A daemon that was killed before its answer may have saved this handle.
       release(file.id(), asked.header().id());
@@ -434,7 +377,7 @@ public final class FileSystem {
   }
 
   private void open(Inode.File file, OpenObject current, PendingRequest pending)
-      throws ErrnoException, IOException {
+      throws ErrnoException {
     if (current.version() == null) {
       throw new ErrnoException(
           Errno.EOPNOTSUPP, "/" + file.volume() + "/" + file.key() + " has no strong identity");
@@ -471,8 +414,9 @@ public final class FileSystem {
     if (writes != null
         && (Journal.ATTRIBUTE.equals(asked.name()) || Journal.UNSAVED.equals(asked.name()))
         && inode(asked) instanceof Inode.Directory directory) {
+      String folder = inodes.pathOf(directory.id());
       ByteBuffer entries =
-          writes.journal(asked.header().userId(), directory, Journal.UNSAVED.equals(asked.name()));
+          writes.journal(asked.header().userId(), folder, Journal.UNSAVED.equals(asked.name()));
       return xattr(asked, entries, entries.limit());
     }
     if (backing == null
@@ -481,11 +425,7 @@ public final class FileSystem {
       // After ENODATA, `ls -l` would ask for the labels of every other file too.
       throw new ErrnoException(Errno.EOPNOTSUPP, "no attribute " + asked.name());
     }
-    VolumeInfo volume = lookups.volume(file.volume());
-    ReadScope scope = scope();
-    OpenObject current =
-        ErrnoException.retrying(
-            scope, () -> cluster.open(volume, file.key(), Namespace.Intent.STAT, scope));
+    OpenObject current = lookups.open(file, Namespace.Intent.STAT, scope());
     ByteBuffer value = StandardCharsets.US_ASCII.encode("" + backing.fileCache().percent(current));
     // The value may grow before the program asks for it.
     return xattr(asked, value, "100".length());
@@ -494,7 +434,7 @@ public final class FileSystem {
   private static ByteBuffer xattr(FuseRequest.GetXattr asked, ByteBuffer value, int announcedBytes)
       throws ErrnoException {
     if (asked.size() == 0) {
-      return Replies.valueLength(announcedBytes);
+      return Replies.length(announcedBytes);
     }
     if (asked.size() < value.limit()) {
       throw new ErrnoException(Errno.ERANGE, "the value has " + value.limit() + " bytes");
@@ -502,19 +442,16 @@ public final class FileSystem {
     return value;
   }
 
-  private OpenObject current(VolumeInfo volume, Inode.File file, ReadScope scope)
-      throws ErrnoException {
+  /** Returns null rather than block, unless it may. */
+  private @Nullable OpenObject current(Inode.File file, boolean mayBlock) throws ErrnoException {
+    VolumeInfo volume = lookups.volume(file.volume());
     try {
       if (smallFiles.isSmall(file.stamp().size())) {
-        return smallFiles.open(volume, file, scope);
+        return mayBlock
+            ? smallFiles.open(volume, file, scope())
+            : smallFiles.openCached(volume, file, scope());
       }
-      OpenObject current;
-      do {
-        current =
-            ErrnoException.retrying(
-                scope, () -> cluster.open(volume, file.key(), Namespace.Intent.BIND, scope));
-      } while (current.pauseForIdentity(scope));
-      return current;
+      return mayBlock ? lookups.open(file, Namespace.Intent.BIND, scope()) : null;
     } catch (ErrnoException e) {
       throw e.errno() == Errno.ENOENT || e.errno() == Errno.ESTALE ? stale(file) : e;
     }
@@ -526,11 +463,14 @@ public final class FileSystem {
         Errno.ESTALE, "/" + file.volume() + "/" + file.key() + " was replaced or deleted");
   }
 
-  private void read(FuseRequest.Read asked, PendingRequest pending)
-      throws ErrnoException, IOException {
+  private void read(FuseRequest.Read asked, PendingRequest pending) throws ErrnoException {
     OpenObject file = files.get(asked.handle());
     if (file == null) {
       file = inherit(asked);
+    }
+    if (!pending.mayBlock) {
+      smallFiles.answer(file, asked, pending);
+      return;
     }
     long offset = asked.offset();
     int count = Math.clamp(file.size() - offset, 0, asked.size());
@@ -587,18 +527,14 @@ public final class FileSystem {
     return inode;
   }
 
-  private Inode.Directory directory(FuseRequest asked) throws ErrnoException {
-    return directory(inode(asked));
-  }
-
-  private static Inode.Directory directory(Inode inode) throws ErrnoException {
-    if (inode instanceof Inode.Directory directory) {
+  private Inode.Directory directory(long id) throws ErrnoException {
+    if (inode(id) instanceof Inode.Directory directory) {
       return directory;
     }
     throw new ErrnoException(Errno.ENOTDIR, "a file is no directory");
   }
 
-  private ReadScope scope() {
+  ReadScope scope() {
     return ReadScope.forReader(settings.deadline().toMillis());
   }
 

@@ -6,7 +6,6 @@ import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
-import io.blockring.mount.kernel.Ownership;
 import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.staging.Commits;
@@ -47,22 +46,19 @@ final class FileWrites {
   private final StagedFiles files;
   private final Commits commits;
   private final SharedInodes shared;
-  private final Replies replies;
 
   /** The threads of each handle whose processes are noted already. */
   private final Map<Long, Set<Integer>> writingThreads = new ConcurrentHashMap<>();
 
-  FileWrites(FileSystem.Writing writing, SharedInodes shared, Ownership owner) {
+  FileWrites(FileSystem.Writing writing, SharedInodes shared) {
     this.shared = shared;
     this.writing = writing;
     this.files = writing.files();
     this.commits = writing.commits();
-    this.replies = new Replies(owner);
   }
 
   /** Answers a look-up that finds a staged file. Returns false when it finds none. */
-  boolean lookUp(Inode.Directory parent, @Nullable String name, PendingRequest pending)
-      throws IOException {
+  boolean lookUp(Inode.Directory parent, @Nullable String name, PendingRequest pending) {
     StagedFile file = name == null ? null : files.named(parent.volume(), parent.prefix() + name);
     if (file != null) {
       pending.answer(entry(file, pending));
@@ -73,8 +69,7 @@ final class FileWrites {
   /**
    * Answers a look-up that has found an object whose readers still have it open as a staged file.
    */
-  boolean lookUp(Inode.Directory parent, Lookups.Found found, PendingRequest pending)
-      throws IOException {
+  boolean lookUp(Inode.Directory parent, Lookups.Found found, PendingRequest pending) {
     Children.Child child = found.child();
     Stamp stamp = child == null ? null : child.stamp();
     if (child == null || stamp == null) {
@@ -92,13 +87,13 @@ final class FileWrites {
 
   private ByteBuffer entry(StagedFile file, PendingRequest pending) {
     shared.inodes().addLookup(file.inode());
-    return replies
-        .to(pending.request(), pending.folder)
+    return pending
+        .replies()
         .entry(new Attributes.Entry(file.inode(), file.attributes(), Duration.ZERO, Duration.ZERO));
   }
 
   void create(VolumeInfo volume, String key, FuseRequest.Create asked, PendingRequest pending)
-      throws ErrnoException, IOException {
+      throws ErrnoException {
     StagedFile file = files.named(volume.name(), key);
     if (file != null && asked.isExclusive() && !asked.header().isResent()) {
       throw new ErrnoException(Errno.EEXIST, file + " exists");
@@ -110,7 +105,8 @@ final class FileWrites {
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
     try {
-      open(file, true, pending, entry(file, pending), Replies.openedStaged(asked.header().id()));
+      boolean empties = asked.isTruncating() && file.attributes().size() > 0;
+      open(file, true, empties, pending, entry(file, pending), Replies.opened(asked.header().id()));
     } catch (ErrnoException e) {
       commits.undoCreation(file);
       throw e;
@@ -118,8 +114,7 @@ final class FileWrites {
   }
 
   /** Answers an open for writing, or a new size, of an object. */
-  void stage(VolumeInfo volume, Inode.File inode, PendingRequest pending)
-      throws ErrnoException, IOException {
+  void stage(VolumeInfo volume, Inode.File inode, PendingRequest pending) throws ErrnoException {
     FuseRequest asked = pending.request();
     String key = inode.key();
     if (!isAppend(asked)) {
@@ -138,9 +133,9 @@ final class FileWrites {
     } else if (asked instanceof FuseRequest.Open open
         && open.hidesTruncation()
         && !open.isAppend()) {
-      files.stage(volume, key, current);
+      files.stage(volume, key, current, _ -> {});
     } else if (shared.stage(inode, current).inode() == inode.id()) {
-      handle(pending, true);
+      handle(pending);
       return;
     }
     throw new ErrnoException(Errno.ESTALE, key + " has a new inode");
@@ -151,26 +146,31 @@ final class FileWrites {
   }
 
   private void open(StagedFile file, FuseRequest.Open asked, PendingRequest pending)
-      throws ErrnoException, IOException {
+      throws ErrnoException {
     long handle = asked.header().id();
     if (!asked.isForWriting()) {
-      open(file, false, pending, Replies.opened(handle, 0));
+      open(file, false, false, pending, Replies.opened(handle, 0));
       return;
     }
     if (!isAppend(asked)) {
       file.requireMayChange(asked.header().userId());
     }
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {
-      commits.admit(asked.header().userId(), file);
+      commits.admit(asked.header().userId(), file.volume(), file.key(), false, null);
     }
     if (asked.isTruncating() && commits.leaveToReaders(file)) {
       throw new ErrnoException(Errno.ESTALE, file + " has a new inode");
     }
-    open(file, true, pending, Replies.openedStaged(handle));
+    open(file, true, asked.isTruncating(), pending, Replies.opened(handle));
   }
 
-  private void open(StagedFile file, boolean mayWrite, PendingRequest pending, ByteBuffer... reply)
-      throws ErrnoException, IOException {
+  private void open(
+      StagedFile file,
+      boolean mayWrite,
+      boolean empties,
+      PendingRequest pending,
+      ByteBuffer... reply)
+      throws ErrnoException {
     FuseRequest.Header header = pending.request().header();
     files.open(file, header.id(), mayWrite, pending.user());
     if (mayWrite) {
@@ -178,10 +178,7 @@ final class FileWrites {
     }
     boolean isOpen = false;
     try {
-      if ((pending.request() instanceof FuseRequest.Open open && open.isTruncating())
-          || (pending.request() instanceof FuseRequest.Create create
-              && create.isTruncating()
-              && file.attributes().size() > 0)) {
+      if (empties) {
         files.resize(file, 0, true);
       }
       isOpen = pending.answer(reply);
@@ -197,13 +194,9 @@ final class FileWrites {
     commits.release(file, handle);
   }
 
-  /**
-   * Answers a request whose inode is a staged file.
-   *
-   * @param mayBlock false to leave the request unanswered rather than wait for a lock or the
-   *     cluster
-   */
-  void handle(PendingRequest pending, boolean mayBlock) throws ErrnoException, IOException {
+  /** Answers a request whose inode is a staged file. */
+  void handle(PendingRequest pending) throws ErrnoException {
+    boolean mayBlock = pending.mayBlock;
     FuseRequest request = pending.request();
     StagedFile file = files.get(request.header().inode());
     if (file == null) {
@@ -212,7 +205,7 @@ final class FileWrites {
     switch (request) {
       case FuseRequest.GetAttributes _ -> answerAttributes(file, pending);
       case FuseRequest.Read asked -> {
-        ByteBuffer bytes = read(file, asked, mayBlock);
+        ByteBuffer bytes = files.read(file, asked.offset(), asked.size(), mayBlock);
         if (bytes != null) {
           pending.answer(bytes);
         }
@@ -223,34 +216,12 @@ final class FileWrites {
           if (asked.header().processId() != 0) {
             noteWriter(file, asked.handle(), asked.header().processId());
           }
-          pending.answer(Replies.written(asked.bytes().remaining()));
+          pending.answer(Replies.length(asked.bytes().remaining()));
         }
       }
       case FuseRequest.Release asked when !mayBlock ->
           commits.announceRelease(file, asked.handle());
-      default -> {
-        if (mayBlock) {
-          handleBlocking(file, pending);
-        }
-      }
-    }
-  }
-
-  private @Nullable ByteBuffer read(StagedFile file, FuseRequest.Read asked, boolean mayBlock)
-      throws ErrnoException {
-    try {
-      return files.read(file, asked.offset(), asked.size(), mayBlock);
-    } catch (ErrnoException e) {
-      if (!mayBlock || (e.errno() != Errno.ESTALE && e.errno() != Errno.ENOENT)) {
-        throw e;
-      }
-      return files.readAgain(file, asked.offset(), asked.size());
-    }
-  }
-
-  private void handleBlocking(StagedFile file, PendingRequest pending)
-      throws ErrnoException, IOException {
-    switch (pending.request()) {
+      case FuseRequest _ when !mayBlock -> {}
       case FuseRequest.Open asked -> open(file, asked, pending);
       case FuseRequest.SetAttributes asked -> {
         if (asked.size() >= 0) {
@@ -277,7 +248,9 @@ final class FileWrites {
       case FuseRequest.Release asked -> release(file, asked.handle());
       default -> throw new ErrnoException(Errno.EOPNOTSUPP, "a staged file has no such request");
     }
-    pending.answer();
+    if (mayBlock) {
+      pending.answer();
+    }
   }
 
   /**
@@ -315,18 +288,17 @@ final class FileWrites {
     }
   }
 
-  private void answerAttributes(StagedFile file, PendingRequest pending) throws IOException {
-    pending.answer(
-        replies.to(pending.request(), pending.folder).attributes(file.attributes(), Duration.ZERO));
+  private void answerAttributes(StagedFile file, PendingRequest pending) {
+    pending.answer(pending.replies().attributes(file.attributes(), Duration.ZERO));
   }
 
   /** Returns the journal's entries below a directory, one in a line, as many as fit. */
-  ByteBuffer journal(int user, Inode.Directory directory, boolean isWithOpenFiles) {
+  ByteBuffer journal(int user, String folder, boolean isWithOpenFiles) {
     ByteBuffer lines = ByteBuffer.allocate(MAX_ATTRIBUTE_BYTES);
     for (Journal.Entry entry :
         isWithOpenFiles
-            ? writing.journal().unsaved(path(directory))
-            : writing.journal().entries(user, path(directory))) {
+            ? writing.journal().unsaved(folder)
+            : writing.journal().entries(user, folder)) {
       byte[] line = (entry.line() + "\n").getBytes(StandardCharsets.US_ASCII);
       if (line.length > lines.remaining()) {
         break;
@@ -337,18 +309,14 @@ final class FileWrites {
   }
 
   /** Carries out {@code retry} or {@code discard}, which the id of one entry may follow. */
-  void command(int user, Inode.Directory directory, String command) throws ErrnoException {
+  void command(int user, String folder, String command) throws ErrnoException {
     String[] words = (command.strip() + " ").split(" ", 2);
     switch (words[0]) {
-      case "retry" -> writing.journal().retry(user, path(directory), words[1].strip());
-      case "discard" -> writing.journal().discard(user, path(directory), words[1].strip());
+      case "retry" -> writing.journal().retry(user, folder, words[1].strip());
+      case "discard" -> writing.journal().discard(user, folder, words[1].strip());
 
       default -> throw new ErrnoException(Errno.EINVAL, "a command is retry or discard");
     }
-  }
-
-  private static String path(Inode.Directory directory) {
-    return directory.isListOfVolumes() ? "/" : "/" + directory.volume() + "/" + directory.prefix();
   }
 
   /**

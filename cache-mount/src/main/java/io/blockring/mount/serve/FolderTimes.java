@@ -6,10 +6,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
-import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Attributes;
-import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.Stamp;
@@ -90,7 +88,6 @@ final class FolderTimes {
   }
 
   private final Namespace cluster;
-  private final Folders folders;
   private final Lookups lookups;
   private final LongSupplier nanoTime;
   private final long mountedEpochMillis;
@@ -108,14 +105,9 @@ final class FolderTimes {
    * @param marker an empty file whose time is the mount's start; null when no daemon follows
    * @throws UncheckedIOException when that file cannot be made
    */
-  FolderTimes(
-      Namespace cluster,
-      Folders folders,
-      Lookups lookups,
-      LongSupplier nanoTime,
-      @Nullable Path marker) {
+  FolderTimes(Namespace cluster, Lookups lookups, LongSupplier nanoTime, @Nullable Path marker) {
+
     this.cluster = cluster;
-    this.folders = folders;
     this.lookups = lookups;
     this.nanoTime = nanoTime;
     this.mountedEpochMillis = marker == null ? startedEpochMillis : timeOf(marker);
@@ -182,8 +174,8 @@ final class FolderTimes {
         kept(directory, volume == null ? Duration.ZERO : volume.freshness()));
   }
 
-  /** Returns a folder's attributes without blocking; null when it has to be listed again. */
-  synchronized @Nullable Shown cached(Inode.Directory directory) {
+  /** Whether a folder has to be listed again. Any other one that has expired gets a trial time. */
+  synchronized boolean needsListing(Inode.Directory directory) {
     Listed listed = listings.get(new Folder(directory));
     long now = nanoTime.getAsLong();
     if (listed != null && !listed.isOnTrial && now - listed.expiresNanos >= 0) {
@@ -192,20 +184,21 @@ final class FolderTimes {
           && volume.freshness().compareTo(IMMUTABLE) < 0
           && listed.isOneCall
           && now - listed.readNanos < RECENT_NANOS) {
-        return null;
+        return true;
       }
       listed.beginTrial();
     }
-    return last(directory);
+    return false;
   }
 
-  /** Returns a folder's attributes. It waits 2 s at most for a listing, and never fails. */
-  Shown current(Inode.Directory directory, ReadScope scope) {
-    Shown shown = cached(directory);
-    if (shown != null) {
-      return shown;
+  /** Brings a folder's time up to date. It waits 2 s at most for a listing, and never fails. */
+  void refresh(Inode.Directory directory, ReadScope scope) {
+    if (!needsListing(directory)) {
+      return;
     }
-    Folders.Listing listing = listAgain(directory, scope);
+    VolumeInfo volume = cluster.volume(directory.volume());
+    Folders.Listing listing =
+        volume == null ? null : lookups.tryToList(volume, directory.prefix(), "", brief(scope));
     CRC32C digest = new CRC32C();
     if (listing != null) {
       digest(digest, new Children(directory.prefix()).of(listing.page().entries()));
@@ -217,28 +210,19 @@ final class FolderTimes {
       } else if (listed != null) {
         listed.beginTrial();
       }
-      return last(directory);
     }
   }
 
-  /** Returns how far the {@link #current} time has moved; 0 for a folder that nobody has read. */
+  /** Returns how far the time has moved; 0 for a folder that nobody has read. */
   long movedMillis(Inode.Directory directory, ReadScope scope) {
-    return current(directory, scope).attributes().modified().toEpochMilli() - startedEpochMillis;
+    refresh(directory, scope);
+    return last(directory).attributes().modified().toEpochMilli() - startedEpochMillis;
   }
 
   /** Returns the scope of a check whose caller has an answer to fall back on. */
   static ReadScope brief(ReadScope scope) {
     long left = scope.deadlineNanos() - System.nanoTime();
     return scope.until(System.nanoTime() + Math.min(LONGEST_CHECK.toNanos(), left));
-  }
-
-  private Folders.@Nullable Listing listAgain(Inode.Directory directory, ReadScope scope) {
-    ReadScope brief = brief(scope);
-    try {
-      return folders.listFolder(lookups.volume(directory.volume()), directory.prefix(), "", brief);
-    } catch (ReadException | ErrnoException e) {
-      return null;
-    }
   }
 
   private void compare(Listed listed, long digest, Duration kept) {

@@ -2,20 +2,20 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.names.FolderOwner;
+import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.KernelChannel;
+import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.staging.Patience;
 import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
@@ -45,7 +45,7 @@ public final class KernelSession {
   private final IntPredicate isDying;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
   private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
-  private final CountDownLatch ended = new CountDownLatch(1);
+  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private final MountWaits waits = new MountWaits(System::nanoTime);
 
   /**
@@ -60,8 +60,6 @@ public final class KernelSession {
           TimeUnit.MINUTES,
           new SynchronousQueue<>(),
           Thread.ofPlatform().name("stager-", 0).daemon().factory());
-
-  private volatile boolean isBroken;
 
   private KernelSession(FileSystem files, IntPredicate isDying) {
     this.files = files;
@@ -83,14 +81,12 @@ public final class KernelSession {
     return session;
   }
 
-  /** Returns when the file system is unmounted, or a channel {@link #isBroken}. */
-  public void awaitEnd() throws InterruptedException {
-    ended.await();
-  }
-
-  /** Whether a request may be lost. Only a new daemon gets that request again. */
-  public boolean isBroken() {
-    return isBroken;
+  /**
+   * Returns true when the file system is unmounted, and false when a channel has broken. A request
+   * may then be lost, and only a new daemon gets it again.
+   */
+  public boolean awaitEnd() {
+    return ended.join();
   }
 
   /** Returns the waits and the errors of this session's requests. */
@@ -102,14 +98,14 @@ public final class KernelSession {
     try {
       FuseRequest request = channel.receive();
       while (request != null) {
-        dispatch(new PendingRequest(channel, request));
+        dispatch(new PendingRequest(files, channel, request));
         request = channel.receive();
       }
+      ended.complete(true);
     } catch (IOException | RuntimeException | Error e) {
-      isBroken = true;
       log.error("a channel to the kernel broke; what waits on it gets no answer from here", e);
     } finally {
-      ended.countDown();
+      ended.complete(false);
     }
   }
 
@@ -117,10 +113,10 @@ public final class KernelSession {
     if (pending.request() instanceof FuseRequest.Interrupt interrupt) {
       interrupt(interrupt, pending);
     } else if (files.isQuick(pending.request())) {
-      run(files::handle, pending);
+      run(pending, true);
     } else {
       waits.began(pending.request());
-      if (run(files::handleCached, pending)) {
+      if (run(pending, false)) {
         waits.ended(pending.request());
         return;
       }
@@ -155,7 +151,7 @@ public final class KernelSession {
     permits.acquireUninterruptibly();
     try {
       if (!pending.isAnswered()) {
-        run(files::handle, pending);
+        run(pending, true);
       }
     } finally {
       waits.ended(pending.request());
@@ -165,34 +161,22 @@ public final class KernelSession {
     }
   }
 
-  private interface Handler {
-    void handle(PendingRequest pending) throws ErrnoException, IOException;
-  }
-
   /** Returns whether the request has its answer. */
-  private boolean run(Handler handler, PendingRequest pending) {
+  private boolean run(PendingRequest pending, boolean mayBlock) {
+    pending.mayBlock = mayBlock;
     try {
-      answer(handler, pending);
-    } catch (IOException e) {
-      log.error("no answer could be given to {}", pending.request(), e);
-    }
-    return pending.isAnswered();
-  }
-
-  private void answer(Handler handler, PendingRequest pending) throws IOException {
-    try {
-      handler.handle(pending);
-    } catch (ErrnoException e) {
-      if (e.isTrouble()) {
+      files.handle(pending);
+    } catch (ErrnoException | RuntimeException | Error e) {
+      ErrnoException error = ErrnoException.of(e);
+      if (!(e instanceof ErrnoException)) {
+        log.error("{} failed here", pending.request(), e);
+      } else if (error.isTrouble()) {
         log.warn("{}: {}", pending.request(), e.getMessage());
       }
-      waits.failed(pending.request(), e);
-      pending.refuse(e.errno());
-    } catch (RuntimeException | Error e) {
-      log.error("{} failed here", pending.request(), e);
-      waits.failed(pending.request(), new ErrnoException(Errno.EIO, e.toString()));
-      pending.refuse(Errno.EIO);
+      waits.failed(pending.request(), error);
+      pending.refuse(error.errno());
     }
+    return pending.isAnswered();
   }
 
   /** Handles INTERRUPT, which gets a reply only when the kernel should send it again. */
@@ -202,11 +186,7 @@ public final class KernelSession {
     }
     PendingRequest target = waiting.get(interrupt.target());
     if (target == null) {
-      try {
-        itself.refuse(Errno.EAGAIN);
-      } catch (IOException e) {
-        log.debug("the interrupted request has its answer", e);
-      }
+      itself.refuse(Errno.EAGAIN);
       return;
     }
     Thread.ofVirtual().name("interrupt-" + interrupt.target()).start(() -> breakOff(target, 0));
@@ -226,8 +206,6 @@ public final class KernelSession {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (IOException e) {
-      log.debug("{} could not be broken off", target.request(), e);
     }
   }
 
@@ -236,22 +214,15 @@ public final class KernelSession {
    * got a signal does not expect EINTR from a file, and would die of SIGBUS in a memory map.
    */
   private static boolean isBeingKilled(int processId) {
-    try {
-      for (String line : Files.readAllLines(Path.of("/proc", "" + processId, "status"))) {
-        if ((line.startsWith("SigPnd:") || line.startsWith("ShdPnd:"))
-            && (Long.parseUnsignedLong(line.substring(7).strip(), 16) & SIGKILL_BIT) != 0) {
-          return true;
-        }
-      }
-      return false;
-    } catch (IOException | NumberFormatException e) {
-      // We cannot see the process, so the request's own deadline ends it.
-      return false;
-    }
+    // If we cannot see the process, the request's own deadline ends it.
+    return Stream.of("SigPnd:", "ShdPnd:")
+        .map(field -> "0" + FileWrites.text(processId, "status", field))
+        .anyMatch(signals -> (Long.parseUnsignedLong(signals, 16) & SIGKILL_BIT) != 0);
   }
 
   /** A request that waits for its reply. Only the first reply counts. */
   static final class PendingRequest {
+    private final FileSystem files;
     private final KernelChannel channel;
     private volatile FuseRequest request;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
@@ -261,13 +232,27 @@ public final class KernelSession {
     /** The owner of the request's top-level folder, as {@link Permissions} has found it. */
     @Nullable FolderOwner folder;
 
-    PendingRequest(KernelChannel channel, FuseRequest request) {
+    /** While this is false, a handler leaves the request unanswered rather than wait. */
+    boolean mayBlock;
+
+    PendingRequest(FileSystem files, KernelChannel channel, FuseRequest request) {
+      this.files = files;
       this.channel = channel;
       this.request = request;
     }
 
     FuseRequest request() {
       return request;
+    }
+
+    /** Returns a scope with the mount's whole timeout, for one step. */
+    ReadScope scope() {
+      return files.scope();
+    }
+
+    /** Returns the encoder that shows this caller the right owner. */
+    Replies replies() {
+      return files.replies.to(request, folder);
     }
 
     /** Returns who asks. */
@@ -300,15 +285,22 @@ public final class KernelSession {
      *
      * @return false when the answer reached nobody
      */
-    boolean answer(ByteBuffer... pieces) throws IOException {
-      return isAnswered.compareAndSet(false, true)
-          && channel.answer(request.header().unique(), pieces);
+    boolean answer(ByteBuffer... pieces) {
+      return reply(0, pieces);
     }
 
     /** Answers with an error, unless there is an answer already. */
-    void refuse(int errno) throws IOException {
-      if (isAnswered.compareAndSet(false, true)) {
-        channel.refuse(request.header().unique(), errno);
+    void refuse(int errno) {
+      reply(errno);
+    }
+
+    private boolean reply(int errno, ByteBuffer... pieces) {
+      try {
+        return isAnswered.compareAndSet(false, true)
+            && channel.reply(request.header().unique(), errno, pieces);
+      } catch (IOException e) {
+        log.error("no answer could be given to {}", request, e);
+        return false;
       }
     }
   }

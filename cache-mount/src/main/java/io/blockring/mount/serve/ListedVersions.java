@@ -2,8 +2,6 @@ package io.blockring.mount.serve;
 
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
@@ -12,6 +10,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.tree.Stamp;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -109,9 +108,6 @@ final class ListedVersions {
         || entry.lastModifiedEpochMillis() / 1_000 > opens(volume).newestEpochSeconds) {
       return null;
     }
-    var metadata =
-        new ObjectMetadata(
-            entry.identity(), entry.size(), entry.lastModifiedEpochMillis(), entry.etag(), "");
-    return OpenObject.of(volume, new ObjectName(volume.id(), entry.name()), metadata);
+    return Stamp.of(entry).object(volume, entry.name(), entry.identity());
   }
 }

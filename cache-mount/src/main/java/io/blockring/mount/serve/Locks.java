@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import com.google.gson.Gson;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FileLock;
@@ -8,9 +9,6 @@ import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -21,8 +19,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +40,8 @@ final class Locks {
    * A lock and its file. The path ends with a slash, and is empty when the file has lost its name.
    */
   private record Claim(long inode, String path, FileLock lock) {
+    static final Gson JSON = new Gson();
+
     boolean isOn(long otherInode, String otherPath) {
       return inode == otherInode || (!path.isEmpty() && path.equals(otherPath));
     }
@@ -52,36 +50,6 @@ final class Locks {
       return path.startsWith(from)
           ? new Claim(inode, to.isEmpty() ? "" : to + path.substring(from.length()), lock)
           : this;
-    }
-
-    String line() {
-      return Stream.of(
-              inode,
-              URLEncoder.encode(path, StandardCharsets.UTF_8),
-              lock.handle(),
-              lock.owner(),
-              lock.first(),
-              lock.last(),
-              lock.type(),
-              lock.process(),
-              lock.isFlock())
-          .map(Object::toString)
-          .collect(Collectors.joining(" "));
-    }
-
-    static Claim parse(String line) {
-      String[] words = line.split(" ", -1);
-      return new Claim(
-          Long.parseLong(words[0]),
-          URLDecoder.decode(words[1], StandardCharsets.UTF_8),
-          new FileLock(
-              Long.parseLong(words[2]),
-              Long.parseLong(words[3]),
-              Long.parseLong(words[4]),
-              Long.parseLong(words[5]),
-              FileLock.Type.valueOf(words[6]),
-              Integer.parseInt(words[7]),
-              Boolean.parseBoolean(words[8])));
     }
   }
 
@@ -100,7 +68,7 @@ final class Locks {
     this.saved = saved;
     try {
       if (saved != null && Files.exists(saved)) {
-        Files.readAllLines(saved).forEach(line -> held.add(Claim.parse(line)));
+        held.addAll(List.of(Claim.JSON.fromJson(Files.readString(saved), Claim[].class)));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(saved + " cannot be read", e);
@@ -109,7 +77,7 @@ final class Locks {
 
   /** Answers now, or when the lock is free. */
   synchronized void handle(FuseRequest.Locking asked, String path, PendingRequest pending)
-      throws ErrnoException, IOException {
+      throws ErrnoException {
     FileLock lock = asked.lock();
     Claim wanted = new Claim(asked.header().inode(), path, lock);
     if (asked.isTest()) {
@@ -140,12 +108,7 @@ final class Locks {
     for (PendingRequest pending : List.copyOf(waiting.keySet())) {
       if (pending.request().header().unique() == unique) {
         waiting.remove(pending);
-        try {
-          pending.refuse(errno);
-        } catch (IOException e) {
-          LoggerFactory.getLogger(Locks.class)
-              .error("no answer could be given to {}", pending.request(), e);
-        }
+        pending.refuse(errno);
         return true;
       }
     }
@@ -153,14 +116,14 @@ final class Locks {
   }
 
   /** Ends the locks that a process has on a file, because it closes a descriptor of that file. */
-  synchronized void close(FuseRequest.Flush asked, String path) throws IOException {
+  synchronized void close(FuseRequest.Flush asked, String path) {
     if (held.removeIf(
         one -> one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) {
       grant();
     }
   }
 
-  synchronized void release(long handle) throws IOException {
+  synchronized void release(long handle) {
     if (held.removeIf(one -> one.lock.handle() == handle)) {
       grant();
     }
@@ -171,7 +134,7 @@ final class Locks {
    *
    * @param to empty when the file has lost its name, so that the next file of that name is free
    */
-  synchronized void rename(String from, String to) throws IOException {
+  synchronized void rename(String from, String to) {
     if (held.stream().anyMatch(one -> one.path.startsWith(from))) {
       held.replaceAll(one -> one.renamed(from, to));
       waiting.replaceAll((_, one) -> one.renamed(from, to));
@@ -202,7 +165,7 @@ final class Locks {
   }
 
   /** Grants what is free. Each grant may free a range for a request that came before it. */
-  private void grant() throws IOException {
+  private void grant() {
     List<PendingRequest> granted = new ArrayList<>();
     do {
       waiting.forEach(
@@ -217,15 +180,13 @@ final class Locks {
           });
     } while (waiting.keySet().removeAll(granted));
     save();
-    for (PendingRequest pending : granted) {
-      pending.answer();
-    }
+    granted.forEach(PendingRequest::answer);
   }
 
   private void save() {
     try {
       if (saved != null) {
-        Path next = Files.write(Path.of(saved + ".next"), held.stream().map(Claim::line).toList());
+        Path next = Files.writeString(Path.of(saved + ".next"), Claim.JSON.toJson(held));
         Files.move(next, saved, StandardCopyOption.ATOMIC_MOVE);
       }
     } catch (IOException e) {

@@ -7,8 +7,10 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,13 +45,14 @@ final class Lookups {
    */
   private static final Duration SHORTEST_FOLDER = Duration.ofSeconds(1);
 
+  static final int MAX_LISTS_AHEAD = 8;
   private static final int MAX_WITNESSES = 10_000;
 
   private static final Folders.Found IMPOSSIBLE = new Folders.Found(null, LONGEST);
 
   /**
    * @param child null when the name does not exist
-   * @param valid how long the kernel may cache the result
+   * @param valid how long the result is fresh; see {@link #forKernel}
    */
   record Found(Children.@Nullable Child child, Duration valid) {}
 
@@ -57,6 +61,8 @@ final class Lookups {
   private final InodeTable inodes;
   private final @Nullable StagedFiles staged;
   private final Duration longest;
+  private final Duration deadline;
+  private final Semaphore listsAhead = new Semaphore(MAX_LISTS_AHEAD);
 
   /** The last key that was found below each folder. While that key exists, the folder does. */
   private final Cache<Folder, String> witnesses =
@@ -72,29 +78,23 @@ final class Lookups {
 
   /**
    * @param staged null for a mount that is not writable
-   * @param freshness shortens the time for which the kernel keeps an answer; may be null
    */
   Lookups(
       Namespace cluster,
       Folders folders,
       InodeTable inodes,
       @Nullable StagedFiles staged,
-      @Nullable Duration freshness) {
+      FileSystem.Options settings) {
     this.staged = staged;
     this.cluster = cluster;
     this.folders = folders;
     this.inodes = inodes;
-    this.longest = freshness == null ? LONGEST : shorter(freshness, LONGEST);
+    this.longest = shorter(Objects.requireNonNullElse(settings.freshness(), LONGEST), LONGEST);
+    this.deadline = settings.deadline();
   }
 
   /** Looks a name up without blocking. Returns null when the cluster must be asked. */
   @Nullable Found cached(Inode.Directory parent, @Nullable String name) throws ErrnoException {
-    Found found = fromCopies(parent, name);
-    return found == null ? null : forKernel(parent, found);
-  }
-
-  private @Nullable Found fromCopies(Inode.Directory parent, @Nullable String name)
-      throws ErrnoException {
     if (name != null && Children.isTooLong(name)) {
       throw new ErrnoException(Errno.ENAMETOOLONG, "a name has at most 255 bytes");
     }
@@ -130,9 +130,7 @@ final class Lookups {
       return Objects.requireNonNull(found);
     }
     VolumeInfo volume = volume(parent.volume());
-    return forKernel(
-        parent,
-        ErrnoException.retrying(scope, () -> ask(volume, parent.prefix() + name, name, scope)));
+    return ErrnoException.retrying(scope, () -> ask(volume, parent.prefix() + name, name, scope));
   }
 
   /**
@@ -169,12 +167,78 @@ final class Lookups {
   void expectNewNames(VolumeInfo volume, String prefix, ReadScope scope) {
     if (!volume.freshness().isZero()
         && newNames.asMap().merge(new Folder(volume.id(), prefix), 1, Integer::sum) == 2) {
-      try {
-        folders.listFolder(volume, prefix, "", FolderTimes.brief(scope));
-      } catch (ReadException e) {
-        // The look-ups ask by themselves.
-      }
+      tryToList(volume, prefix, "", FolderTimes.brief(scope));
     }
+  }
+
+  /**
+   * Has the metadata cache list what programs will need soon, unless many such listings are
+   * running, or the answer would be too old at once.
+   */
+  void listAhead(VolumeInfo volume, String prefix, String after) {
+    if (volume.freshness().isPositive() && listsAhead.tryAcquire()) {
+      Thread.startVirtualThread(
+          () -> {
+            try {
+              tryToList(volume, prefix, after, ReadScope.of(TrafficClass.READ_AHEAD, deadline));
+            } finally {
+              listsAhead.release();
+            }
+          });
+    }
+  }
+
+  /**
+   * Returns null after a failure. A program that needs the names asks again, and gets the error.
+   */
+  Folders.@Nullable Listing tryToList(
+      VolumeInfo volume, String prefix, String after, ReadScope scope) {
+    try {
+      return folders.listFolder(volume, prefix, after, scope);
+    } catch (ReadException e) {
+      return null;
+    }
+  }
+
+  /** Returns a folder's marker; null if it has none that this mount may read. */
+  @Nullable OpenObject marker(VolumeInfo volume, String prefix, ReadScope scope)
+      throws ReadException {
+    try {
+      return cluster.open(volume, prefix, Namespace.Intent.STAT, scope);
+    } catch (ReadException e) {
+      if (e.kind() != ReadException.Kind.NOT_FOUND && e.kind() != ReadException.Kind.DENIED) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  /** Returns a key's current version. It waits for one whose identity is not known yet. */
+  OpenObject open(Inode.File file, Namespace.Intent intent, ReadScope scope) throws ErrnoException {
+    VolumeInfo volume = volume(file.volume());
+    OpenObject current;
+    do {
+      current =
+          ErrnoException.retrying(scope, () -> cluster.open(volume, file.key(), intent, scope));
+    } while (intent != Namespace.Intent.STAT && current.pauseForIdentity(scope));
+    return current;
+  }
+
+  /** Gives the page of a listing that follows a name. */
+  interface Pages {
+    ListPage after(String name) throws ReadException;
+  }
+
+  /** Returns the first names of a listing, up to this number. */
+  static List<ListPage.Entry> first(int count, Pages pages) throws ReadException {
+    List<ListPage.Entry> names = new ArrayList<>();
+    String next = "";
+    do {
+      ListPage page = pages.after(next);
+      page.entries().stream().limit(count - names.size()).forEach(names::add);
+      next = page.nextStartAfter();
+    } while (!next.isEmpty() && names.size() < count);
+    return names;
   }
 
   /** Returns the staged files at any depth below a prefix, by their keys. */
@@ -207,13 +271,12 @@ final class Lookups {
    * hear of writes, so it keeps no name that a write can change.
    */
   Duration forKernel(Inode.Directory parent, Duration valid) {
-    VolumeInfo volume = parent.isListOfVolumes() ? null : cluster.volume(parent.volume());
-    boolean showsWrites = volume != null && folders.showsWrites(volume);
-    return showsWrites || valid.isNegative() ? Duration.ZERO : shorter(valid, longest);
+    return showsWrites(parent) || valid.isNegative() ? Duration.ZERO : shorter(valid, longest);
   }
 
-  private Found forKernel(Inode.Directory parent, Found found) {
-    return new Found(found.child(), forKernel(parent, found.valid()));
+  boolean showsWrites(Inode.Directory directory) {
+    VolumeInfo volume = cluster.volume(directory.volume());
+    return volume != null && folders.showsWrites(volume);
   }
 
   /** What is known costs no request to the origin, and tells which question is likely enough. */

@@ -1,13 +1,11 @@
 package io.blockring.mount.serve;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.blockring.client.flow.PeriodicTask;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.wire.v1.MountReport;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -22,11 +20,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class MountWaits {
   private static final Logger log = LoggerFactory.getLogger(MountWaits.class);
-  private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final int MAX_MESSAGE_CHARS = 500;
 
   /** A shorter gap between two requests is their way through the kernel, not a program's work. */
-  private static final long KERNEL_NANOS = 250_000;
+  private static final long KERNEL_MICROS = 250;
 
   /** An empty journal is reported so often, because a node may learn late of its old entries. */
   static final int EMPTY_REPORTS = 10;
@@ -40,7 +37,7 @@ public final class MountWaits {
     void report(MountReport report, long spread) throws IOException;
   }
 
-  private final LongSupplier nanoTime;
+  private final LongSupplier microTime;
 
   /** Reports take turns. This lock comes before the monitor. */
   private final Object reporting = new Object();
@@ -61,68 +58,32 @@ public final class MountWaits {
   private int waitingForSaves;
 
   @GuardedBy("this")
-  private long countedUntilNanos;
+  private long countedUntilMicros;
 
-  // The next fields hold what no node has taken yet.
+  /** What no node has taken yet. */
   @GuardedBy("this")
-  private long sinceNanos;
-
-  @GuardedBy("this")
-  private long namesNanos;
+  private final MountReport.Builder due = MountReport.newBuilder();
 
   @GuardedBy("this")
-  private long bytesNanos;
-
-  @GuardedBy("this")
-  private long ioErrors;
-
-  @GuardedBy("this")
-  private long accessErrors;
-
-  @GuardedBy("this")
-  private long savesNanos;
-
-  @GuardedBy("this")
-  private long writeErrors;
-
-  @GuardedBy("this")
-  private String lastError = "";
-
-  @GuardedBy("this")
-  private long lastErrorNanos;
+  private long lastErrorMicros;
 
   MountWaits(LongSupplier nanoTime) {
-    this.nanoTime = nanoTime;
-    this.sinceNanos = nanoTime.getAsLong();
-    this.countedUntilNanos = sinceNanos;
-  }
-
-  /**
-   * Reports once a second, until the returned task is closed.
-   *
-   * @param path the mounted folder, with a slash at both ends
-   * @param journal adds the failed commits to a report
-   */
-  public PeriodicTask reportTo(
-      Receiver cluster, String path, Consumer<MountReport.Builder> journal) {
-    PeriodicTask task =
-        PeriodicTask.onVirtualThread("reports", PAUSE, () -> report(cluster, path, journal));
-    task.start();
-    return task;
+    this.microTime = () -> nanoTime.getAsLong() / 1_000;
+    this.countedUntilMicros = microTime.getAsLong();
   }
 
   /** A program begins to wait for a request. Exactly one call of {@link #ended} must follow. */
   synchronized void began(FuseRequest request) {
-    long now = nanoTime.getAsLong();
+    long now = microTime.getAsLong();
     if (waitingForNames + waitingForBytes + waitingForSaves > 0
-        || now - countedUntilNanos >= KERNEL_NANOS) {
+        || now - countedUntilMicros >= KERNEL_MICROS) {
       countUntil(now);
     }
     addWaiting(request, 1);
   }
 
   synchronized void ended(FuseRequest request) {
-    countUntil(nanoTime.getAsLong());
+    countUntil(microTime.getAsLong());
     addWaiting(request, -1);
   }
 
@@ -133,55 +94,56 @@ public final class MountWaits {
     if (!error.isTrouble() && !(isCommit && errno != Errno.ENOSYS)) {
       return;
     }
-    if (isChange(request) || request instanceof FuseRequest.Release) {
-      writeErrors++;
+    if (request.isChange() || request instanceof FuseRequest.Release) {
+      due.setWriteErrors(due.getWriteErrors() + 1);
       if (errno != Errno.EIO) {
         return; // One user's refused change says nothing about the cluster's health.
       }
     } else if (errno == Errno.EACCES) {
-      accessErrors++;
+      due.setAccessErrors(due.getAccessErrors() + 1);
     } else {
-      ioErrors++;
+      due.setIoErrors(due.getIoErrors() + 1);
     }
     String message = String.valueOf(error.getMessage());
-    lastError = message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS));
-    lastErrorNanos = nanoTime.getAsLong();
+    due.setLastError(message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS)));
+    lastErrorMicros = microTime.getAsLong();
   }
 
   @GuardedBy("this")
   private void addWaiting(FuseRequest request, int count) {
     if (request instanceof FuseRequest.Read) {
       waitingForBytes += count;
-    } else if (isChange(request)) {
+    } else if (request.isChange()) {
       waitingForSaves += count;
     } else if (!(request instanceof FuseRequest.Release)) {
       waitingForNames += count;
     }
   }
 
-  private static boolean isChange(FuseRequest request) {
-    return request instanceof FuseRequest.Change
-        || (request instanceof FuseRequest.Open open && open.isForWriting());
-  }
-
   /** Divides the time since the last call among the requests that wait. */
   @GuardedBy("this")
   private void countUntil(long now) {
-    long nanos = now - countedUntilNanos;
-    countedUntilNanos = now;
-    savesNanos += waitingForSaves > 0 ? nanos : 0;
+    long micros = now - countedUntilMicros;
+    countedUntilMicros = now;
+    due.setSpanMicros(due.getSpanMicros() + micros);
+    due.setSavesMicros(due.getSavesMicros() + (waitingForSaves > 0 ? micros : 0));
     int waiting = waitingForNames + waitingForBytes;
     if (waiting > 0) {
-      long forNames = nanos / waiting * waitingForNames;
-      namesNanos += forNames;
-      bytesNanos += waitingForBytes == 0 ? 0 : nanos - forNames;
+      long forNames = (micros * waitingForNames + waiting / 2) / waiting;
+      due.setNamesMicros(due.getNamesMicros() + forNames);
+      due.setBytesMicros(due.getBytesMicros() + micros - forNames);
     }
   }
 
-  /** Sends what there is to say. What is not delivered stays, and the next report holds it too. */
+  /**
+   * Sends what there is to say. What is not delivered stays, and the next report holds it too.
+   *
+   * @param path the mounted folder, with a slash at both ends
+   * @param journal adds the failed commits to a report
+   */
   public void report(Receiver cluster, String path, Consumer<MountReport.Builder> journal) {
     synchronized (reporting) {
-      MountReport.Builder all = unreported(path).toBuilder();
+      MountReport.Builder all = unreported().setPath(path);
       journal.accept(all);
       MountReport report = all.build();
       if (report.getPendingCommits() + report.getSetAsideCommits() > 0) {
@@ -206,35 +168,23 @@ public final class MountWaits {
     }
   }
 
-  private synchronized MountReport unreported(String path) {
-    long now = nanoTime.getAsLong();
+  private synchronized MountReport.Builder unreported() {
+    long now = microTime.getAsLong();
     countUntil(now); // A request that hangs must show before it ends.
-    MountReport.Builder report =
-        MountReport.newBuilder()
-            .setPath(path)
-            .setSpanMicros((now - sinceNanos) / 1_000)
-            .setNamesMicros(namesNanos / 1_000)
-            .setBytesMicros(bytesNanos / 1_000)
-            .setSavesMicros(savesNanos / 1_000)
-            .setWriteErrors(writeErrors)
-            .setIoErrors(ioErrors)
-            .setAccessErrors(accessErrors);
-    if (!lastError.isEmpty()) {
-      report.setLastError(lastError).setLastErrorAgeMicros((now - lastErrorNanos) / 1_000);
-    }
-    return report.build();
+    long age = due.getLastError().isEmpty() ? 0 : now - lastErrorMicros;
+    return due.build().toBuilder().setLastErrorAgeMicros(age);
   }
 
   private synchronized void forget(MountReport delivered) {
-    sinceNanos += delivered.getSpanMicros() * 1_000;
-    namesNanos -= delivered.getNamesMicros() * 1_000;
-    bytesNanos -= delivered.getBytesMicros() * 1_000;
-    ioErrors -= delivered.getIoErrors();
-    accessErrors -= delivered.getAccessErrors();
-    savesNanos -= delivered.getSavesMicros() * 1_000;
-    writeErrors -= delivered.getWriteErrors();
-    if (ioErrors + accessErrors + writeErrors == 0) {
-      lastError = "";
+    due.setSpanMicros(due.getSpanMicros() - delivered.getSpanMicros())
+        .setNamesMicros(due.getNamesMicros() - delivered.getNamesMicros())
+        .setBytesMicros(due.getBytesMicros() - delivered.getBytesMicros())
+        .setSavesMicros(due.getSavesMicros() - delivered.getSavesMicros())
+        .setIoErrors(due.getIoErrors() - delivered.getIoErrors())
+        .setAccessErrors(due.getAccessErrors() - delivered.getAccessErrors())
+        .setWriteErrors(due.getWriteErrors() - delivered.getWriteErrors());
+    if (due.getIoErrors() + due.getAccessErrors() + due.getWriteErrors() == 0) {
+      due.clearLastError();
     }
   }
 }

@@ -16,23 +16,26 @@ import io.blockring.mount.staging.Commits;
 import io.blockring.mount.staging.Commits.Move;
 import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.staging.StagedFiles;
+import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
 import io.blockring.wire.v1.User;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes and removes names: {@code mkdir}, {@code rmdir}, {@code unlink} and {@code rename}. A
- * folder is an empty object whose key ends with a slash, its <i>marker</i>, or any key below it.
- * The kernel locks the directories of a request, so two requests never meet in one folder.
+ * Makes and removes names: {@code mkdir}, {@code rmdir}, {@code symlink}, {@code unlink} and {@code
+ * rename}. A folder is an empty object whose key ends with a slash, its <i>marker</i>, or any key
+ * below it. The kernel locks the directories of a request, so two requests never meet in one
+ * folder.
  *
  * <p>A request that is resent may find its own work done.
  */
@@ -56,6 +59,7 @@ final class NameChanges {
   private final Commits commits;
   private final Bucket bucket;
   private final Permissions permissions;
+  private final Links links;
 
   NameChanges(
       Namespace cluster,
@@ -63,7 +67,9 @@ final class NameChanges {
       Lookups lookups,
       SharedInodes shared,
       FileSystem.Writing writing,
-      Permissions permissions) {
+      Permissions permissions,
+      Links links) {
+    this.links = links;
     this.permissions = permissions;
     this.cluster = cluster;
     this.folders = folders;
@@ -119,6 +125,11 @@ final class NameChanges {
     return marker == null ? "" : marker.etag().isEmpty() ? ETAG_OF_NO_BYTES : marker.etag();
   }
 
+  /** Returns the prefix of the folder that has a key or a prefix. */
+  static String parentOf(String name) {
+    return name.substring(0, name.lastIndexOf('/', name.length() - 2) + 1);
+  }
+
   private static boolean isTop(String prefix) {
     return !prefix.isEmpty() && FolderOwner.topOf(prefix).equals(prefix);
   }
@@ -159,16 +170,41 @@ final class NameChanges {
     return true;
   }
 
-  void unlink(
-      User user, Inode.Directory parent, FuseRequest.Unlink asked, Supplier<ReadScope> scope)
+  Lookups.Found makeLink(User user, Inode.Directory parent, FuseRequest.MakeLink asked)
       throws ErrnoException {
-    String key = key(parent, asked.name());
-    VolumeInfo volume = lookups.volume(parent.volume());
+    String key = Links.keyOf(key(parent, asked.name()));
+    commits.admit(user.getUid(), parent.volume(), key, false, null);
+    if (!bucket.putLink(user, lookups.volume(parent.volume()), key, asked.target())
+        && !asked.header().isResent()) {
+      throw new ErrnoException(Errno.EEXIST, key + " exists");
+    }
+    // The kernel does not keep this name, so its next look-up brings the ETag and the time.
+    Stamp stamp = new Stamp("", asked.target().remaining(), 0);
+    return new Lookups.Found(
+        new Children.Child(Objects.requireNonNull(asked.name()), stamp, true), Duration.ZERO);
+  }
+
+  /** Returns what a name stands for. A staged file gets no stamp here. */
+  private Children.@Nullable Child find(Inode.Directory parent, @Nullable String name)
+      throws ErrnoException {
+    return files.named(parent.volume(), key(parent, name)) != null
+        ? new Children.Child(Objects.requireNonNull(name), null)
+        : lookups.find(parent, name, files.scope()).child();
+  }
+
+  void unlink(User user, Inode.Directory parent, FuseRequest.Unlink asked) throws ErrnoException {
+    Children.Child child = find(parent, asked.name());
+    String key = key(parent, child == null ? asked.name() : child.storedName());
+    remove(user, lookups.volume(parent.volume()), key, asked);
+  }
+
+  private void remove(User user, VolumeInfo volume, String key, FuseRequest asked)
+      throws ErrnoException {
     // The admission may take the name of a failed save away, and then the work is done.
     boolean wasStaged = files.named(volume.name(), key) != null;
     commits.admit(user.getUid(), volume.name(), key, true, null);
     StagedFile staged = files.named(volume.name(), key);
-    ReadScope looking = scope.get();
+    ReadScope looking = files.scope();
     ListPage.Entry object =
         staged == null
             ? ErrnoException.retrying(looking, () -> folders.find(volume, key, looking)).entry()
@@ -179,7 +215,7 @@ final class NameChanges {
       }
       return;
     }
-    keepFolder(user, volume, parent.prefix(), key, scope.get());
+    keepFolder(user, volume, key);
     if (staged != null) {
       commits.delete(user, staged);
     } else if (object != null && !bucket.delete(user, volume, key, object)) {
@@ -189,18 +225,17 @@ final class NameChanges {
     commits.endFailures(user.getUid(), volume.name(), key);
   }
 
-  void removeDirectory(
-      User user, Inode.Directory parent, FuseRequest.RemoveDirectory asked, ReadScope scope)
+  void removeDirectory(User user, Inode.Directory parent, FuseRequest.RemoveDirectory asked)
       throws ErrnoException {
     String prefix = key(parent, asked.name()) + "/";
     VolumeInfo volume = lookups.volume(parent.volume());
-    List<ListPage.Entry> entries = firstEntries(volume, prefix, scope);
+    List<ListPage.Entry> entries = firstEntries(volume, prefix);
     requireEmpty(volume, prefix, entries);
     if (entries.isEmpty()) {
       requireResent(asked, prefix);
       return;
     }
-    keepFolder(user, volume, parent.prefix(), prefix, scope);
+    keepFolder(user, volume, prefix);
     bucket.delete(user, volume, prefix, entries.getFirst());
     inodes.retireDirectory(volume.name(), prefix);
   }
@@ -222,39 +257,26 @@ final class NameChanges {
   /**
    * Gives a folder a marker before its last name leaves, because it would vanish with that name.
    */
-  private void keepFolder(
-      User user, VolumeInfo volume, String prefix, String leaving, ReadScope scope)
-      throws ErrnoException {
+  private void keepFolder(User user, VolumeInfo volume, String leaving) throws ErrnoException {
+    String prefix = parentOf(leaving);
     if (!prefix.isEmpty()
-        && !lookups.knowsOtherName(volume, prefix, leaving, scope)
-        && firstEntries(volume, prefix, scope).stream()
-            .allMatch(entry -> entry.name().equals(leaving))) {
-      bucket.putMarker(user, volume, prefix);
+        && !lookups.knowsOtherName(volume, prefix, leaving, files.scope())
+        && firstEntries(volume, prefix).stream().allMatch(entry -> entry.name().equals(leaving))) {
+      bucket.putMarker(user, volume, prefix, null, "", "");
     }
   }
 
-  /** Returns the first two names of a folder or more, with its marker. */
-  private List<ListPage.Entry> firstEntries(VolumeInfo volume, String prefix, ReadScope scope)
+  /** Returns the first two names of a folder, with its marker. */
+  private List<ListPage.Entry> firstEntries(VolumeInfo volume, String prefix)
       throws ErrnoException {
-    List<ListPage.Entry> entries = new ArrayList<>();
-    String startAfter = "";
-    do {
-      String after = startAfter;
-      ListPage page =
-          ErrnoException.retrying(scope, () -> folders.listFolder(volume, prefix, after, scope))
-              .page();
-      entries.addAll(page.entries());
-      startAfter = page.nextStartAfter();
-    } while (entries.size() < 2 && !startAfter.isEmpty());
-    return entries;
+    ReadScope scope = files.scope();
+    Lookups.Pages pages = after -> folders.listFolder(volume, prefix, after, scope).page();
+    return ErrnoException.retrying(scope, () -> Lookups.first(2, pages));
   }
 
+  /** A file hides a link, so a name never vanishes while one of them replaces the other. */
   void rename(
-      User user,
-      Inode.Directory parent,
-      Inode.Directory newParent,
-      FuseRequest.Rename asked,
-      ReadScope scope)
+      User user, Inode.Directory parent, Inode.Directory newParent, FuseRequest.Rename asked)
       throws ErrnoException {
     String from = key(parent, asked.name());
     String to = key(newParent, asked.newName());
@@ -262,17 +284,58 @@ final class NameChanges {
       throw new ErrnoException(Errno.EXDEV, "a rename stays within its volume");
     }
     VolumeInfo volume = lookups.volume(parent.volume());
+    Children.Child moved = find(parent, asked.name());
+    if (moved != null && moved.isLink()) {
+      Inode link = parent.child(moved);
+      String newLink = Links.keyOf(to);
+      if (replaces(volume, link.key(), to, asked)) {
+        bucket.putLink(user, volume, newLink, links.read(link, files.scope()));
+        remove(user, volume, to, asked);
+      }
+      move(user, volume, link.key(), newLink, asked);
+      return;
+    }
+    Links.requirePlain(to);
+    boolean replacesLink =
+        moved != null
+            && Links.fits(to)
+            && files.named(volume.name(), to) == null
+            && replaces(volume, from, Links.keyOf(to), asked);
+    move(user, volume, from, to, asked);
+    if (replacesLink) {
+      remove(user, volume, Links.keyOf(to), asked);
+    }
+  }
+
+  /** Returns whether a key exists, and fails if the rename may not remove it. */
+  private boolean replaces(VolumeInfo volume, String from, String key, FuseRequest.Rename asked)
+      throws ErrnoException {
+    if (!exists(volume, key)) {
+      return false;
+    }
+    if (!asked.mayReplace()) {
+      throw new ErrnoException(Errno.EEXIST, key + " exists");
+    }
+    StagedFile renamed = files.named(volume.name(), from);
+    commits.admit(asked.header().userId(), volume.name(), key, true, renamed);
+    return true;
+  }
+
+  private boolean exists(VolumeInfo volume, String key) throws ErrnoException {
+    return files.named(volume.name(), key) != null || files.current(volume, key) != null;
+  }
+
+  private void move(User user, VolumeInfo volume, String from, String to, FuseRequest.Rename asked)
+      throws ErrnoException {
     bucket.check(user, volume, to, from, to);
     bucket.check(user, volume, from, from, to);
     files.requireShare(user.getUid());
-    boolean isReplacing =
-        files.named(volume.name(), to) != null || files.current(volume, to) != null;
+    boolean isReplacing = exists(volume, to);
     commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
     OpenObject object = file == null ? files.current(volume, from) : null;
-    if (!parent.prefix().equals(newParent.prefix())) {
-      keepFolder(
-          user, volume, parent.prefix(), file == null && object == null ? from + "/" : from, scope);
+    if (!parentOf(from).equals(parentOf(to))) {
+      keepFolder(user, volume, file == null && object == null ? from + "/" : from);
     }
     if (object != null) {
       file = shared.toMove(volume, from, Stamp.of(object));
@@ -282,7 +345,7 @@ final class NameChanges {
       if (file != null) {
         renameFile(user, volume, file, to, asked);
       } else {
-        renameFolder(user, volume, from + "/", to + "/", asked, scope);
+        renameFolder(user, volume, from + "/", to + "/", asked);
         inodes.rename(volume.name(), from + "/", to + "/");
       }
     } finally {
@@ -290,17 +353,14 @@ final class NameChanges {
     }
   }
 
-  /** Whether an earlier daemon has found that this rename may go ahead, and may have begun it. */
-  private boolean isResumed(FuseRequest.Rename asked) throws ErrnoException {
-    return asked.header().isResent() && files.hasBegunRename(asked.header().id());
-  }
-
   private void renameFile(
       User user, VolumeInfo volume, StagedFile file, String to, FuseRequest.Rename asked)
       throws ErrnoException {
     StagedFile replaced = files.named(volume.name(), to);
     OpenObject object = replaced == null ? files.current(volume, to) : null;
-    if (!asked.mayReplace() && (replaced != null || object != null) && !isResumed(asked)) {
+    if (!asked.mayReplace()
+        && (replaced != null || object != null)
+        && !files.isResumed(asked.header())) {
       throw new ErrnoException(Errno.EEXIST, to + " exists");
     }
     files.beginRename(asked.header().id());
@@ -312,25 +372,20 @@ final class NameChanges {
   }
 
   private void renameFolder(
-      User user,
-      VolumeInfo volume,
-      String from,
-      String to,
-      FuseRequest.Rename asked,
-      ReadScope scope)
+      User user, VolumeInfo volume, String from, String to, FuseRequest.Rename asked)
       throws ErrnoException {
     commits.admitFolder(user.getUid(), "/" + volume.name() + "/" + from);
     // A file that is saved during the listing must be in one of the two.
     Map<String, StagedFile> moved = new HashMap<>(files.below(volume.name(), from));
-    List<ListPage.Entry> objects = allObjects(volume, from, scope);
+    List<ListPage.Entry> objects = allObjects(volume, from);
     moved.putAll(files.below(volume.name(), from));
-    List<ListPage.Entry> present = allObjects(volume, to, scope);
-    if (!isResumed(asked) && !(objects.isEmpty() && moved.isEmpty())) {
-      requireEmpty(volume, to, present);
-    }
     if (objects.isEmpty() && moved.isEmpty()) {
       requireResent(asked, from);
       return;
+    }
+    List<ListPage.Entry> present = allObjects(volume, to);
+    if (!files.isResumed(asked.header())) {
+      requireEmpty(volume, to, present);
     }
     if (objects.size() > MAX_MOVED_OBJECTS) {
       throw new ErrnoException(
@@ -401,19 +456,11 @@ final class NameChanges {
   }
 
   /** Returns the objects at any depth below a prefix, or more than a rename moves. */
-  private List<ListPage.Entry> allObjects(VolumeInfo volume, String prefix, ReadScope scope)
-      throws ErrnoException {
-    List<ListPage.Entry> objects = new ArrayList<>();
-    String startAfter = "";
-    do {
-      String after = startAfter;
-      ListPage page =
-          ErrnoException.retrying(
-              scope, () -> cluster.list(volume, prefix, "", after, MAX_MOVED_OBJECTS, scope));
-      objects.addAll(page.entries());
-      startAfter = page.nextStartAfter();
-    } while (objects.size() <= MAX_MOVED_OBJECTS && !startAfter.isEmpty());
-    return objects;
+  private List<ListPage.Entry> allObjects(VolumeInfo volume, String prefix) throws ErrnoException {
+    ReadScope scope = files.scope();
+    Lookups.Pages pages =
+        after -> cluster.list(volume, prefix, "", after, MAX_MOVED_OBJECTS, scope);
+    return ErrnoException.retrying(scope, () -> Lookups.first(MAX_MOVED_OBJECTS + 1, pages));
   }
 
   /** Tells the record of changes of a request that a folder's owner has kept from the nodes. */
@@ -437,10 +484,8 @@ final class NameChanges {
     StagedFile staged = files.get(id);
     if (staged != null) {
       report(pending, action, staged.volume(), staged.key());
-    } else if (inodes.get(id) instanceof Inode.File file) {
-      report(pending, action, file.volume(), file.key());
-    } else if (inodes.get(id) instanceof Inode.Directory parent) {
-      report(pending, action, parent.volume(), parent.prefix() + name);
+    } else if (inodes.get(id) instanceof Inode inode) {
+      report(pending, action, inode.volume(), inode.key() + name);
     }
   }
 

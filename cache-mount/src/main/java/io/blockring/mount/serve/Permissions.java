@@ -22,7 +22,6 @@ import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.staging.StagedFile;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -103,25 +102,23 @@ final class Permissions {
 
   /**
    * Returns whether a request may go on, and notes its folder's owner in it. Otherwise it has its
-   * answer.
+   * answer, unless it may not block.
    *
    * @param staged the file that the request is about, if that is staged
-   * @param scope null to return false without an answer rather than block
    */
-  boolean admit(PendingRequest pending, @Nullable StagedFile staged, @Nullable ReadScope scope)
-      throws ErrnoException, IOException {
+  boolean admit(PendingRequest pending, @Nullable StagedFile staged) throws ErrnoException {
     FuseRequest request = pending.request();
     int wanted = wanted(request);
     if (staged != null) {
-      return admitTo(pending, staged.volume(), staged.key(), wanted, scope);
+      return admitTo(pending, staged.volume(), staged.key(), wanted);
     }
     long id = request.header().inode();
     return switch (request) {
-      case FuseRequest.RemoveDirectory asked -> mayRemove(pending, id, asked.name(), scope);
+      case FuseRequest.RemoveDirectory asked -> mayRemove(pending, id, asked.name());
       case FuseRequest.Rename asked ->
-          mayRemove(pending, id, asked.name(), scope)
-              && mayRemove(pending, asked.newDirectory(), asked.newName(), scope);
-      default -> admitTo(pending, inodes.get(id), wanted, scope);
+          mayRemove(pending, id, asked.name())
+              && mayRemove(pending, asked.newDirectory(), asked.newName());
+      default -> admitTo(pending, inodes.get(id), wanted);
     };
   }
 
@@ -146,31 +143,23 @@ final class Permissions {
     };
   }
 
-  private boolean mayRemove(
-      PendingRequest pending, long parentId, @Nullable String name, @Nullable ReadScope scope)
-      throws ErrnoException, IOException {
+  private boolean mayRemove(PendingRequest pending, long parentId, @Nullable String name)
+      throws ErrnoException {
     Inode inode = inodes.get(parentId);
     return (inode instanceof Inode.Directory parent
             && parent.prefix().isEmpty()
             && inodes.hasDirectory(parent.volume(), name + "/"))
-        ? admitTo(pending, parent.volume(), name + "/", OWN, scope)
-        : admitTo(pending, inode, WRITE, scope);
+        ? admitTo(pending, parent.volume(), name + "/", OWN)
+        : admitTo(pending, inode, WRITE);
   }
 
   /** Admits a request that wants these permissions on an inode. */
-  boolean admitTo(
-      PendingRequest pending, @Nullable Inode inode, int wanted, @Nullable ReadScope scope)
-      throws ErrnoException, IOException {
-    return switch (inode) {
-      case Inode.Directory one -> admitTo(pending, one.volume(), one.prefix(), wanted, scope);
-      case Inode.File one -> admitTo(pending, one.volume(), one.key(), wanted, scope);
-      case null -> true;
-    };
+  boolean admitTo(PendingRequest pending, @Nullable Inode inode, int wanted) throws ErrnoException {
+    return inode == null || admitTo(pending, inode.volume(), inode.key(), wanted);
   }
 
-  private boolean admitTo(
-      PendingRequest pending, String volumeName, String key, int wanted, @Nullable ReadScope scope)
-      throws ErrnoException, IOException {
+  private boolean admitTo(PendingRequest pending, String volumeName, String key, int wanted)
+      throws ErrnoException {
     FuseRequest request = pending.request();
     boolean isChange = (wanted & (WRITE | OWN)) != 0 && !(request instanceof FuseRequest.Access);
     VolumeInfo volume = cluster.volume(volumeName);
@@ -194,9 +183,10 @@ final class Permissions {
         isChange && request.header().userId() != 0 && (last == null || last.basis == Basis.NOTHING);
     // No refusal rests on an old answer, so a folder that was just shared is open at once.
     if (now == null || mustKnow || !allows(pending, now.owner, wanted)) {
-      if (scope == null) {
+      if (!pending.mayBlock) {
         return false;
       }
+      ReadScope scope = pending.scope();
       now =
           mustKnow
               ? ErrnoException.retrying(scope, () -> ask(volume, top, scope))
@@ -225,8 +215,7 @@ final class Permissions {
 
   /** Who may not write keeps no writer out. Libraries lock what they read, so that succeeds. */
   private boolean mayLock(
-      PendingRequest pending, FuseRequest.Locking asked, @Nullable FolderOwner owner)
-      throws IOException {
+      PendingRequest pending, FuseRequest.Locking asked, @Nullable FolderOwner owner) {
     FileLock.Type type = asked.lock().type();
     if (asked.isTest()
         || type == FileLock.Type.NONE
@@ -326,7 +315,7 @@ final class Permissions {
   }
 
   private Known ask(VolumeInfo volume, Top top, ReadScope scope) throws ReadException {
-    OpenObject marker = BucketTimes.marker(cluster, volume, top.prefix, scope);
+    OpenObject marker = lookups.marker(volume, top.prefix, scope);
     return remember(top, ownerIn(marker), marker == null ? Basis.NO_MARKER : Basis.MARKER);
   }
 

@@ -38,7 +38,7 @@ final class RenameTurns {
 
   /** Waits for a request's turn, and returns what ends it. */
   Runnable await(FuseRequest request) {
-    while (isChange(request) || isMoving(request)) {
+    while (request.isChange() || isMoving(request)) {
       Turn own = turn(request);
       Runnable end =
           () -> {
@@ -56,11 +56,6 @@ final class RenameTurns {
       end.run();
     }
     return () -> {};
-  }
-
-  private static boolean isChange(FuseRequest request) {
-    return request instanceof FuseRequest.Change
-        || (request instanceof FuseRequest.Open open && open.isForWriting());
   }
 
   private static boolean usesName(FuseRequest request) {

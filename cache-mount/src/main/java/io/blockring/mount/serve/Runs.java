@@ -54,7 +54,7 @@ final class Runs {
   }
 
   private final Folders folders;
-  private final ListingsAhead listings;
+  private final Lookups lookups;
   private final int maxAhead;
 
   // The run that grew last is last.
@@ -67,9 +67,9 @@ final class Runs {
   @GuardedBy("this")
   private long strayVisits;
 
-  Runs(Folders folders, ListingsAhead listings, int maxAhead) {
+  Runs(Folders folders, Lookups lookups, int maxAhead) {
     this.folders = folders;
-    this.listings = listings;
+    this.lookups = lookups;
     this.maxAhead = maxAhead;
   }
 
@@ -138,8 +138,7 @@ final class Runs {
     String name = run.lastKnownName;
     if (run.lastKnown < index && run.length >= LONG_RUN && !name.equals(run.listedAfter)) {
       run.listedAfter = name;
-      String folder = name.substring(0, name.lastIndexOf('/', name.length() - 2) + 1);
-      listings.start(run.volume, folder, name);
+      lookups.listAhead(run.volume, NameChanges.parentOf(name), name);
     }
   }
 }

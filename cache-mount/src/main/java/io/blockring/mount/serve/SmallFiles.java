@@ -11,7 +11,6 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
@@ -26,7 +25,9 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,15 +47,27 @@ final class SmallFiles {
   private static final class Fetch {
     final Stamp stamp;
 
-    /** Ends with the version that came. */
-    final Request<OpenObject> request;
+    final CountDownLatch ended = new CountDownLatch(1);
+
+    /** The version that came. */
+    volatile @Nullable OpenObject object;
 
     @Nullable ByteBuf bytes;
     int takenBytes;
 
-    Fetch(ObjectName name, Stamp stamp) {
+    Fetch(Stamp stamp) {
       this.stamp = stamp;
-      this.request = new Request<>(name.key());
+    }
+
+    /** Waits for the end, and tells whether this version has come. */
+    boolean brings(OpenObject wanted, ReadScope scope) {
+      try {
+        return ended.await(scope.remainingMillis(), TimeUnit.MILLISECONDS)
+            && isSameVersion(object, wanted);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return false;
+      }
     }
   }
 
@@ -80,14 +93,14 @@ final class SmallFiles {
   SmallFiles(
       Namespace cluster,
       Folders folders,
-      ListingsAhead listings,
+      Lookups lookups,
       InodeTable inodes,
       long largestBytes,
       long memoryBytes) {
     this.cluster = cluster;
     this.versions = new ListedVersions(cluster, folders);
     this.inodes = inodes;
-    this.readers = new Runs(folders, listings, MAX_AHEAD);
+    this.readers = new Runs(folders, lookups, MAX_AHEAD);
     this.largestBytes = largestBytes;
     this.maxKeptBytes = Math.max(MIN_KEPT_BYTES, memoryBytes / 4);
   }
@@ -153,21 +166,23 @@ final class SmallFiles {
 
   /** Waits until a version's bytes have come. Other files may push them out at once. */
   void bringIn(OpenObject object, ReadScope scope) throws ErrnoException {
-    Fetch own = new Fetch(object.name(), Stamp.of(object));
+    Fetch own = new Fetch(Stamp.of(object));
     Fetch earlier = join(object.name(), own);
     if (!earlier.equals(own)) {
-      if (isSameVersion(earlier.request.resultBy(scope.deadlineNanos()), object)) {
+      if (earlier.brings(object, scope)) {
         return;
       }
       put(object.name(), own);
     }
-    own.request.run(() -> ErrnoException.retrying(scope, () -> fetch(object, own, scope)));
-    own.request.await(scope.deadlineNanos());
+    try {
+      ErrnoException.retrying(scope, () -> fetch(object, own, scope));
+    } finally {
+      own.ended.countDown();
+    }
   }
 
   /** Answers a read without blocking. Returns false when the bytes of this version are not here. */
-  boolean answer(OpenObject object, FuseRequest.Read asked, PendingRequest pending)
-      throws IOException {
+  boolean answer(OpenObject object, FuseRequest.Read asked, PendingRequest pending) {
     int from = (int) Math.min(asked.offset(), object.size());
     int count = (int) Math.min(asked.size(), object.size() - from);
     ByteBuf bytes = isSmall(object.size()) ? take(object, count) : null;
@@ -194,9 +209,7 @@ final class SmallFiles {
     for (ListPage.Entry entry : readers.visit(volume, key)) {
       boolean isSmallFile = !entry.isPrefix() && entry.size() > 0 && isSmall(entry.size());
       if (isSmallFile && fetchesAhead.tryAcquire()) {
-        ReadScope scope =
-            new ReadScope(reader.traceId(), TrafficClass.READ_AHEAD, reader.deadlineNanos());
-        start(volume, entry.name(), Stamp.of(entry), scope);
+        start(volume, entry.name(), Stamp.of(entry), reader.ahead());
       }
     }
   }
@@ -204,32 +217,33 @@ final class SmallFiles {
   /** Releases the caller's permit when the fetch has ended. */
   private void start(VolumeInfo volume, String key, Stamp stamp, ReadScope scope) {
     ObjectName name = new ObjectName(volume.id(), key);
-    Fetch own = new Fetch(name, stamp);
+    Fetch own = new Fetch(stamp);
     if (!join(name, own).equals(own)) {
       fetchesAhead.release();
       return;
     }
-    own.request.start(
+    Thread.startVirtualThread(
         () -> {
           try {
             OpenObject object = versions.current(volume, key, scope);
-            if (!isReadableAs(stamp, object)) {
-              throw new ReadException(ReadException.Kind.CHANGED, key + " is not as it was listed");
+            if (isReadableAs(stamp, object)) {
+              fetch(object, own, scope);
             }
-            return fetch(object, own, scope);
+          } catch (ReadException | IOException e) {
+            // A program that opens the file asks again, and gets the error.
           } finally {
+            own.ended.countDown();
             fetchesAhead.release();
           }
         });
   }
 
-  private OpenObject fetch(OpenObject object, Fetch fetch, ReadScope scope) throws ReadException {
+  private OpenObject fetch(OpenObject object, Fetch fetch, ReadScope scope)
+      throws ReadException, IOException {
     try (WholeFile file = new WholeFile((int) object.size())) {
       cluster.read(object, 0, object.size(), file, scope);
-      keep(object.name(), fetch, file.bytes());
+      keep(object, fetch, file.bytes());
       return object;
-    } catch (IOException e) {
-      throw new IllegalStateException("a buffer refused bytes of " + object.name(), e);
     }
   }
 
@@ -250,8 +264,9 @@ final class SmallFiles {
   }
 
   /** Keeps the bytes of a fetch, which becomes the newest. */
-  private synchronized void keep(ObjectName name, Fetch fetch, ByteBuf bytes) {
-    put(name, fetch);
+  private synchronized void keep(OpenObject object, Fetch fetch, ByteBuf bytes) {
+    put(object.name(), fetch);
+    fetch.object = object;
     fetch.bytes = bytes.retain();
     grow(bytes.capacity());
   }
@@ -266,7 +281,7 @@ final class SmallFiles {
 
   private synchronized @Nullable Fetch arrived(OpenObject object) {
     Fetch fetch = fetches.get(object.name());
-    return fetch != null && isSameVersion(fetch.request.resultNow(), object) ? fetch : null;
+    return fetch != null && isSameVersion(fetch.object, object) ? fetch : null;
   }
 
   /** Returns a version's bytes for the caller to release. The kernel's reads come in any order. */

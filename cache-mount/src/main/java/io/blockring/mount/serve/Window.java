@@ -5,16 +5,13 @@ import io.blockring.client.read.ArrivingBlock;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
-import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TierName;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A range of one version on its way into a borrowed buffer, from which the kernel takes what it
@@ -31,8 +28,6 @@ final class Window {
   private final AtomicInteger served = new AtomicInteger();
 
   private volatile long wantedNanos = System.nanoTime();
-
-  private volatile @Nullable ErrnoException failure;
 
   /**
    * @param length at most what the loan's buffer holds
@@ -63,9 +58,10 @@ final class Window {
     return System.nanoTime() - wantedNanos >= time.toNanos();
   }
 
-  /** Adds a reference, unless all were released. */
-  boolean hold() {
-    return references.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
+  /** Adds a reference. The caller has one, or the lock of a table that has one. */
+  Window hold() {
+    references.incrementAndGet();
+    return this;
   }
 
   /** Releases one reference; the last one gives the buffer back. */
@@ -83,47 +79,34 @@ final class Window {
     AtomicInteger from = new AtomicInteger();
     try {
       ErrnoException.retrying(
-          scope, () -> arriving.arrived() > from.get(), () -> read(cluster, from, scope));
-      end(null);
-    } catch (ErrnoException e) {
-      end(e);
-      throw e;
-    } catch (RuntimeException | Error e) {
-      end(new ErrnoException(Errno.EIO, object.name() + ": " + e));
+          scope,
+          () -> arriving.arrived() > from.get(),
+          () -> {
+            from.set(arriving.arrived());
+            return cluster.read(object, start + from.get(), length - from.get(), arriving, scope);
+          });
+      arriving.finish(new Answer.Complete());
+    } catch (ErrnoException | RuntimeException | Error e) {
+      arriving.finish(new Answer.Failed(String.valueOf(e.getMessage())));
       throw e;
     }
   }
 
-  private TierName read(Namespace cluster, AtomicInteger begun, ReadScope scope)
-      throws ReadException {
-    int from = arriving.arrived();
-    begun.set(from);
-    try {
-      return cluster.read(object, start + from, length - from, arriving, scope);
-    } catch (IOException e) {
-      throw new IllegalStateException("a window refused bytes", e);
-    }
-  }
-
-  /**
-   * Waits until these bytes are there.
-   *
-   * @throws ErrnoException why they will not come, or that they did not until the deadline
-   */
-  void await(long offset, int count, ReadScope scope) throws ErrnoException {
+  /** Waits for these bytes. Returns false when the fetch has failed, and at the deadline. */
+  boolean await(long offset, int count, ReadScope scope) throws ErrnoException {
     int needed = (int) (offset - start) + count;
     try {
-      if (arriving.await(needed - 1, needed, false, scope) == needed) {
-        return;
-      }
+      return arriving.await(needed - 1, needed, false, scope) == needed;
     } catch (IOException e) {
-      throw new ErrnoException(Errno.EIO, "interrupted");
+      throw ErrnoException.of(e);
     }
-    ErrnoException known = failure;
-    throw known != null
-        ? known
-        : new ErrnoException(
-            Errno.EIO, object.name() + ": bytes " + offset + "+" + count + " came too late");
+  }
+
+  /** Says why the bytes have not come by a reader's deadline. */
+  ErrnoException failure() {
+    String why = arriving.outcome() instanceof Answer.Failed(String reason) ? ": " + reason : "";
+    return new ErrnoException(
+        Errno.EIO, object.name() + ": bytes " + start + "+" + length + " came too late" + why);
   }
 
   /** Bytes that have arrived; valid while the window is held. */
@@ -147,11 +130,6 @@ final class Window {
   }
 
   boolean isFailed() {
-    return failure != null;
-  }
-
-  private void end(@Nullable ErrnoException why) {
-    failure = why;
-    arriving.finish(why == null ? new Answer.Complete() : new Answer.Failed(why.toString()));
+    return arriving.outcome() instanceof Answer.Failed;
   }
 }

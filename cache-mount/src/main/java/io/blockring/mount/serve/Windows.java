@@ -3,12 +3,10 @@ package io.blockring.mount.serve;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
-import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseDevice;
@@ -57,8 +55,8 @@ final class Windows {
   }
 
   /** Returns the size of this version's windows. A window never spans two blocks. */
-  static int bytes(Version version) {
-    return Math.min(BYTES, version.blockBytes());
+  static int bytes(OpenObject object) {
+    return Math.min(BYTES, Objects.requireNonNull(object.version()).blockBytes());
   }
 
   /**
@@ -66,8 +64,8 @@ final class Windows {
    */
   synchronized @Nullable Window find(OpenObject object, long offset, int count) {
     Window window = shared.get(place(object, offset));
-    return window != null && !window.isFailed() && window.covers(offset, count) && window.hold()
-        ? window
+    return window != null && !window.isFailed() && window.covers(offset, count)
+        ? window.hold()
         : null;
   }
 
@@ -75,11 +73,11 @@ final class Windows {
    * Starts to fetch a shared window from the offset to the next window boundary, and holds it for
    * the caller.
    */
-  Window open(OpenObject object, long offset, ReadScope scope) throws ErrnoException {
+  Window open(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
     ByteBudget.Loan loan = borrow(scope);
     Window window;
     synchronized (this) {
-      Window other = find(object, offset, 1);
+      Window other = find(object, offset, count);
       if (other != null) {
         loan.close();
         return other;
@@ -89,8 +87,7 @@ final class Windows {
         // The kernel has not kept this file's bytes.
         taken.removeIf(earlier -> earlier.version().equals(place.version()));
       }
-      window = share(object, offset, loan);
-      window.hold();
+      window = share(object, offset, loan).hold();
     }
     start(window, scope);
     return window;
@@ -121,9 +118,7 @@ final class Windows {
       }
       window = share(object, offset, loan);
     }
-    start(
-        window,
-        new ReadScope(ReadScope.newTraceId(), TrafficClass.READ_AHEAD, scope.deadlineNanos()));
+    start(window, scope.ahead());
   }
 
   /** Returns a window of exactly this range, for the caller alone. The caller fetches it. */
@@ -156,13 +151,13 @@ final class Windows {
         : null;
   }
 
-  /** Called with the lock held. */
+  /** Returns a new window of the table, with a reference for its fetch. */
   @GuardedBy("this")
   private Window share(OpenObject object, long offset, ByteBudget.Loan loan) {
-    int size = bytes(version(object));
+    int size = bytes(object);
     long end = Math.min(object.size(), (offset / size + 1) * size);
     Window window = new Window(object, offset, (int) (end - offset), loan);
-    Window before = shared.put(place(object, offset), window);
+    Window before = shared.put(place(object, offset), window.hold());
     if (before != null) {
       before.release();
     }
@@ -170,7 +165,6 @@ final class Windows {
   }
 
   private void start(Window window, ReadScope scope) {
-    window.hold();
     Thread.ofVirtual()
         .name("window-" + scope.traceId())
         .start(
@@ -178,9 +172,7 @@ final class Windows {
               try {
                 window.fetch(cluster, scope);
               } catch (ErrnoException e) {
-                // A reader that waits for the window gets the error, and then asks once more by
-                // itself.
-                return;
+                // A reader that waits for the window asks once more by itself.
               } finally {
                 window.release();
               }
@@ -220,11 +212,6 @@ final class Windows {
   }
 
   private static Place place(OpenObject object, long offset) {
-    Version version = version(object);
-    return new Place(version.digest(), offset / bytes(version));
-  }
-
-  private static Version version(OpenObject object) {
-    return Objects.requireNonNull(object.version(), "only what has a version is opened");
+    return new Place(Objects.requireNonNull(object.version()).digest(), offset / bytes(object));
   }
 }

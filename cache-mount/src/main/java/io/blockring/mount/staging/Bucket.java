@@ -103,13 +103,8 @@ public final class Bucket {
                 prefix));
   }
 
-  /** Writes the marker of a folder. Returns false when it was there already. */
-  public boolean putMarker(User user, VolumeInfo volume, String prefix) throws ErrnoException {
-    return putMarker(user, volume, prefix, null, "", "");
-  }
-
   /**
-   * Writes the marker of a top-level folder. Returns false when the key has not the expected ETag.
+   * Writes the marker of a folder. Returns false when the key has not the expected ETag.
    *
    * @param renamed the old marker in a rename, whose time of making it keeps; empty for none
    */
@@ -255,14 +250,9 @@ public final class Bucket {
   }
 
   /** Takes one of the places that requests share. It waits while their holders make progress. */
-  void acquire(Semaphore places) throws ErrnoException {
-    try {
-      while (!places.tryAcquire(patience.leftNanos(), TimeUnit.NANOSECONDS)) {
-        // The next round throws if a holder has timed out.
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ErrnoException(Errno.EIO, "a part was interrupted");
+  void acquire(Semaphore places) throws ErrnoException, InterruptedException {
+    while (!places.tryAcquire(patience.leftNanos(), TimeUnit.NANOSECONDS)) {
+      // The next round throws if a holder has timed out.
     }
   }
 
@@ -271,9 +261,7 @@ public final class Bucket {
     try {
       return nodes.send(change, bytes, wait);
     } catch (IOException e) {
-      throw e.getCause() instanceof ErrnoException ofBytes
-          ? ofBytes
-          : new ErrnoException(Errno.EIO, String.valueOf(e.getMessage()));
+      throw ErrnoException.of(e);
     }
   }
 

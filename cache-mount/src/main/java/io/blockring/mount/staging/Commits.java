@@ -119,19 +119,11 @@ public final class Commits {
     try {
       bucket.send(Bucket.change(file.actor, Change.Kind.CHECK, file.volumeId, file.key));
     } catch (ErrnoException.ShutOut e) {
-      file.lock.acquireUninterruptibly();
-      try {
+      try (var _ = file.locked()) {
         file.isShutOut = file.isStuck();
         files.settle(file);
-      } finally {
-        file.lock.release();
       }
     }
-  }
-
-  /** Admits a new save of a file that is staged already. */
-  public void admit(int user, StagedFile file) throws ErrnoException {
-    admit(user, file.volume, file.key, false, null);
   }
 
   /**
@@ -150,8 +142,7 @@ public final class Commits {
         return false;
       }
     }
-    file.lock.acquireUninterruptibly();
-    try {
+    try (var _ = file.locked()) {
       if (file.hasWriters() || file.isDeleted) {
         return false;
       }
@@ -160,15 +151,12 @@ public final class Commits {
       }
       files.replaceWithEmpty(file);
       return true;
-    } finally {
-      file.lock.release();
     }
   }
 
   /** Like {@link #commit}, but the bytes of a busy log only have to reach the staging disk. */
   public void close(StagedFile file) throws ErrnoException {
-    file.lock.acquireUninterruptibly();
-    try {
+    try (var _ = file.locked()) {
       if (file.isUnsavedLog() && file.changes.isAppend() && appendsBefore(file) >= BUSY_APPENDS) {
         file.data.syncWithoutSums();
         if (file.journaledSize < 0) {
@@ -178,8 +166,6 @@ public final class Commits {
         file.journaledSize = file.size;
         return;
       }
-    } finally {
-      file.lock.release();
     }
     commit(file);
   }
@@ -317,7 +303,7 @@ public final class Commits {
     failed.add(file);
     try {
       if (file.hasBytes && !file.isSynced && state != State.LOST) {
-        file.sync();
+        file.data.sync();
       }
       file.isSynced = true;
     } catch (ErrnoException e) {
@@ -339,9 +325,8 @@ public final class Commits {
     for (StagedFile old : failed.of(volume, key)) {
       old.holdsBack = false;
       old.saveIfPossible();
-      if (old.user == user && !old.hasWriters() && old.lock.tryAcquire()) {
-        discard(old);
-        old.lock.release();
+      if (old.user == user && !old.hasWriters()) {
+        old.unlessLocked(() -> discard(old));
       }
     }
   }
@@ -421,26 +406,20 @@ public final class Commits {
 
   /** Takes the name of a new file away if no program has got a handle of it. */
   public void undoCreation(StagedFile file) {
-    file.lock.acquireUninterruptibly();
-    try {
+    try (var _ = file.locked()) {
       if (file.state == State.CHANGED && file.handles.isEmpty() && file.baseEtag.isEmpty()) {
         discard(file);
       }
-    } finally {
-      file.lock.release();
     }
   }
 
   /** Deletes a staged file and its object. An object of another writer stays. */
   public void delete(User user, StagedFile file) throws ErrnoException {
-    file.lock.acquireUninterruptibly();
-    try {
+    try (var _ = file.locked()) {
       requireCurrent(file);
       file.requireMayChange(user.getUid());
       deleteObject(user, file, file.key);
       discard(file);
-    } finally {
-      file.lock.release();
     }
   }
 
@@ -486,12 +465,12 @@ public final class Commits {
       for (StagedFile file : locked) {
         requireCurrent(file);
         file.requireMayChange(user.getUid());
-        file.countFor(user.getUid());
+        file.countFor(user);
         writers.put(file, file.actor);
         file.actor = user;
       }
 
-      moveLocked(moves, replaced);
+      moveLocked(moves, replaced, writers);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ErrnoException(Errno.EIO, "the rename was interrupted");
@@ -501,30 +480,27 @@ public final class Commits {
     }
   }
 
-  private void moveLocked(List<Move> moves, @Nullable StagedFile replaced)
+  private void moveLocked(
+      List<Move> moves, @Nullable StagedFile replaced, Map<StagedFile, User> writers)
       throws ErrnoException, InterruptedException {
     Map<Move, String> etags = new ConcurrentHashMap<>();
-    AtomicBoolean hasFailed = new AtomicBoolean();
     for (boolean isSmall : List.of(false, true)) {
-      BoundedThreads.forEach(
-          CONCURRENT_MOVES,
+      forEach(
           moves.stream().filter(move -> isSmall == move.file.size <= SMALL_BYTES).toList(),
-          move -> unlessFailed(hasFailed, () -> etags.put(move, storeMoved(move, replaced))));
+          move -> etags.put(move, storeMoved(move, replaced)));
     }
     if (replaced != null) {
       discard(replaced);
     }
     // A folder's marker goes last, because some stores keep the marker of a folder that has files.
     for (List<Move> wave : deletionOrder(moves)) {
-      BoundedThreads.forEach(
-          CONCURRENT_MOVES,
-          wave,
-          move ->
-              unlessFailed(hasFailed, () -> deleteObject(move.file.actor, move.file, move.key)));
+      forEach(wave, move -> deleteObject(move.file.actor, move.file, move.key));
     }
     for (Move move : moves) {
       saved(move.file, Objects.requireNonNull(etags.get(move)));
       files.rekey(move.file, move.key);
+      // The next daemon must not write in the name of the renamer.
+      move.file.actor = Objects.requireNonNull(writers.get(move.file));
       files.settle(move.file);
     }
   }
@@ -551,19 +527,22 @@ public final class Commits {
     return etagOf(objects.store(move.file, move.file.size, move.key, expected, move.mayReplace));
   }
 
-  private interface Step {
-    void run() throws ErrnoException;
-  }
-
   /** After one failure, the other files do not wait for the same one. */
-  private static void unlessFailed(AtomicBoolean hasFailed, Step step) throws ErrnoException {
-    try {
-      if (!hasFailed.get()) {
-        step.run();
-      }
-    } catch (ErrnoException e) {
-      hasFailed.set(true);
-      throw e;
-    }
+  private static void forEach(List<Move> moves, BoundedThreads.Work<Move, ErrnoException> step)
+      throws ErrnoException, InterruptedException {
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    BoundedThreads.forEach(
+        CONCURRENT_MOVES,
+        moves,
+        move -> {
+          try {
+            if (!hasFailed.get()) {
+              step.on(move);
+            }
+          } catch (ErrnoException e) {
+            hasFailed.set(true);
+            throw e;
+          }
+        });
   }
 }

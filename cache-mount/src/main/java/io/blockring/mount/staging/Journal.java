@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * carries out the commands for those that are set aside. It aborts the uploads that were given up,
  * and drops the files that nobody needs. Safe for many threads.
  */
-public final class Journal {
+public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
   private static final Logger log = LoggerFactory.getLogger(Journal.class);
 
   /** The extended attribute of a directory that lists its entries, and takes commands. */
@@ -71,21 +71,10 @@ public final class Journal {
     }
   }
 
-  private final StagedFiles files;
-  private final Commits commits;
-  private final Bucket bucket;
-
-  public Journal(StagedFiles files, Commits commits, Bucket bucket) {
-    this.files = files;
-    this.commits = commits;
-    this.bucket = bucket;
-  }
-
   /** Starts the work in the background. It ends with the process. */
   public void start() {
     PeriodicTask.onVirtualThread("journal", PAUSE, this::retryPending).start();
-    PeriodicTask.onVirtualThread("open-uploads", PAUSE, () -> abortUploads(Journal::isSettled))
-        .start();
+    PeriodicTask.onVirtualThread("open-uploads", PAUSE, () -> abortUploads(LATE_BEGIN)).start();
     PeriodicTask.onVirtualThread("logs", PAUSE, this::publishDueLogs).start();
     PeriodicTask.onVirtualThread("unused-files", PAUSE, this::dropUnused).start();
   }
@@ -165,13 +154,12 @@ public final class Journal {
         logs(_ -> true),
         file -> {
           while (!commits.publish(file)) { // A running commit may lack the last lines.
-            file.lock.acquireUninterruptibly();
-            file.lock.release();
+            file.locked().close();
           }
         });
   }
 
-  private void publishDueLogs() throws InterruptedException {
+  void publishDueLogs() throws InterruptedException {
     BoundedThreads.forEach(CONCURRENT, logs(Journal::isDue), commits::publish);
   }
 
@@ -189,11 +177,12 @@ public final class Journal {
   private void retryIfPending(StagedFile file) {
     if (file.isPendingLog()) {
       commits.publish(file);
-      return;
+    } else {
+      file.unlessLocked(() -> retryLocked(file));
     }
-    if (!file.lock.tryAcquire()) {
-      return;
-    }
+  }
+
+  private void retryLocked(StagedFile file) {
     try {
       // A file that a program is writing anew waits for that program's next commit.
       if (file.state == State.PENDING
@@ -203,8 +192,6 @@ public final class Journal {
       }
     } catch (ErrnoException e) {
       log.debug("{}", e.getMessage());
-    } finally {
-      file.lock.release();
     }
   }
 
@@ -262,16 +249,13 @@ public final class Journal {
   /** Like {@link #retry}, but gives the bytes up. */
   public void discard(int user, String folder, String id) throws ErrnoException {
     for (StagedFile file : chosen(user, folder, id)) {
-      file.lock.acquireUninterruptibly();
-      try {
+      try (var _ = file.locked()) {
         if (file.state.isFailed()) {
           log.warn("{} is discarded by user {}", file, user);
           file.writeErrno =
               Errno.ESTALE; // A program that has it open must not think that it is saved.
           commits.discard(file);
         }
-      } finally {
-        file.lock.release();
       }
     }
   }
@@ -290,18 +274,17 @@ public final class Journal {
 
   /** Aborts the uploads that no commit will complete. Each gets one attempt. */
   public void abortUploads() throws InterruptedException {
-    abortUploads(_ -> true);
+    abortUploads(Duration.ZERO);
   }
 
-  private void abortUploads(Predicate<StagedFile> isDue) throws InterruptedException {
+  void abortUploads(Duration lateBegin) throws InterruptedException {
+    Predicate<StagedFile> isSettled =
+        file ->
+            System.nanoTime() - file.beganNanos >= lateBegin.toNanos()
+                || file.openUploads.stream().noneMatch(upload -> upload.id().isEmpty());
     List<StagedFile> due =
-        files.all().stream().filter(isDue.and(Journal::hasOnlyAbandonedUploads)).toList();
-    BoundedThreads.forEach(CONCURRENT, due, this::abortUploads);
-  }
-
-  private static boolean isSettled(StagedFile file) {
-    return System.nanoTime() - file.beganNanos > LATE_BEGIN.toNanos()
-        || file.openUploads.stream().noneMatch(upload -> upload.id().isEmpty());
+        files.all().stream().filter(isSettled.and(Journal::hasOnlyAbandonedUploads)).toList();
+    BoundedThreads.forEach(CONCURRENT, due, file -> file.unlessLocked(() -> abortUploads(file)));
   }
 
   private static boolean hasOnlyAbandonedUploads(StagedFile file) {
@@ -309,18 +292,8 @@ public final class Journal {
   }
 
   private void abortUploads(StagedFile file) {
-    if (!file.lock.tryAcquire()) {
-      return;
-    }
-    try {
-      for (StagedFile.OpenUpload upload :
-          hasOnlyAbandonedUploads(file)
-              ? List.copyOf(file.openUploads)
-              : List.<StagedFile.OpenUpload>of()) {
-        abort(file, upload);
-      }
-    } finally {
-      file.lock.release();
+    if (hasOnlyAbandonedUploads(file)) {
+      List.copyOf(file.openUploads).forEach(upload -> abort(file, upload));
     }
   }
 
@@ -339,17 +312,15 @@ public final class Journal {
     file.saveIfPossible();
   }
 
-  private void dropUnused() {
-    for (StagedFile file : files.all()) {
-      if (isUnused(file) && file.lock.tryAcquire()) {
-        try {
-          if (isUnused(file)) {
-            files.drop(file);
-          }
-        } finally {
-          file.lock.release();
-        }
-      }
+  void dropUnused() {
+    files.all().stream()
+        .filter(Journal::isUnused)
+        .forEach(file -> file.unlessLocked(() -> dropIfUnused(file)));
+  }
+
+  private void dropIfUnused(StagedFile file) {
+    if (isUnused(file)) {
+      files.drop(file);
     }
   }
 

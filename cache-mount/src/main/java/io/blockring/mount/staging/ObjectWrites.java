@@ -147,7 +147,7 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
       if (ofBase > 0) {
         files.readBase(file, offset, target.slice(target.position(), ofBase));
       }
-      file.read(
+      file.data.read(
           savedEnd + Math.max(0, offset - baseSize), target.position(target.position() + ofBase));
     };
   }

@@ -85,16 +85,7 @@ final class StagedBytes implements Source {
   /** It takes no lock, so the program writes on. Bytes that change meanwhile fail their CRC. */
   @Override
   public Source unverified() {
-    return (offset, target) ->
-        directory.onDisk(
-            () -> {
-              long start = offset - target.position();
-              while (target.hasRemaining()
-                  && channels().data.read(target, start + target.position()) > 0) {
-                // The buffer's position advances.
-              }
-              return target;
-            });
+    return (offset, target) -> directory.onDisk(() -> fill(channels().data, offset, target));
   }
 
   @Override
@@ -224,7 +215,7 @@ final class StagedBytes implements Source {
         boolean isWhole = skipped == 0 && left >= CELL_BYTES;
         int count = isWhole ? left - left % CELL_BYTES : Math.min(left, CELL_BYTES - skipped);
         ByteBuffer cells =
-            isWhole ? fill(data, at, target.slice(target.position(), count)) : cellAt(at);
+            isWhole ? fill(data, at, target.slice(target.position(), count)).rewind() : cellAt(at);
         ByteBuffer expected = sumsAt(at, cells.limit() / CELL_BYTES);
         for (int cell = 0; cell < cells.limit(); cell += CELL_BYTES) {
           if (sum(cells, cell) != expected.getInt()) {
@@ -258,7 +249,7 @@ final class StagedBytes implements Source {
         } else {
           // A cell that differs from its sum goes on differing.
 
-          ByteBuffer cell = fill(data, at - skipped, changedCell.clear().put(0, ZEROS));
+          ByteBuffer cell = fill(data, at - skipped, changedCell.clear().put(0, ZEROS)).rewind();
           int damage = sumsAt(at, 1).getInt() ^ sum(cell, 0);
           after.putInt(damage ^ sum(cell.put(skipped, bytes, index, count), 0));
         }
@@ -277,7 +268,7 @@ final class StagedBytes implements Source {
       if (sums.size() < HEADER_BYTES) {
         announce(0, length);
       }
-      ByteBuffer header = fill(sums, 0, ByteBuffer.allocate(HEADER_BYTES));
+      ByteBuffer header = fill(sums, 0, ByteBuffer.allocate(HEADER_BYTES)).rewind();
       long from = Math.max(0, header.getLong());
       long to = Math.min(length, header.getLong());
       for (long at = from - from % CELL_BYTES; at < to; at += CELL_BYTES) {
@@ -288,11 +279,11 @@ final class StagedBytes implements Source {
     }
 
     ByteBuffer sumsAt(long offset, int cells) throws IOException {
-      return fill(sums, place(offset), ByteBuffer.allocate(cells * Integer.BYTES));
+      return fill(sums, place(offset), ByteBuffer.allocate(cells * Integer.BYTES)).rewind();
     }
 
     ByteBuffer cellAt(long offset) throws IOException {
-      return fill(data, offset - offset % CELL_BYTES, ByteBuffer.allocate(CELL_BYTES));
+      return fill(data, offset - offset % CELL_BYTES, ByteBuffer.allocate(CELL_BYTES)).rewind();
     }
   }
 
@@ -305,13 +296,14 @@ final class StagedBytes implements Source {
     return Crcs.of(cells.slice(index, CELL_BYTES)) ^ OF_ZEROS;
   }
 
-  /** Reads as much as the file has, and returns the whole buffer. */
+  /** Reads as much as the file has, and moves the buffer's position. */
   private static ByteBuffer fill(FileChannel file, long offset, ByteBuffer target)
       throws IOException {
-    while (target.hasRemaining() && file.read(target, offset + target.position()) > 0) {
+    long start = offset - target.position();
+    while (target.hasRemaining() && file.read(target, start + target.position()) > 0) {
       // The buffer's position advances.
     }
-    return target.rewind();
+    return target;
   }
 
   private static void put(FileChannel file, long offset, ByteBuffer bytes) throws IOException {

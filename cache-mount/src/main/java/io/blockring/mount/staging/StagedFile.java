@@ -317,6 +317,27 @@ public final class StagedFile {
     }
   }
 
+  /** Ends a hold of the {@link #lock}. */
+  interface Held extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** Waits for the lock. */
+  Held locked() {
+    lock.acquireUninterruptibly();
+    return lock::release;
+  }
+
+  /** Does background work under the lock, unless somebody else has that. */
+  void unlessLocked(Runnable work) {
+    if (lock.tryAcquire()) {
+      try (Held _ = lock::release) {
+        work.run();
+      }
+    }
+  }
+
   /** Puts this file behind all entries that the journal has now. */
   void moveToEndOfJournal() {
     long now = System.currentTimeMillis() * 1_000_000;
@@ -398,7 +419,7 @@ public final class StagedFile {
   synchronized void drop() {
     isDropped = true;
     count(user, _ -> 0);
-    closeData();
+    data.close();
     directory.deleteAll(name);
   }
 
@@ -459,8 +480,8 @@ public final class StagedFile {
   }
 
   public Attributes attributes() {
-    return new Attributes(
-        sharedNumber == 0 ? id() & ~ID_BIT : sharedNumber, false, size, modifiedMillis);
+    long number = sharedNumber == 0 ? id() & ~ID_BIT : sharedNumber;
+    return new Attributes(number, Attributes.Type.FILE, size, modifiedMillis);
   }
 
   /** Describes a new write of this file under a key. The first digits of its id name this file. */
@@ -479,9 +500,9 @@ public final class StagedFile {
   }
 
   /** Lets a file that nobody has written count for the user who renames it. */
-  void countFor(int renamer) {
+  void countFor(User renamer) {
     if (countedBytes < 0) {
-      count(renamer, _ -> 0);
+      changeAs(renamer);
     }
   }
 
@@ -555,11 +576,6 @@ public final class StagedFile {
     return directory.data(name);
   }
 
-  /** Reads staged bytes until the buffer is full or the file ends. */
-  void read(long offset, ByteBuffer target) throws ErrnoException {
-    data.read(offset, target);
-  }
-
   void write(long offset, ByteBuffer bytes) throws ErrnoException {
     int length = bytes.remaining();
     directory.requireRoom(user, length);
@@ -574,23 +590,15 @@ public final class StagedFile {
     count(user, old -> Math.min(old, length));
   }
 
-  void sync() throws ErrnoException {
-    data.sync();
-  }
-
-  void closeData() {
-    data.close();
-  }
-
   /** Gives the staged bytes up. The file is then equal to its base. */
   void releaseBytes() {
     hasBytes = false;
     size = state == State.LOST ? 0 : size;
-    closeData();
+    data.close();
     // The next daemon must not find a state whose bytes are gone. A lost file's bytes fill the
     // disk.
     if (saveIfPossible() || state == State.LOST) {
-      directory.deleteData(name);
+      directory.delete(path(), directory.sums(name));
       count(user, _ -> 0);
     }
   }

@@ -10,18 +10,17 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.staging.StagedFile.State;
 import io.blockring.mount.tree.Inode;
 import io.blockring.wire.v1.User;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Properties;
 import java.util.SequencedMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -180,8 +179,9 @@ public final class StagedFiles {
     directory.onDisk(() -> Files.writeString(directory.rename(request), ""));
   }
 
-  public boolean hasBegunRename(long request) throws ErrnoException {
-    return directory.onDisk(() -> Files.exists(directory.rename(request)));
+  /** Whether an earlier daemon has found that a rename may go ahead, and may have begun it. */
+  public boolean isResumed(FuseRequest.Header asked) throws ErrnoException {
+    return asked.isResent() && directory.onDisk(() -> Files.exists(directory.rename(asked.id())));
   }
 
   public void endRename(long request) {
@@ -192,22 +192,16 @@ public final class StagedFiles {
     return byId.values();
   }
 
-  /**
-   * Gives a key a staged file, unless it has one.
-   *
-   * @param base the key's object; null to create the file
-   */
-  public StagedFile stage(VolumeInfo volume, String key, @Nullable OpenObject base)
-      throws ErrnoException {
-    return stage(volume, key, base, _ -> {});
-  }
-
   /** What happens to a new staged file before a look-up can find it. */
   public interface Preparation {
     void apply(StagedFile file) throws ErrnoException;
   }
 
-  /** Gives a key a staged file that is prepared in this way, unless it has one. */
+  /**
+   * Gives a key a staged file that is prepared in this way, unless it has one.
+   *
+   * @param base the key's object; null to create the file
+   */
   public StagedFile stage(
       VolumeInfo volume, String key, @Nullable OpenObject base, Preparation preparation)
       throws ErrnoException {
@@ -240,7 +234,7 @@ public final class StagedFiles {
   /** Like {@link #stage} for a key without an object, with the flags of its open. */
   public StagedFile create(VolumeInfo volume, String key, boolean isExclusive, boolean isTruncating)
       throws ErrnoException {
-    StagedFile file = stage(volume, key, null);
+    StagedFile file = stage(volume, key, null, _ -> {});
     if (file.baseEtag.isEmpty()) {
       file.changes.created(isExclusive, isTruncating);
       if (isExclusive) {
@@ -306,8 +300,7 @@ public final class StagedFiles {
    */
   public void open(StagedFile file, long handle, boolean mayWrite, User user)
       throws ErrnoException {
-    file.lock.acquireUninterruptibly();
-    try {
+    try (var _ = file.locked()) {
       // A program can still reach a deleted file through /proc/self/fd.
       boolean isReopened =
           (file.isDeleted && !file.handles.isEmpty()) || (!mayWrite && !file.readAs.isEmpty());
@@ -330,8 +323,6 @@ public final class StagedFiles {
         file.handles.remove(handle);
         throw e;
       }
-    } finally {
-      file.lock.release();
     }
   }
 
@@ -363,7 +354,7 @@ public final class StagedFiles {
       return;
     }
     if (file.handles.isEmpty()) {
-      file.closeData();
+      file.data.close();
     }
     file.saveIfPossible();
   }
@@ -400,18 +391,23 @@ public final class StagedFiles {
     file.drop();
   }
 
-  /** Reads again after a failure, when a rename or a commit that has removed the base has ended. */
-  public ByteBuffer readAgain(StagedFile file, long offset, int size) throws ErrnoException {
-    file.lock.acquireUninterruptibly();
+  /** Returns the bytes of a range; null if that would block and the caller cannot wait. */
+  public @Nullable ByteBuffer read(StagedFile file, long offset, int size, boolean mayBlock)
+      throws ErrnoException {
     try {
-      return Objects.requireNonNull(read(file, offset, size, true));
-    } finally {
-      file.lock.release();
+      return readOnce(file, offset, size, mayBlock);
+    } catch (ErrnoException e) {
+      if (!mayBlock || (e.errno() != Errno.ESTALE && e.errno() != Errno.ENOENT)) {
+        throw e;
+      }
+      // A rename or a commit may have removed the base, and knows the next one when it ends.
+      try (var _ = file.locked()) {
+        return readOnce(file, offset, size, true);
+      }
     }
   }
 
-  /** Returns the bytes of a range; null if that would block and the caller cannot wait. */
-  public @Nullable ByteBuffer read(StagedFile file, long offset, int size, boolean mayBlock)
+  private @Nullable ByteBuffer readOnce(StagedFile file, long offset, int size, boolean mayBlock)
       throws ErrnoException {
     boolean hasBytes = file.hasBytes;
     if (file.changes.lacksOldBytes()) {
@@ -422,7 +418,7 @@ public final class StagedFiles {
     }
     ByteBuffer bytes = ByteBuffer.allocate(Math.clamp(file.size - offset, 0, size));
     if (hasBytes) {
-      file.read(offset, bytes);
+      file.data.read(offset, bytes);
     } else if (bytes.hasRemaining()) {
       readBase(file, offset, bytes);
     }
@@ -521,8 +517,7 @@ public final class StagedFiles {
    */
   public void resize(StagedFile file, long size, boolean mayShrink) throws ErrnoException {
     requireSize(size);
-    file.lock.acquireUninterruptibly();
-    try {
+    try (var _ = file.locked()) {
       if ((file.handles.isEmpty() || !file.isDeleted)
           && (file.isDropped || (!file.isNamed && !regainsName(file, true)))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
@@ -542,8 +537,6 @@ public final class StagedFiles {
         file.size = size;
         file.writtenEnd = Math.min(file.writtenEnd, size);
       }
-    } finally {
-      file.lock.release();
     }
   }
 
@@ -617,12 +610,8 @@ public final class StagedFiles {
     ErrnoException.retrying(
         scope,
         () -> {
-          try {
-            ByteSink sink = new ByteSink.IntoBuffer(target.position(start));
-            return cluster.read(base, offset, target.remaining(), sink, scope);
-          } catch (IOException e) {
-            throw new UncheckedIOException("a buffer refuses no bytes", e);
-          }
+          ByteSink sink = new ByteSink.IntoBuffer(target.position(start));
+          return cluster.read(base, offset, target.remaining(), sink, scope);
         });
   }
 
@@ -657,7 +646,8 @@ public final class StagedFiles {
     }
   }
 
-  ReadScope scope() {
+  /** Returns a scope with the mount's timeout. */
+  public ReadScope scope() {
     return ReadScope.forReader(timeout.toMillis());
   }
 }

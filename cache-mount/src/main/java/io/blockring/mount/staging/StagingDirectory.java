@@ -70,15 +70,13 @@ public final class StagingDirectory implements AutoCloseable {
   /** Names this directory's journal to the nodes, across restarts. Users cannot read it. */
   final String id;
 
-  private final Object clock = new Object();
-
-  @GuardedBy("clock")
+  @GuardedBy("this")
   private int working;
 
-  @GuardedBy("clock")
+  @GuardedBy("this")
   private long countedUntilNanos;
 
-  @GuardedBy("clock")
+  @GuardedBy("this")
   private long workedNanos;
 
   final Shares shares = new Shares();
@@ -230,10 +228,6 @@ public final class StagingDirectory implements AutoCloseable {
     }
   }
 
-  void deleteData(String name) {
-    delete(data(name), sums(name));
-  }
-
   void deleteAll(String name) {
     delete(state(name), data(name), sums(name));
   }
@@ -293,23 +287,19 @@ public final class StagingDirectory implements AutoCloseable {
     }
   }
 
-  private void addWorking(int count) {
-    synchronized (clock) {
-      long now = System.nanoTime();
-      workedNanos += working > 0 ? now - countedUntilNanos : 0;
-      countedUntilNanos = now;
-      working += count;
-    }
+  private synchronized void addWorking(int count) {
+    long now = System.nanoTime();
+    workedNanos += working > 0 ? now - countedUntilNanos : 0;
+    countedUntilNanos = now;
+    working += count;
   }
 
   /** Returns how long the disk has had work since the last call. Work that hangs counts too. */
-  long takeWorkedMicros() {
-    synchronized (clock) {
-      addWorking(0);
-      long micros = workedNanos / 1_000;
-      workedNanos = 0;
-      return micros;
-    }
+  synchronized long takeWorkedMicros() {
+    addWorking(0);
+    long micros = workedNanos / 1_000;
+    workedNanos = 0;
+    return micros;
   }
 
   @Override

@@ -13,9 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +63,6 @@ final class Upload {
   private final String key;
   private final Change write;
   private final long copiedEnd;
-  private final @Nullable CopySource source;
   private final Source bytes;
   private final long partBytes;
   private final List<Part> parts = new ArrayList<>();
@@ -90,10 +90,9 @@ final class Upload {
     this.bucket = bucket;
     this.file = file;
     this.key = write.getKey();
-    this.write = write;
+    CopySource.Builder base = CopySource.newBuilder().setKey(file.key).setEtag(file.baseEtag);
+    this.write = isCopy ? write.toBuilder().setSource(base).build() : write;
     this.copiedEnd = copiedEnd;
-    this.source =
-        isCopy ? CopySource.newBuilder().setKey(file.key).setEtag(file.baseEtag).build() : null;
     // Some stores want parts of one size. This one leaves only a few bytes of the base over.
     long even = isCopy ? copiedEnd / Math.ceilDiv(copiedEnd, COPIED_PART_BYTES) : PART_BYTES;
     this.partBytes =
@@ -147,7 +146,10 @@ final class Upload {
       throw cause;
     }
     Change.Builder change =
-        change(Change.Kind.COMPLETE_UPLOAD).setUploadId(id()).addAllPartMembers(members);
+        write.toBuilder()
+            .setKind(Change.Kind.COMPLETE_UPLOAD)
+            .setUploadId(id())
+            .addAllPartMembers(members);
     WriteReply reply =
         bucket.send(change.addAllPartEtags(etags).setExpectedEtag(expectedEtag).setLength(size));
     if (Bucket.isDone(reply)) {
@@ -176,11 +178,8 @@ final class Upload {
               places.acquireUninterruptibly();
               try {
                 part.etag.complete(sendInTurn(part, index));
-              } catch (ErrnoException | RuntimeException | Error e) {
-                failure =
-                    e instanceof ErrnoException known
-                        ? known
-                        : new ErrnoException(Errno.EIO, e.toString());
+              } catch (Exception | Error e) {
+                failure = ErrnoException.of(e);
                 part.etag.completeExceptionally(e);
               } finally {
                 places.release();
@@ -190,31 +189,19 @@ final class Upload {
     return part;
   }
 
-  private String sendInTurn(Part part, int index) throws ErrnoException {
+  private String sendInTurn(Part part, int index) throws ErrnoException, InterruptedException {
     requireNoFailure();
     bucket.acquire(ALL_PARTS);
     try {
       // A platform thread may block on the staged file, so no piece passes from thread to thread.
-      CompletableFuture<String> etag = new CompletableFuture<>();
-      Thread.ofPlatform()
-          .daemon()
-          .name("upload-part")
-          .start(
-              () -> {
-                try {
-                  etag.complete(send(part, index));
-                } catch (ErrnoException | RuntimeException | Error e) {
-                  etag.completeExceptionally(e);
-                }
-              });
-      return etag.join();
-    } catch (CompletionException e) {
+      FutureTask<String> etag = new FutureTask<>(() -> send(part, index));
+      Thread.ofPlatform().daemon().name("upload-part").start(etag);
+      return etag.get();
+    } catch (ExecutionException e) {
       if (part.isStale) {
         return "";
       }
-      throw e.getCause() instanceof ErrnoException known
-          ? known
-          : new ErrnoException(Errno.EIO, e.toString());
+      throw ErrnoException.of(e);
     } finally {
       ALL_PARTS.release();
     }
@@ -272,7 +259,7 @@ final class Upload {
       return "";
     }
     long offset = index * partBytes;
-    Change.Builder change = change(Change.Kind.PUT_PART).setUploadId(id());
+    Change.Builder change = write.toBuilder().setKind(Change.Kind.PUT_PART).setUploadId(id());
     change.setPartNumber(index + 1).setOffset(offset).setLength(part.length);
     if (isCopy) {
       change.getSourceBuilder().setOffset(offset);
@@ -310,7 +297,7 @@ final class Upload {
       known =
           bucket
               .send(
-                  change(Change.Kind.BEGIN_UPLOAD),
+                  write.toBuilder().setKind(Change.Kind.BEGIN_UPLOAD),
                   null,
                   0,
                   () -> {
@@ -331,10 +318,5 @@ final class Upload {
     }
     file.saveIfPossible();
     return known;
-  }
-
-  private Change.Builder change(Change.Kind kind) {
-    Change.Builder change = write.toBuilder().setKind(kind);
-    return source == null ? change : change.setSource(source);
   }
 }

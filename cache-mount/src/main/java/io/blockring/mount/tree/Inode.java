@@ -2,7 +2,6 @@ package io.blockring.mount.tree;
 
 import io.blockring.mount.kernel.Attributes;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 
 /**
  * What the kernel knows by an id. A directory is a prefix. A file is one version of a key: another
@@ -12,6 +11,11 @@ public sealed interface Inode {
 
   /** Unique while this file system is mounted, and never given twice. */
   long id();
+
+  String volume();
+
+  /** The key of a file, or the prefix of a directory. */
+  String key();
 
   Attributes attributes();
 
@@ -23,6 +27,11 @@ public sealed interface Inode {
    */
   record Directory(long id, String volume, String prefix) implements Inode {
 
+    @Override
+    public String key() {
+      return prefix;
+    }
+
     public boolean isListOfVolumes() {
       return volume.isEmpty();
     }
@@ -30,7 +39,7 @@ public sealed interface Inode {
     /** The times are 0, because a bucket has none for a prefix. */
     @Override
     public Attributes attributes() {
-      return new Attributes(number(volume, prefix), true, 0, 0);
+      return new Attributes(number(volume, prefix), Attributes.Type.DIRECTORY, 0, 0);
     }
 
     /** Returns what a name in this directory stands for. The id is 0 until a table gives one. */
@@ -57,8 +66,7 @@ public sealed interface Inode {
               : number(
                   volume, key, stamp.etag(), stamp.size() + "," + stamp.modifiedEpochSeconds());
       Attributes.Type type = Children.isLink(key) ? Attributes.Type.LINK : Attributes.Type.FILE;
-      return new Attributes(
-          number, type, stamp.size(), Instant.ofEpochMilli(stamp.modifiedEpochMillis()));
+      return new Attributes(number, type, stamp.size(), stamp.modifiedEpochMillis());
     }
   }
 

@@ -9,10 +9,10 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +52,7 @@ public final class InodeTable {
   /** The bits of LOOKUPS from this one on count the open handles in a writable mount. */
   private static final long HANDLE = 1L << 43;
 
-  private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0, 0);
+  private static final Stamp OF_DIRECTORY = new Stamp("", -1, 0);
 
   private final Inode.Directory root;
 
@@ -75,14 +75,13 @@ public final class InodeTable {
    * @param file is loaded if it exists; null for a table that ends with this process
    * @throws java.io.UncheckedIOException when the file cannot be read or written
    */
-  @SuppressWarnings("GuardedBy") // The lambda runs before the table is shared.
   public InodeTable(String volume, String prefix, @Nullable Path file) {
     this.root = new Inode.Directory(ROOT, volume, prefix);
     this.records = new RecordFile(file);
     if (!records.isUsed(COUNTER)) {
       records.add(new byte[2 * Integer.BYTES]);
     }
-    records.forEachSlot(address -> size += isInode(address) ? 1 : 0);
+    size = (int) inodesIn(records).count();
     rehash();
   }
 
@@ -101,11 +100,8 @@ public final class InodeTable {
     int slash = text.indexOf('/');
     int end = text.indexOf('\0');
     Stamp stamp =
-        new Stamp(
-            text.substring(end + 1),
-            record.getLong(SIZE),
-            record.getLong(SECONDS),
-            record.getLong(MODIFIED_MILLIS));
+        new Stamp(text.substring(end + 1), record.getLong(SIZE), record.getLong(MODIFIED_MILLIS));
+
     return inode(id, text.substring(0, slash), text.substring(slash + 1, end), stamp);
   }
 
@@ -117,12 +113,10 @@ public final class InodeTable {
   public synchronized Inode lookUp(
       Inode.Directory parent, Children.Child child, long keptUntilNanos) {
     expire(parent, child.name());
+    Inode named = parent.child(child);
     Inode inode =
-        switch (parent.child(child)) {
-          case Inode.Directory directory ->
-              lookUp(directory.volume(), directory.prefix(), OF_DIRECTORY);
-          case Inode.File file -> lookUp(file.volume(), file.key(), file.stamp());
-        };
+        lookUp(
+            named.volume(), named.key(), Objects.requireNonNullElse(child.stamp(), OF_DIRECTORY));
     records.get((int) inode.id()).putLong(KEPT_UNTIL_NANOS, keptUntilNanos).put(IS_KEPT, (byte) 1);
     return inode;
   }
@@ -170,7 +164,7 @@ public final class InodeTable {
       record.putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis());
     }
     long millis = record.getLong(MODIFIED_MILLIS);
-    Stamp first = new Stamp(stamp.etag(), stamp.size(), stamp.modifiedEpochSeconds(), millis);
+    Stamp first = new Stamp(stamp.etag(), stamp.size(), millis);
     return inode((long) record.getInt(SERIAL) << 32 | address, volume, key, first);
   }
 
@@ -239,19 +233,12 @@ public final class InodeTable {
   }
 
   /** Lets a directory and those below it keep their ids under another prefix. */
-  @SuppressWarnings("GuardedBy") // The lambda runs within this call.
   public synchronized void rename(String volume, String from, String to) {
-    List<Integer> directories = new ArrayList<>();
-    records.forEachSlot(
-        address -> {
-          if (isInode(address) && records.get(address).getLong(SIZE) == OF_DIRECTORY.size()) {
-            directories.add(address);
-          }
-        });
     if (!hasDirectory(volume, from)) {
       return; // An earlier daemon has done it.
     }
-    for (int address : directories) {
+    RecordFile all = records;
+    for (int address : inodesIn(all).filter(at -> all.get(at).getLong(SIZE) < 0).toArray()) {
       ByteBuffer record = records.get(address);
       String name = name(record);
       if (name.startsWith(volume + "/" + to)) {
@@ -341,11 +328,6 @@ public final class InodeTable {
     return find(newRecord(volume, prefix, OF_DIRECTORY)) != 0;
   }
 
-  /** The number of inodes, with the root. */
-  public synchronized int size() {
-    return size + 1;
-  }
-
   /** An identity means nothing after the volume's name was given to another origin. */
   private synchronized @Nullable Identity identity(Inode.File file, VolumeInfo volume) {
     ByteBuffer record = record(file.id());
@@ -400,16 +382,12 @@ public final class InodeTable {
   }
 
   @GuardedBy("this")
-  @SuppressWarnings("GuardedBy") // The lambda runs within this call.
   private void rehash() {
     chainsByName = new int[Math.max(chainsByName.length, 4 * size) | 1];
     Arrays.fill(chainsByFolder, 0);
-    records.forEachSlot(
-        address -> {
-          if (isInode(address)) {
-            link(address);
-          }
-        });
+    for (var all = inodesIn(records).iterator(); all.hasNext(); ) {
+      link(all.nextInt());
+    }
   }
 
   @GuardedBy("this")
@@ -488,9 +466,8 @@ public final class InodeTable {
     return record != null && record.getInt(SERIAL) == id >>> 32 ? record : null;
   }
 
-  @GuardedBy("this")
-  private boolean isInode(int address) {
-    return records.isUsed(address) && records.get(address).getInt(SERIAL) != 0;
+  private static IntStream inodesIn(RecordFile records) {
+    return records.slots().filter(at -> records.isUsed(at) && records.get(at).getInt(SERIAL) != 0);
   }
 
   private static Inode inode(long id, String volume, String key, Stamp stamp) {

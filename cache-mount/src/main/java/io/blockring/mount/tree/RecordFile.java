@@ -12,7 +12,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,13 +45,14 @@ final class RecordFile {
     while (file != null && chunks.size() < file.toFile().length() / CHUNK_BYTES) {
       addChunk();
     }
-    forEachSlot(
-        address -> {
-          end = address + slot(address).getShort(0);
-          if (!isUsed(address)) {
-            remove(address);
-          }
-        });
+    slots()
+        .forEach(
+            address -> {
+              end = address + slot(address).getShort(0);
+              if (!isUsed(address)) {
+                remove(address);
+              }
+            });
   }
 
   /** Returns the address of a new record of 1 to 32,767 bytes. */
@@ -92,17 +93,13 @@ final class RecordFile {
     firstFreeByUnits[units] = address;
   }
 
-  /** Visits used and free slots. */
-  void forEachSlot(IntConsumer action) {
-    for (int address = 1; address < chunks.size() * CHUNK_UNITS; ) {
-      int units = slot(address).getShort(0);
-      if (units == 0) {
-        address = nextChunk(address);
-      } else {
-        action.accept(address);
-        address += units;
-      }
-    }
+  /** Returns the used and the free slots. The rest of a chunk that has no slot begins with 0. */
+  IntStream slots() {
+    return IntStream.iterate(
+            1,
+            at -> at < chunks.size() * CHUNK_UNITS,
+            at -> slot(at).getShort(0) == 0 ? nextChunk(at) : at + slot(at).getShort(0))
+        .filter(at -> slot(at).getShort(0) != 0);
   }
 
   private int append(int units) {

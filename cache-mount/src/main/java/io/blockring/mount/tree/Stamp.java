@@ -15,34 +15,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param etag with quotes; empty when there is none
  * @param size in bytes
- * @param modifiedEpochSeconds 0 when there is an ETag, because listings and metadata requests give
- *     times of different precision
- * @param modifiedEpochMillis what is shown; not compared
+ * @param modifiedEpochMillis what is shown
  * @param identity the one that a listing gave, else that of a strong ETag
  */
-public record Stamp(
-    String etag,
-    long size,
-    long modifiedEpochSeconds,
-    long modifiedEpochMillis,
-    @Nullable Identity identity) {
+public record Stamp(String etag, long size, long modifiedEpochMillis, @Nullable Identity identity) {
+
   /** Creates a stamp that does not come from a listing. */
-  public Stamp(String etag, long size, long modifiedEpochSeconds, long modifiedEpochMillis) {
-    this(etag, size, modifiedEpochSeconds, modifiedEpochMillis, Identity.ofEtag(etag));
+  public Stamp(String etag, long size, long modifiedEpochMillis) {
+    this(etag, size, modifiedEpochMillis, Identity.ofEtag(etag));
   }
 
   public static Stamp of(OpenObject object) {
-    String etag = object.etag();
-    return of(etag, object.size(), object.lastModifiedEpochMillis(), Identity.ofEtag(etag));
+    return new Stamp(object.etag(), object.size(), object.lastModifiedEpochMillis());
   }
 
   public static Stamp of(ListPage.Entry entry) {
-    return of(entry.etag(), entry.size(), entry.lastModifiedEpochMillis(), entry.identity());
+    return new Stamp(entry.etag(), entry.size(), entry.lastModifiedEpochMillis(), entry.identity());
   }
 
-  private static Stamp of(String etag, long size, long millis, @Nullable Identity identity) {
-    long seconds = etag.isEmpty() || etag.startsWith("W/") ? millis / 1_000 : 0;
-    return new Stamp(etag, size, seconds, millis, identity);
+  /** Returns 0 beside a strong ETag, because listings and headers differ in their precision. */
+  public long modifiedEpochSeconds() {
+    return etag.isEmpty() || etag.startsWith("W/") ? modifiedEpochMillis / 1_000 : 0;
   }
 
   /** Returns this version of a key, ready to be read. */
@@ -55,8 +48,7 @@ public record Stamp(
 
   /** Drops the milliseconds, which some stores give in listings but none in headers. */
   public Stamp inWholeSeconds() {
-    return new Stamp(
-        etag, size, modifiedEpochSeconds, modifiedEpochMillis / 1_000 * 1_000, identity);
+    return new Stamp(etag, size, modifiedEpochMillis / 1_000 * 1_000, identity);
   }
 
   /** Whether both may be the same version. */
@@ -69,6 +61,6 @@ public record Stamp(
     return !isOtherIdentity
         && etag.equals(other.etag)
         && size == other.size
-        && modifiedEpochSeconds == other.modifiedEpochSeconds;
+        && modifiedEpochSeconds() == other.modifiedEpochSeconds();
   }
 }

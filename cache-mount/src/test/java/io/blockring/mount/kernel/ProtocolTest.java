@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 /** Layouts as linux/fuse.h has them. */
 class ProtocolTest {
-  private static final Attributes FILE = new Attributes(77, false, 1_000, 1_700_000_000_123L);
+  private static final Attributes FILE =
+      new Attributes(77, Attributes.Type.FILE, 1_000, 1_700_000_000_123L);
 
   private static ByteBuffer message(int opcode, int bodyBytes) {
     ByteBuffer message =
@@ -27,7 +28,10 @@ class ProtocolTest {
     assertThat(RequestReader.read(message))
         .isEqualTo(
             new FuseRequest.Read(
-                new FuseRequest.Header(RequestReader.READ, 4_711, 9, 123), 5, 1L << 40, 131_072));
+                new FuseRequest.Header(RequestReader.READ, 4_711, 9, 123, 0, 0),
+                5,
+                1L << 40,
+                131_072));
   }
 
   @Test
@@ -81,7 +85,7 @@ class ProtocolTest {
   void init_takes_what_is_wanted_of_what_is_offered() {
     FuseRequest.Init asked =
         new FuseRequest.Init(
-            new FuseRequest.Header(RequestReader.INIT, 1, 0, 0),
+            new FuseRequest.Header(RequestReader.INIT, 1, 0, 0, 0, 0),
             7,
             45,
             131_072,
@@ -126,7 +130,7 @@ class ProtocolTest {
   void names_are_padded_and_bounded() {
     FuseRequest.ReadDirectory asked =
         new FuseRequest.ReadDirectory(
-            new FuseRequest.Header(RequestReader.READDIR, 1, 1, 1), 1, 0, 64, false);
+            new FuseRequest.Header(RequestReader.READDIR, 1, 1, 1, 0, 0), 1, 0, 64, false);
     Replies.Names names = new Replies(new Ownership(0, 0, 0444)).new Names(asked);
     Attributes.Entry entry = new Attributes.Entry(0, FILE, Duration.ZERO, Duration.ZERO);
     names.add("abc", 7, entry);

@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class MountWaitsTest {
-  private static final FuseRequest.Header HEADER = new FuseRequest.Header(0, 0, 1, 0);
+  private static final FuseRequest.Header HEADER = new FuseRequest.Header(0, 0, 1, 0, 0, 0);
   private static final FuseRequest LOOKUP = new FuseRequest.Lookup(HEADER, "a");
   private static final FuseRequest READ = new FuseRequest.Read(HEADER, 0, 0, 1);
 

@@ -28,7 +28,7 @@ final class ScriptedKernel implements KernelChannel {
   static final int PROCESS = 4_711;
 
   private static final FuseRequest END =
-      new FuseRequest.Destroy(new FuseRequest.Header(0, 0, 0, 0));
+      new FuseRequest.StatFs(new FuseRequest.Header(0, 0, 0, 0, 0, 0));
   private static final long TIMEOUT_SECONDS = 20;
 
   /**
@@ -79,7 +79,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   FuseRequest.Header header(long inode) {
-    return new FuseRequest.Header(0, unique.addAndGet(2), inode, PROCESS);
+    return new FuseRequest.Header(0, unique.addAndGet(2), inode, PROCESS, 0, 0);
   }
 
   /** Asks without waiting. */
@@ -147,7 +147,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   Answer open(long inode) throws InterruptedException {
-    return ask(new FuseRequest.Open(header(inode), 0));
+    return ask(new FuseRequest.Open(header(inode), 0, false));
   }
 
   Answer read(long handle, long offset, int size) throws InterruptedException {
@@ -165,7 +165,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   @Override
-  public boolean answer(long to, ByteBuffer... pieces) {
+  public boolean reply(long to, int errno, ByteBuffer... pieces) {
     int length = 0;
     for (ByteBuffer piece : pieces) {
       length += piece.remaining();
@@ -174,12 +174,7 @@ final class ScriptedKernel implements KernelChannel {
     for (ByteBuffer piece : pieces) {
       all.put(piece.duplicate());
     }
-    return give(to, new Answer(0, all.flip()));
-  }
-
-  @Override
-  public boolean refuse(long to, int errno) {
-    return give(to, new Answer(errno, ByteBuffer.allocate(0)));
+    return give(to, new Answer(errno, all.flip()));
   }
 
   private boolean give(long to, Answer answer) {

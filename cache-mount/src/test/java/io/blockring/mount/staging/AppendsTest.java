@@ -5,38 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
-import java.io.IOException;
-import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each append arrives once, and does not send a large object again. */
-@Timeout(300)
-class AppendsTest {
-  private static final String KEY = "run/log";
+class AppendsTest extends TwoHosts {
   private static final int LARGE = 5 << 20;
-
-  private final FakeBucket bucket = new FakeBucket();
-  private Host here;
-  private Host there;
-
-  @BeforeEach
-  void mount(@TempDir Path folder) throws IOException {
-    here = new Host(folder.resolve("here"), bucket);
-    there = new Host(folder.resolve("there"), bucket);
-  }
-
-  @AfterEach
-  void unmount() throws IOException {
-    here.close();
-    there.close();
-  }
 
   private static int append(Host host, String text) throws ErrnoException {
     return host.open(1, KEY, Mode.APPEND).write(text).close();

@@ -10,38 +10,16 @@ import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.User;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The rules of saves that {@link SavesModelTest} does not play. */
-@Timeout(300)
-class CommitsTest {
-  private final FakeBucket bucket = new FakeBucket();
-  private Host here;
-  private Host there;
-
-  @BeforeEach
-  void mount(@TempDir Path folder) throws IOException {
-    here = new Host(folder.resolve("here"), bucket);
-    there = new Host(folder.resolve("there"), bucket);
-  }
-
-  @AfterEach
-  void unmount() throws IOException {
-    here.close();
-    there.close();
-  }
+class CommitsTest extends TwoHosts {
 
   private static int save(Host host, Mode mode, String text) throws ErrnoException {
     return host.open(1, "run/file", mode).write(text).close();

@@ -20,14 +20,17 @@ import io.blockring.client.read.TierName;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteReply.Status;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -51,6 +54,7 @@ final class FakeBucket implements Namespace, WriteClient.Nodes {
 
   final Map<String, Stored> objects = new ConcurrentHashMap<>();
   final AtomicInteger puts = new AtomicInteger();
+  final AtomicLong transferredBytes = new AtomicLong();
   final AtomicLong sentBytes = new AtomicLong();
   private final Map<String, String> parts = new HashMap<>();
   volatile Change lastCommit = Change.getDefaultInstance();
@@ -58,6 +62,14 @@ final class FakeBucket implements Namespace, WriteClient.Nodes {
   volatile int shutOutUser = -1;
   volatile Fault fault = Fault.NONE;
   volatile Runnable duringPut = () -> {};
+  final List<Change> sent = new CopyOnWriteArrayList<>();
+
+  /** The next request of each kind gets this answer, and changes nothing. */
+  final Map<Change.Kind, Status> next = new ConcurrentHashMap<>();
+
+  List<Change> sent(Change.Kind kind) {
+    return sent.stream().filter(change -> change.getKind() == kind).toList();
+  }
 
   /** Returns an empty text for a key without an object. */
   String text(String key) {
@@ -68,11 +80,16 @@ final class FakeBucket implements Namespace, WriteClient.Nodes {
   public synchronized WriteReply send(
       Change change, WriteClient.Bytes bytes, WriteClient.Progress progress) throws IOException {
     sentBytes.addAndGet(WriteClient.bodyLength(change));
+    sent.add(change);
+    Status scripted = next.remove(change.getKind());
+    if (scripted != null) {
+      return reply(scripted, ABSENT);
+    }
     if (change.getUser().getUid() == shutOutUser) {
       return reply(Status.SHUT_OUT, ABSENT);
     }
     return switch (change.getKind()) {
-      case CHECK -> reply(Status.DONE, ABSENT);
+      case CHECK, CHECK_STORE -> reply(Status.DONE, ABSENT);
       case BEGIN_UPLOAD, ABORT_UPLOAD ->
           reply(Status.DONE, ABSENT).toBuilder().setUploadId(change.getWriteId()).build();
       case PUT_PART -> putPart(change, bytes);
@@ -86,7 +103,13 @@ final class FakeBucket implements Namespace, WriteClient.Nodes {
     Stored source = objects.getOrDefault(change.getSource().getKey(), ABSENT);
     if (!change.hasSource()) {
       byte[] body = new byte[(int) change.getLength()];
-      bytes.read(0, ByteBuffer.wrap(body));
+      // As on a socket, some bytes come straight from the staged file.
+      var socket = new ByteArrayOutputStream();
+      bytes.read(0, ByteBuffer.wrap(body, 0, 1));
+      int moved =
+          (int) bytes.transferTo(1, Math.min(100, body.length - 1), Channels.newChannel(socket));
+      transferredBytes.addAndGet(moved);
+      bytes.read(1L + moved, ByteBuffer.wrap(body).position(1).put(socket.toByteArray()));
       if (Crcs.of(ByteBuffer.wrap(body)) != change.getCrc()) {
         return reply(Status.TRY_AGAIN, ABSENT);
       }
@@ -118,7 +141,9 @@ final class FakeBucket implements Namespace, WriteClient.Nodes {
         change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
     if (isPut) {
       duringPut.run();
-      bytes.read(0, body);
+      if (body.hasRemaining()) {
+        bytes.read(0, body);
+      }
       if (change.getKind() == Change.Kind.PUT && Crcs.of(ByteBuffer.wrap(all)) != change.getCrc()) {
         return reply(Status.TRY_AGAIN, ABSENT);
       }

@@ -2,6 +2,8 @@ package io.blockring.mount.staging;
 
 import static io.blockring.mount.staging.FakeBucket.VOLUME;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.ErrnoException;
@@ -11,8 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /**
  * One mount's staging, called as the kernel's requests call it. Nothing waits or runs by itself.
@@ -28,6 +33,7 @@ final class Host implements AutoCloseable {
 
   private final Path folder;
   private final FakeBucket nodes;
+  private final Duration timeout;
   StagingDirectory directory;
   StagedFiles files;
   Commits commits;
@@ -35,16 +41,20 @@ final class Host implements AutoCloseable {
   Journal journal;
 
   Host(Path folder, FakeBucket nodes) throws IOException {
+    this(folder, nodes, Duration.ofMillis(1));
+  }
+
+  Host(Path folder, FakeBucket nodes, Duration timeout) throws IOException {
+    this.timeout = timeout;
     this.folder = folder;
     this.nodes = nodes;
     start(false);
   }
 
   private void start(boolean isTakeover) throws IOException {
-    Bucket bucket =
-        new Bucket(nodes, User.newBuilder().setHost("gpu-1").build(), Duration.ofMillis(1));
+    Bucket bucket = new Bucket(nodes, User.newBuilder().setHost("gpu-1").build(), timeout);
     directory = new StagingDirectory(folder);
-    files = new StagedFiles(directory, nodes, bucket, Duration.ofMillis(1), isTakeover);
+    files = new StagedFiles(directory, nodes, bucket, timeout, isTakeover);
     commits = new Commits(files, bucket);
     journal = new Journal(files, commits, bucket);
   }
@@ -80,7 +90,7 @@ final class Host implements AutoCloseable {
       file =
           object == null
               ? files.create(VOLUME, key, mode == Mode.EXCLUSIVE, mode == Mode.TRUNCATE)
-              : files.stage(VOLUME, key, object);
+              : files.stage(VOLUME, key, object, _ -> {});
     }
     files.open(file, ++handles, true, user(user));
     if (mode == Mode.TRUNCATE) {
@@ -110,14 +120,73 @@ final class Host implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    files.all().forEach(StagedFile::closeData);
+    files.all().forEach(file -> file.data.close());
     directory.close();
+    for (StagedFile file : files.all()) {
+      assertThat(file.lock.availablePermits()).as("the lock of %s", file).isOne();
+    }
+  }
+
+  /** Checks that the next daemon would find what this one knows. */
+  void assertStatesAreKept() throws IOException {
+    Map<String, Properties> states = directory.load(true);
+    for (StagedFile file : files.all()) {
+      Properties state = states.get(file.name);
+      if (state == null) {
+        assertThat(file.isNamed || file.hasBytes).as("%s needs a state", file).isFalse();
+        continue;
+      }
+      assertThat(
+              Stream.of(
+                      "key",
+                      "baseEtag",
+                      "state",
+                      "hasBytes",
+                      "isNamed",
+                      "isDeleted",
+                      "isSynced",
+                      "writeErrno",
+                      "failedAt",
+                      "changes",
+                      "holdsBack",
+                      "isShutOut")
+                  .map(state::get)
+                  .toList()
+                  .toString())
+          .isEqualTo(
+              List.<Object>of(
+                      file.key,
+                      file.baseEtag,
+                      file.state,
+                      file.hasBytes,
+                      file.isNamed,
+                      file.isDeleted,
+                      file.isSynced,
+                      file.writeErrno,
+                      file.failedAt,
+                      file.changes,
+                      file.holdsBack,
+                      file.isShutOut)
+                  .toString());
+      assertThat(state.stringPropertyNames())
+          .filteredOn(name -> name.startsWith("handle"))
+          .hasSameSizeAs(file.handles.keySet());
+      assertThat(state.stringPropertyNames())
+          .filteredOn(name -> name.startsWith("upload"))
+          .hasSameSizeAs(file.openUploads);
+    }
+  }
+
+  static void assertFails(int errno, ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(
+            ErrnoException.class, e -> assertThat(e.errno()).as(e.getMessage()).isEqualTo(errno));
   }
 
   /** A descriptor, which outlives a daemon. */
   final class Handle {
     private final long id;
-    private final long number;
+    final long number;
     private final Mode mode;
 
     private Handle(long id, long number, Mode mode) {
@@ -126,7 +195,7 @@ final class Host implements AutoCloseable {
       this.mode = mode;
     }
 
-    private StagedFile file() {
+    StagedFile file() {
       return Objects.requireNonNull(files.get(id));
     }
 
@@ -147,8 +216,8 @@ final class Host implements AutoCloseable {
       files.open(file(), ++handles, false, user(0));
     }
 
-    void read() throws ErrnoException {
-      files.read(file(), 0, 1, true);
+    String read() throws ErrnoException {
+      return ISO_8859_1.decode(Objects.requireNonNull(files.read(file(), 0, 100, true))).toString();
     }
 
     /** Returns the error number, or 0. */

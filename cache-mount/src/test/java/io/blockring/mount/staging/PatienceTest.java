@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.mount.kernel.Errno;
 import io.blockring.wire.v1.Change;
 import java.time.Duration;
 import java.util.concurrent.FutureTask;
@@ -66,5 +67,23 @@ class PatienceTest {
             });
     Thread.startVirtualThread(call);
     return call.get();
+  }
+
+  @Test
+  void a_stored_part_gives_queued_calls_new_time_and_an_ended_request_gets_none() throws Exception {
+    Patience.Wait first = patience.begin(PART);
+    now = 30 * SECOND;
+    assertThat(first.timedOut("the bucket").errno()).isEqualTo(Errno.EIO);
+    first.close();
+    now = 35 * SECOND;
+    patience.begin(Change.getDefaultInstance()).succeeded();
+    assertThat(leftOfCallAt(10)).isEqualTo(5);
+    patience.begin(PART).succeeded();
+    now = 37 * SECOND;
+    assertThat(leftOfCallAt(10)).isEqualTo(28);
+    assertThat(first.deadlineNanos()).isEqualTo(30 * SECOND);
+    Patience.beginCall(0);
+    Patience.endCall();
+    assertThat(patience.leftNanos()).isEqualTo(30 * SECOND);
   }
 }

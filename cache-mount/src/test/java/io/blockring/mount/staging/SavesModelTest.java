@@ -7,16 +7,11 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -24,8 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Four processes on two mounts save, delete and append at random, while the bucket fails and
  * daemons and mounts are killed. A small model says what each call returns and what the bucket has.
  */
-@Timeout(300)
-class SavesModelTest {
+class SavesModelTest extends TwoHosts {
   private static final String LOG = "logs/all";
 
   /** A checkpoint that is open, or whose close has failed. */
@@ -36,21 +30,6 @@ class SavesModelTest {
   private final Map<Integer, Host.Handle> openLogs = new HashMap<>();
   private final Map<Save, Fault> failed = new HashMap<>();
   private final List<String> lines = new ArrayList<>();
-  private final FakeBucket bucket = new FakeBucket();
-  private Host here;
-  private Host there;
-
-  @BeforeEach
-  void mount(@TempDir Path folder) throws IOException {
-    here = new Host(folder.resolve("here"), bucket);
-    there = new Host(folder.resolve("there"), bucket);
-  }
-
-  @AfterEach
-  void unmount() throws IOException {
-    here.close();
-    there.close();
-  }
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})

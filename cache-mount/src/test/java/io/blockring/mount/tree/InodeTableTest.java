@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class InodeTableTest {
-  private static final Stamp FIRST = new Stamp("\"1\"", 10, 0, 5_000);
-  private static final Stamp SECOND = new Stamp("\"2\"", 10, 0, 6_000);
+  private static final Stamp FIRST = new Stamp("\"1\"", 10, 5_000);
+  private static final Stamp SECOND = new Stamp("\"2\"", 10, 6_000);
 
   private final InodeTable table = new InodeTable("models", "", null);
   private final Inode.Directory root =
@@ -91,7 +91,6 @@ class InodeTableTest {
   void the_root_is_never_forgotten() {
     table.forget(InodeTable.ROOT, 1_000);
     assertThat(table.get(InodeTable.ROOT)).isEqualTo(root);
-    assertThat(table.size()).isEqualTo(1);
   }
 
   @Test

@@ -1,0 +1,259 @@
+package io.blockring.mount.staging;
+
+import static io.blockring.mount.staging.FakeBucket.VOLUME;
+import static io.blockring.mount.staging.Host.assertFails;
+import static io.blockring.mount.staging.Host.user;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.staging.FakeBucket.Fault;
+import io.blockring.mount.staging.Host.Handle;
+import io.blockring.mount.staging.Host.Mode;
+import io.blockring.wire.v1.Change.Kind;
+import io.blockring.wire.v1.MountReport;
+import io.blockring.wire.v1.WriteReply.Status;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What becomes of failed saves, open logs and unused files. */
+class JournalTest extends TwoHosts {
+
+  @Test
+  void entries_name_their_bytes_and_keep_their_order_across_a_restart() throws Exception {
+    StagedFile first = failedSave(Fault.DENIED, "a b/é\n");
+    StagedFile second = failedSave(Fault.AWAY, KEY);
+    here.restart(false);
+    var entry =
+        new Journal.Entry(
+            first.name, "set-aside", 6, "/runs/a b/é\n", "" + first.path(), first.failure);
+    assertThat(here.journal.entries(1, "/runs/a b/")).containsExactly(entry);
+    assertThat(Journal.Entry.parse(entry.line())).isEqualTo(entry);
+    assertThat(entry.line()).doesNotContain("\n");
+    assertThat(first.path()).hasContent("failed");
+    assertThat(here.states()).containsExactly("set-aside", "pending");
+    assertThat(first.failedAt).isBetween(1L << 60, second.failedAt - 1);
+    here.open(1, "c/open", Mode.TRUNCATE);
+    assertThat(here.journal.unsaved("/runs/run/"))
+        .extracting(Journal.Entry::error)
+        .containsExactly(second.failure);
+    assertFails(Errno.ENOENT, () -> here.journal.discard(1, "/", "unknown"));
+    here.journal.discard(1, "/", second.name);
+    assertThat(here.states()).containsExactly("set-aside");
+    assertThat(second.path()).doesNotExist();
+  }
+
+  @Test
+  void a_program_hears_that_its_open_file_was_discarded() throws Exception {
+    Handle open = open(Mode.TRUNCATE).write("x");
+    bucket.next.put(Kind.PUT, Status.DENIED);
+    assertFails(Errno.EACCES, () -> here.commits.commit(open.file()));
+    here.journal.discard(0, "/", "");
+    here.restart(true);
+    assertThat(open.close()).isEqualTo(Errno.ESTALE);
+    assertThat(bucket.objects).isEmpty();
+  }
+
+  @Test
+  void a_retry_stops_at_an_outage_but_not_at_a_refusal() throws Exception {
+    failedSave(Fault.DENIED, "a/1");
+    StagedFile second = failedSave(Fault.DENIED, "b/1");
+    bucket.next.put(Kind.PUT, Status.TRY_AGAIN);
+    assertFails(Errno.EIO, () -> here.journal.retry(1, "/", ""));
+    assertThat(bucket.objects).isEmpty();
+    bucket.next.put(Kind.PUT, Status.DENIED);
+    assertFails(Errno.EACCES, () -> here.journal.retry(1, "/", ""));
+    assertThat(bucket.objects).containsOnlyKeys("b/1");
+    assertThat(second.path()).doesNotExist();
+  }
+
+  @Test
+  void the_retry_of_an_older_version_keeps_the_newer_one() throws Exception {
+    put(KEY, "good");
+    StagedFile older = failedSave(Fault.DENIED, KEY);
+    StagedFile newer = failedSave(Fault.DENIED, KEY);
+    here.journal.retry(1, "/", older.name);
+    assertThat(here.commits.failed().of("runs", KEY)).containsExactly(newer);
+  }
+
+  @Test
+  void a_save_ends_the_failures_of_its_name_and_keeps_the_bytes_of_other_users() throws Exception {
+    put(KEY, "good");
+    StagedFile failed = failedSave(Fault.DENIED, KEY);
+    here.open(2, KEY, Mode.TRUNCATE).write("new").close();
+    here.unlink(1, "run/old");
+    assertThat(failed.path()).hasContent("failed");
+  }
+
+  @Test
+  void a_retry_knows_its_own_object_whose_answer_was_lost() throws Exception {
+    failedSave(Fault.ANSWER_LOST, KEY);
+    here.journal.retryPending();
+    assertThat(here.states()).isEmpty();
+  }
+
+  @Test
+  void a_pending_file_is_retried_while_it_is_open_unless_it_is_being_written_anew()
+      throws Exception {
+    Handle open = open(Mode.TRUNCATE).write("\0");
+    bucket.next.put(Kind.PUT, Status.TRY_AGAIN);
+    assertFails(Errno.EIO, () -> here.commits.commit(open.file()));
+    here.journal.retryPending();
+    assertThat(bucket.text(KEY)).isEqualTo("\0");
+    failedSave(Fault.AWAY, "b/1");
+    here.open(1, "b/1", Mode.TRUNCATE).write("half");
+    here.journal.retryPending();
+    here.restart(false);
+    here.journal.retryPending();
+    assertThat(bucket.objects).containsOnlyKeys(KEY);
+    assertThat(here.states()).containsExactly("set-aside");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EXCLUSIVE, 0, false", "TRUNCATE, 9, true"})
+  void a_conflict_holds_deletions_back_only_if_the_winner_may_lack_its_bytes(
+      Mode mode, int offset, boolean holdsBack) throws Exception {
+    Handle loser = open(mode).write(offset, "x");
+    put(KEY, "winner");
+    assertThat(loser.close()).isEqualTo(Errno.ESTALE);
+    assertThat(loser.file().holdsBack).isEqualTo(holdsBack);
+    assertThat(loser.file().isNamed()).isFalse();
+  }
+
+  @Test
+  void a_folder_that_was_not_made_holds_deletions_back_until_the_next_save() throws Exception {
+    here.commits.failed().addFolder(1, "runs", "run/step-2/");
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/step-1/file"));
+    here.unlink(2, "run/step-1/file");
+    here.unlink(1, "other/file");
+    open(Mode.TRUNCATE).close();
+    here.unlink(1, "run/step-1/file");
+  }
+
+  @Test
+  void a_deletion_waits_for_the_retry_of_a_pending_save() throws Exception {
+    here.close();
+    here = new Host(folder, bucket);
+    failedSave(Fault.AWAY, KEY);
+    here.close();
+    here = new Host(folder, bucket, Duration.ofMinutes(4));
+    FutureTask<Boolean> deletion = waiting(() -> here.unlink(1, "run/old"));
+    here.journal.retryPending();
+    assertThat(deletion.get()).isTrue();
+  }
+
+  @Test
+  void changes_wait_for_the_commit_of_a_memory_map_and_are_held_back_by_its_failure()
+      throws Exception {
+    Handle other = here.open(1, "run/done", Mode.TRUNCATE);
+    Handle mapped = open(Mode.TRUNCATE).write("\0");
+    here.commits.announceRelease(mapped.file(), mapped.number);
+    here.unlink(1, "other/file");
+    var changes =
+        List.of(
+            waiting(() -> assertFails(Errno.EIO, () -> here.unlink(1, "run/old"))),
+            waiting(() -> assertFails(Errno.EIO, () -> here.commits.admitFolder(1, "/runs/run/"))),
+            waiting(other::close));
+    bucket.next.put(Kind.PUT, Status.DENIED);
+    assertFails(Errno.EACCES, () -> here.commits.release(mapped.file(), mapped.number));
+    for (FutureTask<Boolean> change : changes) {
+      assertThat(change.get()).isTrue();
+    }
+    here.commits.admitFolder(1, "/runs/other/");
+  }
+
+  @Test
+  void an_open_log_is_due_after_30_s_unless_it_is_empty() throws Exception {
+    Handle log = open(Mode.APPEND);
+    log.file().changedNanos = secondsAgo(30);
+    here.journal.publishDueLogs();
+    log.write("a").file().changedNanos = secondsAgo(5);
+    here.journal.publishDueLogs();
+    assertThat(bucket.objects).isEmpty();
+    log.file().changedNanos = secondsAgo(30);
+    here.journal.publishDueLogs();
+    assertThat(bucket.text(KEY)).isEqualTo("a");
+    log.write("b");
+    bucket.fault = Fault.AWAY;
+    here.journal.publishLogs();
+    assertThat(here.states()).as("no close has promised these bytes").isEmpty();
+  }
+
+  @Test
+  void a_busy_log_is_due_after_5_s_and_joins_the_journal_when_that_fails() throws Exception {
+    for (String line : List.of("a", "b", "c")) {
+      open(Mode.APPEND).write(line).close();
+    }
+    Handle log = open(Mode.APPEND).write("d");
+    here.commits.close(log.file());
+    here.assertStatesAreKept();
+    assertThat(bucket.text(KEY)).isEqualTo("abc");
+    assertThat(log.file().failedAt).as("its state is durable").isPositive();
+    log.file().changedNanos = secondsAgo(5);
+    bucket.next.put(Kind.PUT, Status.TRY_AGAIN);
+    here.journal.publishDueLogs();
+    assertThat(here.states()).containsExactly("pending");
+    here.journal.retryPending();
+    assertThat(bucket.text(KEY)).isEqualTo("abcd");
+  }
+
+  @Test
+  void only_files_that_nobody_needs_are_dropped_and_only_after_a_while() throws Exception {
+    put("b/cut", "old");
+    StagedFile neverOpened =
+        here.files.stage(VOLUME, "b/cut", here.files.current(VOLUME, "b/cut"), here.files::empty);
+    Handle handle = open(Mode.TRUNCATE).write("x");
+    handle.close();
+    StagedFile saved = handle.file();
+    StagedFile open = here.open(1, "b/open", Mode.TRUNCATE).file();
+    StagedFile failed = failedSave(Fault.DENIED, "c/1");
+    here.files.all().forEach(file -> file.usedNanos = secondsAgo(-300));
+    here.journal.dropUnused();
+    assertThat(here.files.all()).hasSize(4);
+    here.files.all().forEach(file -> file.usedNanos = secondsAgo(6));
+    here.journal.dropUnused();
+    assertThat(here.files.all()).containsOnly(open, failed);
+    assertThat(neverOpened.path()).doesNotExist();
+    assertThat(here.files.named("runs", "b/cut")).isNull();
+    assertFails(Errno.ESTALE, () -> here.files.open(saved, 9, true, user(1)));
+    assertFails(Errno.ESTALE, () -> here.files.empty(saved));
+    saved.save();
+    assertThat(here.directory.load(true)).containsOnlyKeys(open.name, failed.name);
+  }
+
+  @Test
+  void a_report_counts_failed_saves_and_names_the_files_that_keep_the_disk_busy() throws Exception {
+    failedSave(Fault.DENIED, "a/1");
+    StagedFile recent = failedSave(Fault.AWAY, "b/1");
+    open(Mode.TRUNCATE).write("\0");
+    here.open(1, "log", Mode.APPEND).write("x");
+    here.files.all().forEach(file -> file.usedNanos = secondsAgo(2));
+    recent.usedNanos = secondsAgo(-300);
+    MountReport.Builder report = MountReport.newBuilder();
+    here.journal.describe(report, () -> "");
+    assertThat(report.getStagedPathsList()).containsOnly("/runs/run/file", "/runs/b/1");
+    assertThat(report.getPendingCommits()).isOne();
+    assertThat(report.getSetAsideCommits()).isOne();
+    assertThat(report.getOldestFailedCommit()).startsWith("/runs/a/1: ");
+    assertThat(report.getJournalId()).hasSize(32).isNotEqualTo(there.directory.id);
+    assertThat(report.getStagingMicros()).isBetween(1L, 300_000_000L);
+    here.journal.describe(report.clear(), () -> "");
+    assertThat(report.getStagedPathsList()).isEmpty();
+  }
+
+  /** Starts a call, and returns when it waits. */
+  private static FutureTask<Boolean> waiting(ThrowingCallable call) {
+    var task = new FutureTask<>(() -> assertThatCode(call).doesNotThrowAnyException(), true);
+    Thread thread = Thread.ofPlatform().daemon().start(task);
+    while (thread.isAlive() && !thread.getState().name().endsWith("WAITING")) {
+      Thread.yield();
+    }
+    assertThat(task.isDone()).as("has ended without a wait").isFalse();
+    return task;
+  }
+}
