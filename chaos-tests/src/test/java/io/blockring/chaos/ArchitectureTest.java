@@ -70,6 +70,10 @@ class ArchitectureTest {
       List.of(
           "admin", "serve", "warm", "write", "read", "metadata", "volumes", "cluster", "config");
 
+  /** The same below the commands of a mount. */
+  private static final List<String> MOUNT_LAYERS =
+      List.of("csi", "serve", "staging", "filecache", "tree", "kernel");
+
   /** The only places that may use a library: packages with all below them, or single classes. */
   private static final Map<String, List<String>> HOMES =
       Map.ofEntries(
@@ -165,26 +169,35 @@ class ArchitectureTest {
 
   @Test
   void the_packages_of_the_node_use_only_those_below_them() {
+    check(order("node", NODE_LAYERS), "ReadThatNeedsAPort.port", "PackageWithoutALayer");
+  }
+
+  @Test
+  void the_packages_of_the_mount_use_only_those_below_them() {
+    check(order("mount", MOUNT_LAYERS), "TreeThatNeedsStaging.journal", "MountThatNeedsTheNode");
+  }
+
+  private static ArchRule order(String module, List<String> packages) {
     LayeredArchitecture layers =
         layeredArchitecture()
             .consideringOnlyDependenciesInLayers()
             .withOptionalLayers(true)
-            .ensureAllClassesAreContainedInArchitectureIgnoring(not(areIn("node")))
+            .ensureAllClassesAreContainedInArchitectureIgnoring(not(areIn(module)))
             .layer("wiring")
-            .definedBy(OURS + "node")
+            .definedBy(OURS + module)
             .whereLayer("wiring")
             .mayNotBeAccessedByAnyLayer();
     List<String> above = new ArrayList<>(List.of("wiring"));
-    for (String layer : NODE_LAYERS) {
+    for (String layer : packages) {
       layers =
           layers
               .layer(layer)
-              .definedBy(OURS + "node." + layer + "..")
+              .definedBy(OURS + module + "." + layer + "..")
               .whereLayer(layer)
               .mayOnlyBeAccessedByLayers(above.toArray(String[]::new));
       above.add(layer);
     }
-    check(layers, "ReadThatNeedsAPort.port", "PackageWithoutALayer");
+    return layers;
   }
 
   @Test
@@ -194,6 +207,7 @@ class ArchitectureTest {
         .hasSizeLessThanOrEqualTo(MAX_NODE_PACKAGES);
   }
 
+  /** Each package is a slice of its own. The planted circle is one of a package with its child. */
   @Test
   void packages_need_each_other_in_no_circle() {
     check(slices().matching(OURS + "(**)").should().beFreeOfCycles(), "PartOfAPort");
