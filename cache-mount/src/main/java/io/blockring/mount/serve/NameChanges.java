@@ -482,9 +482,10 @@ final class NameChanges {
   private void report(PendingRequest pending, String action, @Nullable String name) {
     long id = pending.request().header().inode();
     StagedFile staged = files.get(id);
+    Inode inode = inodes.get(id);
     if (staged != null) {
       report(pending, action, staged.volume(), staged.key());
-    } else if (inodes.get(id) instanceof Inode inode) {
+    } else if (inode != null) {
       report(pending, action, inode.volume(), inode.key() + name);
     }
   }
