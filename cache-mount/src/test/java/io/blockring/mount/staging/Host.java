@@ -204,7 +204,8 @@ final class Host implements AutoCloseable {
     }
 
     Handle write(long offset, String text) throws ErrnoException {
-      files.write(file(), offset, ISO_8859_1.encode(text), mode == Mode.APPEND, true);
+      assertThat(files.write(file(), offset, ISO_8859_1.encode(text), mode == Mode.APPEND, true))
+          .isTrue();
       return this;
     }
 

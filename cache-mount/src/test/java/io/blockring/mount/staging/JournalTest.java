@@ -10,12 +10,17 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Handle;
 import io.blockring.mount.staging.Host.Mode;
+import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.Change.Kind;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.WriteReply.Status;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordingFile;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -244,6 +249,50 @@ class JournalTest extends TwoHosts {
     assertThat(report.getStagingMicros()).isBetween(1L, 300_000_000L);
     here.journal.describe(report.clear(), () -> "");
     assertThat(report.getStagedPathsList()).isEmpty();
+  }
+
+  @Test
+  void failed_saves_and_busy_logs_are_forced_to_the_disk_and_other_saves_are_not()
+      throws Exception {
+    try (Recording recording = new Recording()) {
+      recording.enable("jdk.FileForce").withoutThreshold().withoutStackTrace();
+      recording.start();
+      for (String line : List.of("a", "b", "c")) {
+        open(Mode.APPEND).write(line).close();
+      }
+      open(Mode.APPEND).write("busy").close();
+      bucket.fault = Fault.AWAY;
+      StagedFile file = here.open(1, "b/1", Mode.TRUNCATE).write("x").file();
+      assertFails(Errno.EIO, () -> here.commits.commit(file));
+      recording.stop();
+      recording.dump(folder.resolve("forced.jfr"));
+    }
+    assertThat(
+            RecordingFile.readAllEvents(folder.resolve("forced.jfr")).stream()
+                .sorted(Comparator.comparing(RecordedEvent::getStartTime))
+                .map(event -> "" + event.getString("path"))
+                .filter(path -> path.startsWith("" + folder))
+                .map(path -> path.replaceAll(".*[./]", "")))
+        .containsExactly("data", "next", "here", "data", "sums", "next", "here");
+  }
+
+  @Test
+  void a_log_goes_on_from_its_published_object() throws Exception {
+    Handle log = open(Mode.APPEND).write("a");
+    here.journal.publishLogs();
+    here.journal.publishLogs();
+    log.write("b").close();
+    assertThat(bucket.sent).extracting(Change::getExpectedEtag).containsExactly("", "\"1\"");
+  }
+
+  @Test
+  void a_retry_names_the_new_base_and_nobody_asks_about_a_file_that_is_not_stuck()
+      throws Exception {
+    StagedFile file = failedSave(Fault.AWAY, KEY);
+    here.commits.admit(2, "runs", KEY, false, null);
+    assertThat(bucket.sent(Kind.CHECK)).isEmpty();
+    here.journal.retryPending();
+    assertThat(file.baseEtag).isEqualTo("\"1\"");
   }
 
   /** Starts a call, and returns when it waits. */

@@ -17,6 +17,7 @@ import io.blockring.mount.tree.Inode;
 import io.blockring.wire.v1.Change.Kind;
 import io.blockring.wire.v1.WriteReply.Status;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -362,6 +363,19 @@ class StagedFilesTest extends TwoHosts {
                 () -> {
                   throw new IOException(message);
                 }));
+  }
+
+  @Test
+  void no_write_takes_all_of_the_free_room() {
+    assertFails(
+        Errno.ENOSPC, () -> here.directory.requireRoom(1, 2 * folder.toFile().getTotalSpace()));
+  }
+
+  @Test
+  void a_base_is_not_read_beyond_its_end() throws Exception {
+    put(KEY, "old");
+    StagedFile file = open(Mode.IN_PLACE).file();
+    assertFails(Errno.ESTALE, () -> here.files.readBase(file, 2, ByteBuffer.allocate(2)));
   }
 
   private boolean tryWrite(StagedFile file) throws ErrnoException {
