@@ -174,7 +174,7 @@ class ArchitectureTest {
 
   @Test
   void the_packages_of_the_mount_use_only_those_below_them() {
-    check(order("mount", MOUNT_LAYERS), "TreeThatNeedsStaging.journal", "MountThatNeedsTheNode");
+    check(order("mount", MOUNT_LAYERS), "TreeThatNeedsStaging.part", "MountThatNeedsTheNode");
   }
 
   private static ArchRule order(String module, List<String> packages) {

@@ -1,6 +1,6 @@
 package io.blockring.mount.tree.wrong;
 
-import io.blockring.mount.staging.Journal;
+import io.blockring.mount.staging.wrong.PartOfStaging;
 
 /** Breaks the order of the mount's packages on purpose: names lie below staging. */
-public record TreeThatNeedsStaging(Journal journal) {}
+public record TreeThatNeedsStaging(PartOfStaging part) {}
