@@ -29,4 +29,38 @@ class AllowedOriginsTest {
 
     assertThat(new AllowedOrigins(node).refusal(place) == null).isEqualTo(isAllowed);
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3://ours/a/b, '', false, true",
+    "s3://ours/ab, '', false, false",
+    "s3://ours/a/../b, '', false, false",
+    "gs://ours/a, '', false, true",
+    "s3://ours/a, https://listed.example, false, true",
+    "s3://ours/a, https://other.example, false, false",
+    "gs://ours/a, https://other.example, true, false",
+    "gs://ours/a, https://used.example, true, true"
+  })
+  void a_place_needs_an_allowed_url_and_endpoint(
+      String url, String endpoint, String anonymous, boolean isAllowed) throws Exception {
+    NodeSettings node =
+        Settings.read(
+            List.of(
+                "--security.declaredOrigins=s3://ours/a,gs://",
+                "--security.declaredEndpoints=https://listed.example/",
+                "--volumes.own.origin.url=s3://own",
+                "--volumes.own.origin.endpoint=https://used.example"),
+            Map.of());
+    var given =
+        Map.of(
+            "origin.url",
+            url,
+            "origin.endpoint",
+            endpoint,
+            "origin.credentials.anonymous",
+            anonymous);
+    VolumeOrigin place = DeclaredVolume.read("asked", given).origin();
+
+    assertThat(new AllowedOrigins(node).refusal(place) == null).isEqualTo(isAllowed);
+  }
 }

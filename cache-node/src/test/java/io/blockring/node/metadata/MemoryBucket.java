@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** A bucket without bytes that counts its requests. Version n of a key has the size n. */
 final class MemoryBucket implements Origin {
   final NavigableMap<String, Integer> objects = new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
+  final Map<String, Map<String, String>> headers = new ConcurrentSkipListMap<>();
   final AtomicInteger heads = new AtomicInteger();
   final AtomicInteger gets = new AtomicInteger();
   final AtomicInteger lists = new AtomicInteger();
@@ -65,7 +66,12 @@ final class MemoryBucket implements Origin {
         answer(count, () -> Optional.ofNullable(objects.get(key)))
             .orElseThrow(() -> new OriginException(Kind.NOT_FOUND, "no such key"));
     Identity identity = hasVersionIds ? Identity.parse("v:" + n) : Identity.ofEtag(etag(n));
-    return new ObjectMetadata(identity, n, 1_000L * n, etag(n), "image/jpeg");
+    return new ObjectMetadata(
+        identity,
+        n,
+        1_000L * n,
+        etag(n),
+        headers.getOrDefault(key, Map.of("content-type", "image/jpeg")));
   }
 
   static String etag(int version) {

@@ -3,12 +3,14 @@ package io.blockring.node.serve.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.Digest;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.s3.S3Request.Parameter;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -293,6 +295,44 @@ class SigV4Test {
       return changed(value, random); // The parser refuses such a head.
     }
     return value.substring(0, at) + other + value.substring(at + 1);
+  }
+
+  @Test
+  void a_presigned_url_may_last_from_a_second_to_a_week() throws S3Exception {
+    for (Duration validity : List.of(Duration.ofSeconds(1), Duration.ofDays(7))) {
+      assertThat(signatures.check(received(presigned(NOW, validity)), KEYS)).isEqualTo(ALICE);
+    }
+  }
+
+  @Test
+  void blanks_in_a_signed_header_count_as_one() throws S3Exception {
+    assertThat(signatures.check(named("a b", "a   b"), KEYS)).isEqualTo(ALICE);
+  }
+
+  /** The values are those of Amazon's example of a body in chunks. */
+  @Test
+  void a_chunk_is_signed_for_its_bytes_and_its_place() throws S3Exception {
+    Headers headers =
+        new Headers()
+            .add("x-amz-content-sha256", "STREAMING-AWS4-HMAC-SHA256-PAYLOAD")
+            .add("Date", "Fri, 24 May 2013 00:00:00 GMT")
+            .add(
+                "Authorization",
+                "AWS4-HMAC-SHA256 Credential=A/20130524/us-east-1/s3/aws4_request,SignedHeaders=host,"
+                    + "Signature=4f232c4386841ef735655705268965c44a0e4690baa4adea153f7db9fa80a0a9");
+    SigV4.Chain chain =
+        SigV4.chain(
+            S3Request.parse("PUT", "/m/k", headers.head(), ""),
+            reader("A", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"));
+    byte[] hash =
+        Digest.algorithm("SHA-256").digest("a".repeat(65_536).getBytes(StandardCharsets.UTF_8));
+    String signature = "ad80c730a21e5b8d04586a2213dd63b9a0e99e0e2307b0ade35a65485a288648";
+
+    assertThatThrownBy(() -> chain.checkChunk(new byte[32], signature))
+        .isInstanceOf(S3Exception.class);
+    assertThatThrownBy(() -> chain.checkTrailers(hash, signature)).isInstanceOf(S3Exception.class);
+    chain.checkChunk(hash, signature);
+    assertThatThrownBy(() -> chain.checkChunk(hash, signature)).isInstanceOf(S3Exception.class);
   }
 
   @Test

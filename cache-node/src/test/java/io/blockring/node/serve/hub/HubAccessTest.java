@@ -1,0 +1,137 @@
+package io.blockring.node.serve.hub;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.metadata.LoneCache;
+import io.blockring.node.serve.hub.HubAccess.Verdict;
+import io.blockring.node.volumes.Volume;
+import io.blockring.origin.OriginContext;
+import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginSettings;
+import io.blockring.origin.hub.Access;
+import io.blockring.origin.hub.HubOrigin;
+import io.blockring.origin.hub.Repository;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Another member keeps the repository, and gives the Hub's verdict. */
+@Timeout(120)
+class HubAccessTest {
+  private static final Repository MODEL = new Repository(false, "org/model");
+  private static final Duration MONTH = Duration.ofDays(31);
+
+  private final List<Repository> closed = new CopyOnWriteArrayList<>();
+  private volatile Access said = Access.GRANTED;
+  private LoneCache node;
+  private Volume volume;
+  private HubOrigin hub;
+
+  @BeforeEach
+  void start(@TempDir Path folder) throws Exception {
+    node = new LoneCache(folder, MONTH);
+    volume = node.volumes.byName("data");
+    OriginContext.Members keeper =
+        (_, _, _) -> "{\"access\": \"%s\"}".formatted(said).getBytes(StandardCharsets.UTF_8);
+    OriginSettings settings = OriginSettings.at("hf://").withEndpoint("http://127.0.0.1:1");
+    hub =
+        (HubOrigin)
+            settings
+                .location()
+                .provider()
+                .open(settings, new OriginCounters(), new OriginContext(keeper, () -> null));
+  }
+
+  @AfterEach
+  void stop() {
+    hub.close();
+    node.close();
+  }
+
+  /** Returns the access of a node that knows only the cluster's notes. */
+  private HubAccess fresh() {
+    return new HubAccess(node.cache.notes, (_, repository) -> closed.add(repository));
+  }
+
+  private Verdict check(HubAccess access, String token) throws ReadException {
+    return access.check(volume, hub, MODEL, token, ReadScope.forReader(60_000));
+  }
+
+  private boolean hasTicket(String token) {
+    return fresh()
+        .isValid(volume, MODEL, HubAccess.ticket(MODEL, token), ReadScope.forReader(60_000));
+  }
+
+  @Test
+  void a_yes_is_for_one_token_and_ends_with_the_next_no() throws Exception {
+    node.pass(MONTH);
+    HubAccess access = fresh();
+    assertThat(check(access, "alice")).isEqualTo(new Verdict(Access.GRANTED, false));
+    said = Access.GATED;
+    assertThat(check(access, "bob")).isEqualTo(new Verdict(Access.GATED, false));
+    assertThat(check(access, "bob").access()).isEqualTo(Access.GATED);
+    assertThat(List.of("alice", "bob", "")).filteredOn(this::hasTicket).containsExactly("alice");
+
+    check(fresh(), "alice");
+
+    assertThat(hasTicket("alice")).isFalse();
+    assertThat(closed).isEmpty();
+    node.beginOutage();
+    assertThatThrownBy(() -> check(fresh(), "alice")).isInstanceOf(ReadException.class);
+  }
+
+  @Test
+  void a_grant_lasts_an_hour_and_in_an_outage_thirty_days() throws Exception {
+    check(fresh(), "old");
+    node.pass(MONTH.minusHours(2));
+    check(fresh(), "alice");
+    assertThat(hasTicket("alice")).isFalse();
+
+    node.beginOutage();
+
+    assertThat(hasTicket("alice")).isTrue();
+    assertThat(check(fresh(), "alice")).isEqualTo(new Verdict(Access.GRANTED, true));
+    for (String token : List.of("old", "bob", "")) {
+      assertThat(hasTicket(token)).isFalse();
+      assertThatThrownBy(() -> check(fresh(), token)).isInstanceOf(ReadException.class);
+    }
+  }
+
+  @Test
+  void a_public_repository_stays_so_in_an_outage() throws Exception {
+    said = Access.PUBLIC;
+    check(fresh(), "alice");
+
+    node.beginOutage();
+
+    assertThat(List.of(check(fresh(), ""), check(fresh(), "bob")))
+        .containsOnly(new Verdict(Access.PUBLIC, true));
+  }
+
+  @Test
+  void a_repository_that_closes_is_reported_once_and_its_readers_keep_nothing() throws Exception {
+    node.pass(MONTH);
+    HubAccess access = fresh();
+    said = Access.PUBLIC;
+    check(access, "alice");
+    assertThat(closed).isEmpty();
+    assertThat(hasTicket("")).isTrue();
+
+    said = Access.GATED;
+    check(access, "bob");
+    check(access, "");
+
+    assertThat(closed).containsExactly(MODEL);
+    assertThat(List.of("alice", "bob", "")).noneMatch(this::hasTicket);
+  }
+}
