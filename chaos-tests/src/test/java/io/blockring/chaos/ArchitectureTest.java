@@ -57,7 +57,7 @@ class ArchitectureTest {
                   "client.flow",
                   "client.units",
                   "client.credentials"),
-          "origin", List.of("client", "ring"),
+          "origin", List.of("client", "ring", "wire"), // A writer takes the CopySource of a mount.
           "mirror", List.of("origin", "client", "ring", "wire"),
           "warmup", List.of("origin", "client", "ring", "wire"),
           "ui", List.of(),

@@ -1,5 +1,6 @@
 package io.blockring.mirror;
 
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -9,64 +10,62 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Registry;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the objects that the mirror's bucket lacks. It walks both listings side by side, with one
  * page of each in memory. Only its mark shows that an object of the right size is a copy of the
  * listed version, and reading the mark costs a HEAD. A lossy table remembers the current copies, so
- * that the next walk need not ask again.
+ * that the next walk need not ask again. Several workers may share a walk, but only one walk runs
+ * at a time.
  */
 final class BucketDiff {
   private static final int PAGE = 1_000;
-  private static final int REMEMBERED = 1 << 18;
+  static final int REMEMBERED = 1 << 18;
   private static final long SECOND = 1_000;
 
   private final Replicator.Source source;
   private final Copies own;
   private final long callNanos;
-  private final long[] current = new long[REMEMBERED];
+  private final long[] current;
+  private final Listing theirs = new Listing(this::listSource);
+  private final Listing ours;
+  private boolean hasFailed;
 
   /**
    * @param callNanos the timeout of each request
+   * @param current the lossy table, which outlives this walk
    */
-  BucketDiff(Replicator.Source source, Copies own, long callNanos) {
+  BucketDiff(Replicator.Source source, Copies own, long callNanos, long[] current) {
     this.source = source;
     this.own = own;
     this.callNanos = callNanos;
+    this.current = current;
+    this.ours = new Listing(after -> own.list(after, PAGE, deadline()));
   }
 
-  /** One walk over both buckets. Several workers may share it, but only one walk runs at a time. */
-  final class Walk {
-    private final Listing theirs = new Listing(BucketDiff.this::listSource);
-    private final Listing ours = new Listing(after -> own.list(after, PAGE, deadline()));
-    private boolean hasFailed;
-
-    /**
-     * Returns the next object that has to be copied. Names that end with a slash are left out.
-     *
-     * @return null at the end, and after a call that failed
-     */
-    synchronized ListPage.@Nullable Entry next() throws OriginException {
-      try {
-        for (ListPage.Entry wanted; !hasFailed && (wanted = theirs.peek()) != null; ) {
-          theirs.skip();
-          boolean isFolder = wanted.isPrefix() || wanted.name().endsWith("/");
-          if (!isFolder && !isCurrent(wanted, counterpart(wanted, ours))) {
-            return wanted;
-          }
+  /**
+   * Returns the next object that has to be copied. Names that end with a slash are left out.
+   *
+   * @return null at the end, and after a call that failed
+   */
+  synchronized ListPage.@Nullable Entry next() throws OriginException {
+    try {
+      for (ListPage.Entry wanted; !hasFailed && (wanted = theirs.peek()) != null; ) {
+        theirs.skip();
+        boolean isFolder = wanted.isPrefix() || wanted.name().endsWith("/");
+        if (!isFolder && !isCurrent(wanted, counterpart(wanted))) {
+          return wanted;
         }
-        return null;
-      } catch (OriginException e) {
-        hasFailed = true;
-        throw e;
       }
+      return null;
+    } catch (OriginException e) {
+      hasFailed = true;
+      throw e;
     }
   }
 
@@ -85,12 +84,7 @@ final class BucketDiff {
     }
   }
 
-  Walk walk() {
-    return new Walk();
-  }
-
-  private static ListPage.@Nullable Entry counterpart(ListPage.Entry wanted, Listing ours)
-      throws OriginException {
+  private ListPage.@Nullable Entry counterpart(ListPage.Entry wanted) throws OriginException {
     for (ListPage.Entry at = ours.peek(); at != null; at = ours.peek()) {
       int order = KeyOrder.UTF_8.compare(at.name(), wanted.name());
       if (order >= 0) {
@@ -127,17 +121,8 @@ final class BucketDiff {
 
   /** Returns 64 bits that change when the object changes on either side. */
   private static long fingerprint(ListPage.Entry wanted, ListPage.Entry have) {
-    String text =
-        String.join(
-            "\0",
-            wanted.name(),
-            wanted.etag(),
-            "" + wanted.lastModifiedEpochMillis(),
-            have.etag(),
-            "" + have.lastModifiedEpochMillis());
-    CRC32C crc = new CRC32C();
-    crc.update(text.getBytes(StandardCharsets.UTF_8));
-    return crc.getValue() << 32 ^ Objects.hash(text, wanted.size()) * 0x9E3779B97F4A7C15L;
+    String times = wanted.lastModifiedEpochMillis() + " " + have.lastModifiedEpochMillis();
+    return Digest.of(wanted.name(), "" + wanted.size(), wanted.etag(), have.etag(), times).high();
   }
 
   private long deadline() {

@@ -24,40 +24,23 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies objects, one at a time and on one thread. It reads a version through the cluster, with one
- * part in memory, and stores it with that version's mark. Every copy is verified: the bucket checks
- * each part, the whole is compared with the source's hash or MD5 if there is one, and the mark is
- * read back.
+ * Copies objects. It reads a version through the cluster, part by part, and stores it with that
+ * version's mark. Every copy is verified: the bucket checks each part, the whole is compared with
+ * the source's hash or MD5 if there is one, and the mark is read back.
+ *
+ * @param onBytes receives the size of each stored part
  */
-final class CopyJob {
+record CopyJob(
+    Replicator.Source source,
+    Copies own,
+    TokenBucket rate,
+    Duration callTimeout,
+    LongConsumer onBytes) {
   private static final int PART = 8 << 20;
   private static final int MAX_PARTS = 10_000;
 
-  /** Each worker keeps a part in memory. An object that needs larger parts is not copied. */
+  /** Each worker keeps two parts in memory. An object that needs larger parts is not copied. */
   private static final long MAX_PART_BYTES = 64L << 20;
-
-  private final Replicator.Source source;
-  private final Copies own;
-  private final TokenBucket rate;
-  private final Duration callTimeout;
-  private final LongConsumer onBytes;
-  private ByteBuffer part = ByteBuffer.allocate(0);
-
-  /**
-   * @param onBytes receives the size of each stored part
-   */
-  CopyJob(
-      Replicator.Source source,
-      Copies own,
-      TokenBucket rate,
-      Duration callTimeout,
-      LongConsumer onBytes) {
-    this.source = source;
-    this.own = own;
-    this.rate = rate;
-    this.callTimeout = callTimeout;
-    this.onBytes = onBytes;
-  }
 
   /**
    * Copies the current version of a key, unless the mirror's bucket has it.
@@ -96,42 +79,37 @@ final class CopyJob {
   }
 
   private void store(String key, OpenObject object, ObjectMetadata wanted)
-      throws ReadException, OriginException, InterruptedException, IOException {
+      throws OriginException, InterruptedException, IOException {
     MessageDigest md5 = Digest.algorithm("MD5");
     ContentHash hash = ContentHash.begin(Objects.requireNonNull(object.version()));
     Consumer<ByteBuffer> sum = hash == null ? md5::update : hash::add;
     int partBytes = partBytes(key, wanted.size());
-    if (wanted.size() <= partBytes) {
-      ByteBuffer bytes = read(object, 0, (int) wanted.size());
-      sum.accept(bytes.duplicate());
-      requireRight(key, wanted, md5, hash);
-      own.put(key, wanted, bytes, deadline());
-      onBytes.accept(wanted.size());
-      return;
-    }
-    try (Copies.Upload upload = own.begin(key, wanted, deadline())) {
-      for (long at = 0; at < wanted.size(); at += partBytes) {
-        ByteBuffer bytes = read(object, at, (int) Math.min(partBytes, wanted.size() - at));
-        sum.accept(bytes.duplicate());
-        upload.part(bytes.duplicate(), deadline());
-        onBytes.accept(bytes.remaining());
-      }
-      requireRight(key, wanted, md5, hash);
-      upload.complete(deadline());
-    }
+    Copies.Parts parts =
+        at -> {
+          onBytes.accept(Math.min(at, partBytes));
+          byte[] part = read(object, at, (int) Math.min(partBytes, wanted.size() - at));
+          sum.accept(ByteBuffer.wrap(part));
+          if (at + part.length == wanted.size()) {
+            requireRight(key, wanted, md5, hash);
+          }
+          return part;
+        };
+    own.store(key, wanted, parts, callTimeout);
+    onBytes.accept((wanted.size() - 1) % partBytes + 1); // The last part.
   }
 
-  private ByteBuffer read(OpenObject object, long offset, int length)
-      throws ReadException, InterruptedException, IOException {
+  private byte[] read(OpenObject object, long offset, int length)
+      throws InterruptedException, IOException {
     rate.await(length);
-    if (part.capacity() < length) {
-      part = ByteBuffer.allocate(length);
+    ByteBuffer part = ByteBuffer.allocate(length);
+    try {
+      if (length > 0) {
+        source.cluster().read(object, offset, length, new ByteSink.IntoBuffer(part), scope());
+      }
+      return part.array();
+    } catch (ReadException e) {
+      throw new IOException(e.getMessage(), e);
     }
-    part.clear().limit(length);
-    if (length > 0) {
-      source.cluster().read(object, offset, length, new ByteSink.IntoBuffer(part), scope());
-    }
-    return part.flip();
   }
 
   /**

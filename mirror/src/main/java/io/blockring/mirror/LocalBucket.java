@@ -10,6 +10,7 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.BlockSource;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
@@ -18,6 +19,7 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginSource;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -36,6 +38,10 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
 
   /** After this number of refusals in a row, the bucket is at fault and not one object. */
   private static final int REFUSALS = 3;
+
+  /** These failures say nothing about one object. */
+  private static final Set<Kind> OF_BUCKET =
+      Set.of(Kind.NO_BUCKET, Kind.THROTTLED, Kind.UNAVAILABLE);
 
   private final Copies copies;
   private final Breaker breaker;
@@ -118,24 +124,22 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
           answer instanceof Answer.OriginTrouble t ? t.reason() : answer.toString(),
           isBucketsFault(askedNanos, scope.deadlineNanos()));
     } catch (OriginException e) {
-      return refused(version, e, isBucketsFault(askedNanos, scope.deadlineNanos()));
+      if (!OF_BUCKET.contains(e.kind())) {
+        missing.put(version, true);
+      }
+      return refused(e, isBucketsFault(askedNanos, scope.deadlineNanos()));
     }
   }
 
-  private Answer refused(Version version, OriginException e, boolean isBucketsFault) {
+  private Answer refused(OriginException e, boolean isBucketsFault) {
     String reason = String.valueOf(e.getMessage());
-    return switch (e.kind()) {
-      case NOT_FOUND, CHANGED -> {
-        answered();
-        missing.put(version, true);
-        yield new Answer.Absent(reason);
-      }
-      case DENIED, ARCHIVED, BROKEN -> {
-        missing.put(version, true);
-        yield failed(reason, refusals.incrementAndGet() >= REFUSALS);
-      }
-      case NO_BUCKET, THROTTLED, UNAVAILABLE -> failed(reason, e.isOfOrigin() && isBucketsFault);
-    };
+    if (e.kind() == Kind.NOT_FOUND || e.kind() == Kind.CHANGED) {
+      answered();
+      return new Answer.Absent(reason);
+    }
+    return OF_BUCKET.contains(e.kind())
+        ? failed(reason, e.isOfOrigin() && isBucketsFault)
+        : failed(reason, refusals.incrementAndGet() >= REFUSALS);
   }
 
   private void answered() {
@@ -170,13 +174,7 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
       answered();
       return copied;
     } catch (OriginException e) {
-      boolean isRefusal =
-          e.kind() == OriginException.Kind.DENIED || e.kind() == OriginException.Kind.BROKEN;
-      failed(
-          String.valueOf(e.getMessage()),
-          isRefusal
-              ? refusals.incrementAndGet() >= REFUSALS
-              : e.isOfOrigin() && isBucketsFault(askedNanos, deadlineNanos));
+      refused(e, isBucketsFault(askedNanos, deadlineNanos));
       return null;
     }
   }

@@ -12,7 +12,6 @@ import io.blockring.client.read.ReadException;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import io.blockring.wire.v1.MirrorStatus;
-import io.blockring.wire.v1.MirrorStatus.Copied;
 import io.blockring.wire.v1.MirrorStatus.Lag;
 import io.blockring.wire.v1.MirrorStatus.State;
 import java.io.IOException;
@@ -57,10 +56,16 @@ public final class Replicator implements AutoCloseable {
   private final Limits limits;
   private final BooleanSupplier isRunner;
   private final Consumer<MirrorStatus> listener;
-  private final TokenBucket rate;
-  private final BucketDiff comparison;
-  private final Counts progress;
+  private final CopyJob job;
+  private final long[] currentCopies = new long[BucketDiff.REMEMBERED];
   private final PeriodicTask task;
+
+  @GuardedBy("this")
+  private final MirrorStatus.Builder status = MirrorStatus.newBuilder().setState(State.STARTING);
+
+  // The rate in a report is that since the copying began.
+  private volatile long copyingSinceNanos;
+  private volatile long copiedAtStart;
 
   /** The pause before the next look. Only the task uses it. */
   private Duration pause = POLL_INTERVAL;
@@ -85,9 +90,9 @@ public final class Replicator implements AutoCloseable {
     this.limits = limits;
     this.isRunner = isRunner;
     this.listener = listener;
-    this.rate = new TokenBucket(limits::bytesPerSecond, Duration.ZERO, System::nanoTime);
-    this.comparison = new BucketDiff(source, own, limits.callTimeout().toNanos());
-    this.progress = new Counts(node);
+    var rate = new TokenBucket(limits::bytesPerSecond, Duration.ZERO, System::nanoTime);
+    this.job = new CopyJob(source, own, rate, limits.callTimeout(), this::stored);
+    status.setNode(node);
     this.task =
         new PeriodicTask(
             Thread.ofVirtual().name("mirror-" + volume).factory(), () -> pause, this::runIfRunner);
@@ -98,8 +103,10 @@ public final class Replicator implements AutoCloseable {
   }
 
   /** Returns the progress of this node's runs. */
-  public MirrorStatus report() {
-    return progress.report();
+  public synchronized MirrorStatus report() {
+    double seconds = Math.max(0.001, (System.nanoTime() - copyingSinceNanos) / 1e9);
+    long rate = (long) ((status.getCopied().getBytes() - copiedAtStart) / seconds);
+    return status.setBytesPerSecond(status.getState() == State.COPYING ? rate : 0).build();
   }
 
   private void runIfRunner() throws InterruptedException {
@@ -113,30 +120,37 @@ public final class Replicator implements AutoCloseable {
   /** Compares the buckets once, and copies what is missing. */
   void run() throws InterruptedException {
     try {
-      progress.comparing();
-      publish();
+      publish(now -> now.setState(State.COMPARING));
       Lag lag = compare();
-      progress.compared(lag);
+      copyingSinceNanos = System.nanoTime();
+      copiedAtStart = report().getCopied().getBytes();
+      publish(
+          now ->
+              now.setState(lag.getObjects() > 0 ? State.COPYING : State.WAITING)
+                  .setLag(lag)
+                  .setComparedEpochMillis(System.currentTimeMillis())
+                  .clearTrouble());
       if (lag.getObjects() > 0) {
-        progress.copying();
-        publish();
         copyAll();
+        publish(now -> now.setState(State.WAITING));
       }
-      progress.waiting();
     } catch (OriginException e) {
-      progress.unreachable(String.valueOf(e.getMessage()));
+      publish(now -> now.setState(State.UNREACHABLE).setTrouble(String.valueOf(e.getMessage())));
       log.warn("mirror of {}: {}; tried again in {}", volume, e.getMessage(), limits.interval());
     } catch (RuntimeException e) {
-      progress.unreachable(e.toString());
+      publish(now -> now.setState(State.UNREACHABLE).setTrouble(e.toString()));
       log.error("mirror of {}: a run broke; tried again in {}", volume, limits.interval(), e);
     }
-    publish();
+  }
+
+  private BucketDiff walk() {
+    return new BucketDiff(source, own, limits.callTimeout().toNanos(), currentCopies);
   }
 
   /** Walks both buckets, and counts what is missing. */
   private Lag compare() throws OriginException {
     Lag.Builder lag = Lag.newBuilder();
-    BucketDiff.Walk walk = comparison.walk();
+    BucketDiff walk = walk();
     for (ListPage.Entry object; !isClosed && (object = walk.next()) != null; ) {
       long written = object.lastModifiedEpochMillis();
       long oldest = lag.getOldestEpochMillis();
@@ -150,42 +164,64 @@ public final class Replicator implements AutoCloseable {
   /** Walks both buckets again. Each worker takes the next missing object from that walk. */
   private void copyAll() throws OriginException, InterruptedException {
     try (PeriodicTask reporter =
-        PeriodicTask.onVirtualThread("mirror-report-" + volume, REPORT_INTERVAL, this::publish)) {
+        PeriodicTask.onVirtualThread(
+            "mirror-report-" + volume, REPORT_INTERVAL, () -> listener.accept(report()))) {
       reporter.start();
-      BoundedThreads.forEach(WORKERS, Collections.nCopies(WORKERS, comparison.walk()), this::work);
+      BoundedThreads.forEach(WORKERS, Collections.nCopies(WORKERS, walk()), this::work);
     }
   }
 
-  private void work(BucketDiff.Walk walk) throws OriginException, InterruptedException {
-    CopyJob job = new CopyJob(source, own, rate, limits.callTimeout(), progress::stored);
+  private void work(BucketDiff walk) throws OriginException, InterruptedException {
     try {
       // Another node can take over between two objects.
       for (ListPage.Entry object;
           (object = walk.next()) != null && !isClosed && isRunner.getAsBoolean(); ) {
-        copy(job, object);
+        copy(object);
       }
     } catch (Error e) {
       // Memory may have run out. The other worker and the next run copy the rest.
-      progress.failed("a worker broke: " + e);
+      failed("a worker broke: " + e);
       log.error("mirror of {}: a worker broke", volume, e);
     }
   }
 
-  private void copy(CopyJob job, ListPage.Entry object) throws InterruptedException {
+  private void copy(ListPage.Entry object) throws InterruptedException {
     try {
       long bytes = job.copy(object.name());
-      progress.settled(object, bytes > 0 || object.size() == 0);
+      settled(object, bytes > 0 || object.size() == 0);
     } catch (ReadException | OriginException | IOException e) {
-      progress.failed(String.valueOf(e.getMessage()));
+      failed(String.valueOf(e.getMessage()));
       log.debug("mirror of {}: {} is not copied now", volume, object.name(), e);
     } catch (RuntimeException e) {
-      progress.failed(object.name() + ": " + e);
+      failed(object.name() + ": " + e);
       log.error("mirror of {}: copying {} broke", volume, object.name(), e);
     }
   }
 
-  private void publish() {
-    listener.accept(progress.report());
+  private void publish(Consumer<MirrorStatus.Builder> change) {
+    synchronized (this) {
+      change.accept(status);
+    }
+    listener.accept(report());
+  }
+
+  private synchronized void stored(long bytes) {
+    status.getCopiedBuilder().setBytes(status.getCopied().getBytes() + bytes);
+  }
+
+  /** An object is no longer missing. While others are, the next comparison finds the oldest. */
+  private synchronized void settled(ListPage.Entry object, boolean isCopied) {
+    status.getCopiedBuilder().setObjects(status.getCopied().getObjects() + (isCopied ? 1 : 0));
+    Lag.Builder lag = status.getLagBuilder();
+    lag.setObjects(Math.max(0, lag.getObjects() - 1));
+    lag.setBytes(Math.max(0, lag.getBytes() - object.size()));
+    if (lag.getObjects() == 0) {
+      lag.clearOldestEpochMillis();
+    }
+  }
+
+  private synchronized void failed(String why) {
+    status.setFailedCopies(status.getFailedCopies() + 1).setTrouble(why);
   }
 
   @Override
@@ -193,77 +229,5 @@ public final class Replicator implements AutoCloseable {
     isClosed = true;
     task.close();
     own.close();
-  }
-
-  /** Counts what one replicator does, and makes its reports. Safe for many threads. */
-  private static final class Counts {
-    private static final double NANOS = 1e9;
-
-    @GuardedBy("this")
-    private final MirrorStatus.Builder status = MirrorStatus.newBuilder().setState(State.STARTING);
-
-    @GuardedBy("this")
-    private final Copied.Builder copied = Copied.newBuilder();
-
-    @GuardedBy("this")
-    private long copyingSinceNanos;
-
-    @GuardedBy("this")
-    private long copiedAtStart;
-
-    Counts(String node) {
-      status.setNode(node);
-    }
-
-    synchronized void comparing() {
-      status.setState(State.COMPARING);
-    }
-
-    synchronized void compared(Lag found) {
-      status.setLag(found).setComparedEpochMillis(System.currentTimeMillis()).clearTrouble();
-    }
-
-    synchronized void copying() {
-      status.setState(State.COPYING);
-      copyingSinceNanos = System.nanoTime();
-      copiedAtStart = copied.getBytes();
-    }
-
-    synchronized void stored(long bytes) {
-      copied.setBytes(copied.getBytes() + bytes);
-    }
-
-    /** An object is no longer missing. */
-    synchronized void settled(ListPage.Entry object, boolean isCopied) {
-      copied.setObjects(copied.getObjects() + (isCopied ? 1 : 0));
-      Lag.Builder lag = status.getLagBuilder();
-      lag.setObjects(Math.max(0, lag.getObjects() - 1));
-      lag.setBytes(Math.max(0, lag.getBytes() - object.size()));
-    }
-
-    synchronized void failed(String why) {
-      status.setFailedCopies(status.getFailedCopies() + 1);
-      status.setTrouble(why);
-    }
-
-    synchronized void waiting() {
-      status.setState(State.WAITING);
-      // While objects are missing, the next comparison finds which is the oldest now.
-      if (status.getLag().getObjects() == 0) {
-        status.getLagBuilder().clearOldestEpochMillis();
-      }
-    }
-
-    synchronized void unreachable(String why) {
-      status.setState(State.UNREACHABLE);
-      status.setTrouble(why);
-    }
-
-    synchronized MirrorStatus report() {
-      boolean isCopying = status.getState() == State.COPYING;
-      double seconds = Math.max(0.001, (System.nanoTime() - copyingSinceNanos) / NANOS);
-      long rate = isCopying ? (long) ((copied.getBytes() - copiedAtStart) / seconds) : 0;
-      return status.setCopied(copied).setBytesPerSecond(rate).build();
-    }
   }
 }

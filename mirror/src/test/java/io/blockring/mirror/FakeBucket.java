@@ -8,6 +8,7 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Copies;
 import io.blockring.origin.Origin;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -171,15 +172,9 @@ final class FakeBucket implements Origin, Copies {
       }
 
       @Override
-      public void put(String key, ObjectMetadata source, ByteBuffer bytes, long deadlineNanos)
-          throws OriginException {
-        FakeBucket.this.put(key, source, bytes, deadlineNanos);
-      }
-
-      @Override
-      public Upload begin(String key, ObjectMetadata source, long deadlineNanos)
-          throws OriginException {
-        return FakeBucket.this.begin(key, source, deadlineNanos);
+      public void store(String key, ObjectMetadata source, Parts parts, Duration timeout)
+          throws IOException, OriginException, InterruptedException {
+        FakeBucket.this.store(key, source, parts, timeout);
       }
 
       @Override
@@ -224,41 +219,15 @@ final class FakeBucket implements Origin, Copies {
   }
 
   @Override
-  public void put(String key, ObjectMetadata source, ByteBuffer bytes, long deadlineNanos)
-      throws OriginException {
-    answer("PUT " + key, () -> "");
-    byte[] copy = new byte[bytes.remaining()];
-    bytes.get(copy);
-    putCopy(key, copy, source);
-  }
-
-  @Override
-  public Upload begin(String key, ObjectMetadata source, long deadlineNanos)
-      throws OriginException {
-    answer("BEGIN " + key, () -> "");
-    ByteArrayOutputStream parts = new ByteArrayOutputStream();
-    return new Upload() {
-      @Override
-      public void part(ByteBuffer bytes, long partDeadlineNanos) throws OriginException {
-        answer("PART " + key, () -> "");
-        byte[] copy = new byte[bytes.remaining()];
-        bytes.get(copy);
-        parts.writeBytes(copy);
-      }
-
-      @Override
-      public void complete(long completeDeadlineNanos) throws OriginException {
-        answer("COMPLETE " + key, () -> "");
-        putCopy(key, parts.toByteArray(), source);
-      }
-
-      @Override
-      public void close() {
-        synchronized (FakeBucket.this) {
-          asked.add("CLOSE " + key);
-        }
-      }
-    };
+  public void store(String key, ObjectMetadata source, Parts parts, Duration timeout)
+      throws IOException, OriginException, InterruptedException {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    do {
+      byte[] part = parts.read(all.size());
+      answer((part.length == source.size() ? "PUT " : "PART ") + key, () -> "");
+      all.writeBytes(part);
+    } while (all.size() < source.size());
+    putCopy(key, all.toByteArray(), source);
   }
 
   @Override

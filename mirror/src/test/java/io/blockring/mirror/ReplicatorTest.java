@@ -112,6 +112,7 @@ class ReplicatorTest {
     source.put("large", bytes(2 * PART + 5, 1));
     replicator.run();
     assertThat(asked("PART large")).hasSize(3);
+    assertThat(replicator.report().getCopied().getBytes()).isEqualTo(2 * PART + 5);
     assertCopied("large");
   }
 
@@ -198,7 +199,7 @@ class ReplicatorTest {
     reads.size = (64L << 20) * 10_000 + 1;
     replicator.run();
     assertThat(bucket.objects).isEmpty();
-    assertThat(asked("BEGIN")).isEmpty();
+    assertThat(asked("PART")).isEmpty();
     assertThat(replicator.report().getFailedCopies()).isEqualTo(1);
     assertThat(replicator.report().getTrouble()).contains("vast", "10000 parts of 67108864");
   }

@@ -3,7 +3,8 @@ package io.blockring.origin;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
-import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,27 +37,21 @@ public interface Copies extends AutoCloseable {
   ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos)
       throws OriginException;
 
-  /** Stores a copy in one request, over whatever is there. The bucket checks the bytes. */
-  void put(String key, ObjectMetadata source, ByteBuffer bytes, long deadlineNanos)
-      throws OriginException;
+  /** The bytes of a copy, in parts of one size. All but the last have at least 5 MiB. */
+  interface Parts {
+    /** Returns the part at an offset in a new array. All earlier parts are stored by then. */
+    byte[] read(long offset) throws IOException, OriginException, InterruptedException;
+  }
 
-  /** Begins to store a copy in parts of one size, at least 5 MiB each but the last. */
-  Upload begin(String key, ObjectMetadata source, long deadlineNanos) throws OriginException;
+  /**
+   * Stores a copy over whatever is there. The bucket checks each part, and nobody sees the copy
+   * before it is whole.
+   *
+   * @param timeout of each request
+   */
+  void store(String key, ObjectMetadata source, Parts parts, Duration timeout)
+      throws IOException, OriginException, InterruptedException;
 
   @Override
   void close();
-
-  /** A copy that is being uploaded by one thread. Nobody sees it before it is complete. */
-  interface Upload extends AutoCloseable {
-
-    /** Sends the next part; the bucket checks its bytes. */
-    void part(ByteBuffer bytes, long deadlineNanos) throws OriginException;
-
-    /** Makes the parts one object, over whatever is there. */
-    void complete(long deadlineNanos) throws OriginException;
-
-    /** Lets the bucket forget the parts, unless they were completed. A failure is ignored. */
-    @Override
-    void close();
-  }
 }

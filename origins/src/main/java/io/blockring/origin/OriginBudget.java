@@ -179,9 +179,7 @@ public final class OriginBudget {
           become(grant, trafficClass.get());
         }
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        String why = "/" + volume + ": interrupted while its budget was full";
-        throw OriginException.ofCaller(Kind.UNAVAILABLE, why, Duration.ZERO, e);
+        throw OriginException.interrupted("/" + volume + ", waiting for its budget", e);
       } finally {
         leave(grant);
         change.signalAll(); // The next reader.

@@ -69,9 +69,7 @@ public final class OriginLimiter {
       throw shed();
     } catch (InterruptedException e) {
       turn.close();
-      Thread.currentThread().interrupt();
-      throw OriginException.ofCaller(
-          Kind.UNAVAILABLE, "interrupted while waiting to ask " + origin, Duration.ZERO, e);
+      throw OriginException.interrupted("waiting to ask " + origin, e);
     } finally {
       counters.waiting.decrement();
     }

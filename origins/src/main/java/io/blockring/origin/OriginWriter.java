@@ -2,6 +2,7 @@ package io.blockring.origin;
 
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.OriginException;
+import io.blockring.wire.v1.CopySource;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.Base64;
@@ -15,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * quotes. Safe for many threads.
  *
  * <p>{@code expectedEtag} is a call's condition. It is the ETag that the key must have, or empty if
- * the key must not exist. Null demands nothing, and an empty write id is not stored. A condition
- * that fails is an {@link OriginException} of kind CHANGED. An upload that the origin no longer has
- * is one of kind NOT_FOUND. After UNAVAILABLE, the write may have happened, unless the cause is a
- * {@link java.net.ConnectException}.
+ * the key must not exist. Null demands nothing. A condition that fails is an {@link
+ * OriginException} of kind CHANGED. An upload that the origin no longer has is one of kind
+ * NOT_FOUND. After UNAVAILABLE, the write may have happened, unless the cause is a {@link
+ * java.net.ConnectException}.
  */
 public interface OriginWriter {
   /** The user metadata in which an object names the appends that it contains. */
@@ -36,7 +37,11 @@ public interface OriginWriter {
     PUT,
     COMPLETE,
     COPY,
-    DELETE
+    DELETE;
+
+    public boolean isCrc() {
+      return this == PUT_WITH_CRC || this == PARTS_WITH_CRC;
+    }
   }
 
   /**
@@ -67,9 +72,6 @@ public interface OriginWriter {
     }
   }
 
-  /** Returns a writer that reports each sign of progress during a long copy or completion. */
-  OriginWriter reporting(Runnable onProgress);
-
   /**
    * An object in the origin.
    *
@@ -77,28 +79,23 @@ public interface OriginWriter {
    * @param writeId the id that its writer gave to the object; empty when it has none
    * @param receipts the value of {@link #RECEIPTS}, if the answer has one
    */
-  record Stored(String etag, String versionId, String writeId, String receipts) {}
+  record Stored(String etag, String versionId, String writeId, String receipts) {
+    public Stored(String etag, String versionId, Map<String, String> headers) {
+      this(etag, versionId, headers.getOrDefault(WRITE_ID, ""), headers.getOrDefault(RECEIPTS, ""));
+    }
+  }
 
   /** Returns whether {@link #complete} takes an upload's headers, and not {@link #begin}. */
-  default boolean takesHeadersLast() {
-    return false;
-  }
+  boolean takesHeadersLast();
 
   /** Returns the headers that give another object this one's properties; none for a missing key. */
   Map<String, String> properties(String key) throws OriginException;
 
   /** Returns whether each write gets an ETag of its own, so that no identity needs a write id. */
-  default boolean hasUniqueEtags() {
-    return false;
-  }
+  boolean hasUniqueEtags();
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
-  Stored put(
-      String key,
-      String writeId,
-      Map<String, String> headers,
-      @Nullable String expectedEtag,
-      Bytes bytes)
+  Stored put(String key, Map<String, String> headers, @Nullable String expectedEtag, Bytes bytes)
       throws OriginException;
 
   /**
@@ -106,8 +103,7 @@ public interface OriginWriter {
    *
    * @param headers by the names of {@link #properties}
    */
-  Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs)
-      throws OriginException;
+  Upload begin(String key, Map<String, String> headers, boolean hasCrcs) throws OriginException;
 
   /**
    * Stores a part, and returns its ETag. All parts but the last have one size, of at least 5 MiB.
@@ -116,21 +112,21 @@ public interface OriginWriter {
    */
   String putPart(Upload upload, int number, Bytes bytes) throws OriginException;
 
-  /** Like {@link #putPart}, for bytes of another object, which do not pass the caller. */
-  String copyPart(
-      Upload upload, int number, String sourceKey, String sourceEtag, long offset, long length)
+  /**
+   * Like {@link #putPart}, for bytes of another object, which do not pass the caller.
+   *
+   * @param onProgress hears each sign that the store still works, here and below
+   */
+  String copyPart(Upload upload, int number, CopySource source, long length, Runnable onProgress)
       throws OriginException;
 
-  /**
-   * Joins the parts with these ETags, from number 1 on, to the object. The write id and the headers
-   * are those of {@link #begin}: S3 takes them there, and other stores here.
-   */
+  /** Joins the parts with these ETags, from number 1 on, to the object. */
   Stored complete(
       Upload upload,
       List<String> partEtags,
       @Nullable String expectedEtag,
-      String writeId,
-      Map<String, String> headers)
+      Map<String, String> headers,
+      Runnable onProgress)
       throws OriginException;
 
   /** Deletes an upload's parts. An upload that is gone is no error. */

@@ -9,6 +9,9 @@ import java.util.regex.Pattern;
  */
 public record ObjectName(VolumeId volume, String key) {
 
+  /** A symbolic link is an object whose key has this ending, as with rclone. */
+  public static final String LINK_SUFFIX = ".rclonelink";
+
   private static final Pattern PARENT = Pattern.compile("(^|[/\\\\])\\.\\.([/\\\\]|$)");
 
   public ObjectName {

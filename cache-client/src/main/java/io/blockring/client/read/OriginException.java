@@ -70,6 +70,12 @@ public final class OriginException extends Exception {
     return new OriginException(kind, message, retryAfter, cause, Culprit.CALLER);
   }
 
+  /** Returns the failure of a caller that was interrupted, and keeps the thread's flag set. */
+  public static OriginException interrupted(String what, InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return ofCaller(Kind.UNAVAILABLE, what + ": interrupted", Duration.ZERO, cause);
+  }
+
   /** DENIED because the credentials are missing, expired or invalid; not because of a policy. */
   public static OriginException ofCredentials(String message, @Nullable Throwable cause) {
     return new OriginException(Kind.DENIED, message, Duration.ZERO, cause, Culprit.CREDENTIALS);

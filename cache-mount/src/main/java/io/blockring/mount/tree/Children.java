@@ -1,6 +1,7 @@
 package io.blockring.mount.tree;
 
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Children {
   /** The key of a symbolic link ends with this, as rclone has it. The object holds the target. */
-  public static final String LINK_SUFFIX = ".rclonelink";
+  public static final String LINK_SUFFIX = ObjectName.LINK_SUFFIX;
 
   /** The length of the longest name, in bytes of UTF-8. */
   private static final int MAX_NAME_BYTES = 255;

@@ -62,19 +62,17 @@ public final class Budgets implements AutoCloseable {
       OriginBudget.Limits limits,
       OriginCounters counters) {
     Budgeted before = byVolume.get(volume);
-    if (before != null) {
-      before.budget().limit(limits);
-      byVolume.put(volume, new Budgeted(id, blockBytes, before.budget()));
-      return before.budget();
-    }
     OriginBudget budget =
-        new OriginBudget(
-            volume,
-            limits,
-            share,
-            counters.concurrencyLimit::get,
-            System::currentTimeMillis,
-            System::nanoTime);
+        before != null
+            ? before.budget()
+            : new OriginBudget(
+                volume,
+                limits,
+                share,
+                counters.concurrencyLimit::get,
+                System::currentTimeMillis,
+                System::nanoTime);
+    budget.limit(limits);
     byVolume.put(volume, new Budgeted(id, blockBytes, budget));
     OriginBudget.Day day = restored.get(id.toString());
     if (day != null) {
@@ -116,15 +114,11 @@ public final class Budgets implements AutoCloseable {
     }
     for (String line : Files.readAllLines(file, StandardCharsets.US_ASCII)) {
       String[] words = line.split(" ", -1);
-      if (words.length != 3) {
+      if (!line.matches("\\S+( -?\\d{1,18}){2}")) {
         throw new IOException(file + ": '" + line + "' is not a volume, a day and bytes");
       }
-      try {
-        restored.put(
-            words[0], new OriginBudget.Day(Long.parseLong(words[1]), Long.parseLong(words[2])));
-      } catch (NumberFormatException e) {
-        throw new IOException(file + ": " + e.getMessage(), e);
-      }
+      restored.put(
+          words[0], new OriginBudget.Day(Long.parseLong(words[1]), Long.parseLong(words[2])));
     }
   }
 

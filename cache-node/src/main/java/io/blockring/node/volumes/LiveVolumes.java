@@ -11,9 +11,7 @@ import io.blockring.node.config.VolumeSettings;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Problem.Health;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,25 +26,12 @@ import org.slf4j.LoggerFactory;
  * Keeps the {@link VolumeTable} as the settings and the cluster state say, and probes the origins.
  * The volumes of the settings are open from the start and stay. Declared volumes are opened,
  * changed and closed when this node learns of them. Where both have a name, the settings win.
- *
- * <p>A volume that was replaced or removed stays open for reads under way, for an hour at most.
  */
 public final class LiveVolumes implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LiveVolumes.class);
 
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
   private static final Duration PROBE_TICK = Duration.ofMillis(250);
-  private static final Duration LONGEST_READ = Duration.ofHours(1);
-
-  /** Beyond this number, the oldest retired volume is closed early. */
-  private static final int MAX_RETIRED = 32;
-
-  /**
-   * A volume that was replaced or removed.
-   *
-   * @param ownsConnections false when its successor goes on with them
-   */
-  private record Retired(Volume volume, boolean ownsConnections, long untilNanos) {}
 
   private final String nodeId;
   private final NodeSettings settings;
@@ -60,9 +45,6 @@ public final class LiveVolumes implements AutoCloseable {
       PeriodicTask.onPlatformThread("volumes", RETRY_INTERVAL, this::apply);
   private final PeriodicTask probes =
       PeriodicTask.onVirtualThread("probes", PROBE_TICK, this::probe);
-
-  @GuardedBy("this")
-  private final Deque<Retired> retired = new ArrayDeque<>();
 
   /** Readers take no lock, because a hanging file system may hold it. */
   private volatile Map<String, Problem> problems = Map.of();
@@ -148,7 +130,7 @@ public final class LiveVolumes implements AutoCloseable {
           }
         });
     problems = Map.copyOf(found);
-    closeRetired(System.nanoTime());
+    table.closeRetired(false);
   }
 
   @GuardedBy("this")
@@ -220,15 +202,8 @@ public final class LiveVolumes implements AutoCloseable {
   }
 
   @GuardedBy("this")
-  @SuppressWarnings("ReferenceEquality") // It asks whether the origin was opened anew.
   private void put(Volume volume) {
-    Volume before = table.byName(volume.name());
-    table.put(volume);
-    boolean hasNewConnections = before == null || before.origin() != volume.origin();
-    if (before != null) {
-      retire(before, hasNewConnections);
-    }
-    if (hasNewConnections) {
+    if (table.put(volume.name(), volume)) {
       mirrors.put(volume);
       onOpen.accept(volume);
     }
@@ -236,27 +211,10 @@ public final class LiveVolumes implements AutoCloseable {
 
   @GuardedBy("this")
   private void remove(Volume volume) {
-    table.remove(volume.name());
+    table.put(volume.name(), null);
     mirrors.remove(volume.name());
-    retire(volume, true);
+
     store.accept(settingsWith(Map.of()));
-  }
-
-  @GuardedBy("this")
-  private void retire(Volume volume, boolean ownsConnections) {
-    retired.add(new Retired(volume, ownsConnections, System.nanoTime() + LONGEST_READ.toNanos()));
-  }
-
-  @GuardedBy("this")
-  private void closeRetired(long nowNanos) {
-    while (!retired.isEmpty()
-        && (retired.size() > MAX_RETIRED || retired.getFirst().untilNanos() - nowNanos < 0)) {
-      Retired oldest = retired.removeFirst();
-      table.forget(oldest.volume());
-      if (oldest.ownsConnections()) {
-        oldest.volume().close();
-      }
-    }
   }
 
   @Override
@@ -266,7 +224,7 @@ public final class LiveVolumes implements AutoCloseable {
     synchronized (this) {
       mirrors.close();
       table.all().forEach(Volume::close);
-      retired.stream().filter(Retired::ownsConnections).forEach(one -> one.volume().close());
+      table.closeRetired(true);
     }
   }
 }

@@ -70,11 +70,8 @@ public final class Mirrors implements AutoCloseable {
   /** A new report means new copies, so reads may find what was missing before. */
   private void changed(Set<RecordKey> records) {
     for (Mirror mirror : byVolume.values()) {
-      if (!records.contains(key(mirror.volume()))) {
-        continue;
-      }
       LocalBucket own = mirror.volume().localBucket();
-      if (own != null) {
+      if (own != null && records.contains(key(mirror.volume()))) {
         own.forgetMissing();
       }
     }
@@ -143,12 +140,8 @@ public final class Mirrors implements AutoCloseable {
   /** Returns the latest report of a replication. A volume that is gone counts as starting. */
   public MirrorStatus report(String volume) {
     Mirror mirror = byVolume.get(volume);
-    return mirror == null ? STARTING : report(mirror);
-  }
-
-  private MirrorStatus report(Mirror mirror) {
-    return StateRecord.read(
-        clusterState.get(key(mirror.volume())), MirrorStatus.parser(), STARTING);
+    StateRecord record = mirror == null ? null : clusterState.get(key(mirror.volume()));
+    return StateRecord.read(record, MirrorStatus.parser(), STARTING);
   }
 
   /** What this node's own replicator did; null when it has none. */
@@ -176,7 +169,9 @@ public final class Mirrors implements AutoCloseable {
 
   private MirrorStatus status(Mirror mirror) {
     MirrorStatus report =
-        mirror.replicator() == null ? MirrorStatus.getDefaultInstance() : report(mirror);
+        mirror.replicator() == null
+            ? MirrorStatus.getDefaultInstance()
+            : report(mirror.volume().name());
     return report.toBuilder()
         .setVolume(mirror.volume().name())
         .setSource(mirror.volume().settings().source().url())
@@ -213,7 +208,7 @@ public final class Mirrors implements AutoCloseable {
                     + own.reason()));
       }
 
-      MirrorStatus report = report(mirror);
+      MirrorStatus report = report(mirror.volume().name());
       if (!report.getTrouble().isEmpty() && mirror.replicator() != null) {
         problems.add(Problems.degraded("mirror_failing", volume, report.getTrouble()));
       }
@@ -223,10 +218,6 @@ public final class Mirrors implements AutoCloseable {
 
   @Override
   public void close() {
-    for (Mirror mirror : byVolume.values()) {
-      if (mirror.replicator() != null) {
-        mirror.replicator().close();
-      }
-    }
+    byVolume.keySet().forEach(this::remove);
   }
 }

@@ -25,6 +25,7 @@ public final class Volume implements AutoCloseable {
   private final VolumeInfo info;
   private final VolumeSettings settings;
   private final OriginLocation location;
+  private final String store;
   private final Origin origin;
   private final @Nullable LocalBucket localBucket;
   private final BucketHealth health;
@@ -60,6 +61,7 @@ public final class Volume implements AutoCloseable {
     this.info = info;
     this.settings = settings;
     this.location = settings.authoritativeOrigin().location();
+    this.store = location.provider().urlForm() + settings.authoritativeOrigin().canonicalEndpoint();
     this.origin = origin;
     this.localBucket = localBucket;
     this.health = health;
@@ -166,11 +168,8 @@ public final class Volume implements AutoCloseable {
   }
 
   /** Whether one store has both buckets, so that it can copy between them. */
-  @SuppressWarnings("ReferenceEquality") // Each provider exists once.
   public boolean sharesStore(Volume other) {
-    String endpoint = settings.authoritativeOrigin().canonicalEndpoint();
-    return location().provider() == other.location().provider()
-        && endpoint.equals(other.settings.authoritativeOrigin().canonicalEndpoint());
+    return store.equals(other.store);
   }
 
   /** Whether both volumes show the same bucket, or parts of it. */

@@ -9,26 +9,38 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.Tier;
 import io.blockring.node.config.security.ApiKey;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the open volumes of this node by name or by id, without a lock. A volume that was replaced
- * or removed can still be found by its id until it is {@linkplain #forget forgotten}, so that reads
- * under way can end.
+ * or removed can still be found by its id for an hour at most, so that reads under way can end.
  */
 public final class VolumeTable {
 
-  private record Contents(SortedMap<String, Volume> byName, Map<VolumeId, Volume> byId) {}
+  private static final Duration LONGEST_READ = Duration.ofHours(1);
+
+  /** Beyond this number, the oldest retired volume is closed early. */
+  private static final int MAX_RETIRED = 32;
+
+  /** A volume that was replaced or removed. Its successor may go on with its connections. */
+  private record Retired(Volume volume, boolean ownsConnections, long untilNanos) {}
+
+  private record Contents(
+      SortedMap<String, Volume> byName,
+      Map<VolumeId, Volume> byId,
+      Map<String, List<Volume>> byUrl) {}
 
   /** The end of each bypass on the wall clock, by the name of its volume. */
   private volatile Map<String, Long> bypassedUntilMillis = Map.of();
@@ -38,7 +50,7 @@ public final class VolumeTable {
 
   // The oldest is first.
   @GuardedBy("this")
-  private final List<Volume> left = new ArrayList<>();
+  private final Deque<Retired> left = new ArrayDeque<>();
 
   private volatile Contents contents;
 
@@ -48,40 +60,45 @@ public final class VolumeTable {
     this.contents = contents(byName, List.of());
   }
 
-  private static Contents contents(SortedMap<String, Volume> byName, List<Volume> left) {
+  private static Contents contents(SortedMap<String, Volume> byName, Iterable<Retired> left) {
     Map<VolumeId, Volume> byId = new LinkedHashMap<>();
-    left.forEach(volume -> byId.put(volume.id(), volume));
+    left.forEach(one -> byId.put(one.volume.id(), one.volume));
     byName.values().forEach(volume -> byId.put(volume.id(), volume));
     List.copyOf(byId.values()).stream()
         .flatMap(volume -> Stream.ofNullable(volume.restricted()))
         .forEach(view -> byId.put(view.id(), view));
-    return new Contents(byName, byId);
+    var byUrl =
+        byName.values().stream().collect(Collectors.groupingBy(one -> one.location().url()));
+    return new Contents(byName, byId, byUrl);
   }
 
-  /** From now on this is the volume of its name. */
-  public synchronized void put(Volume volume) {
-    change(volume.name(), volume);
-  }
-
-  /** From now on no volume is called that. */
-  public synchronized void remove(String name) {
-    change(name, null);
-  }
-
-  @GuardedBy("this")
-  private void change(String name, @Nullable Volume now) {
+  /**
+   * From now on this is the volume of a name, or none is. Returns whether it has new connections.
+   */
+  @SuppressWarnings("ReferenceEquality") // It asks whether the origin was opened anew.
+  public synchronized boolean put(String name, @Nullable Volume now) {
     SortedMap<String, Volume> byName = new TreeMap<>(contents.byName());
     Volume before = now == null ? byName.remove(name) : byName.put(name, now);
+    boolean isNew = before == null || now == null || before.origin() != now.origin();
     if (before != null) {
-      left.add(before);
+      left.add(new Retired(before, isNew, System.nanoTime() + LONGEST_READ.toNanos()));
     }
     contents = contents(byName, left);
+    return isNew;
   }
 
-  /** Forgets a volume that was replaced or removed, once nobody reads it any more. */
-  public synchronized void forget(Volume volume) {
-    left.remove(volume);
-    contents = contents(contents.byName(), left);
+  /** Forgets and closes the retired volumes that nobody reads any more, or all of them. */
+  synchronized void closeRetired(boolean isAll) {
+    while (!left.isEmpty()
+        && (isAll
+            || left.size() > MAX_RETIRED
+            || left.getFirst().untilNanos - System.nanoTime() < 0)) {
+      Retired oldest = left.removeFirst();
+      contents = contents(contents.byName(), left);
+      if (oldest.ownsConnections) {
+        oldest.volume.close();
+      }
+    }
   }
 
   public @Nullable Volume byName(String name) {
@@ -97,18 +114,11 @@ public final class VolumeTable {
     if (byName(bucket) != null) {
       return bucket;
     }
-    Set<String> urls = Set.of("s3://" + bucket, "s3://" + bucket + "/");
     List<Volume> found =
-        all().stream()
-            .filter(one -> urls.contains(one.settings().authoritativeOrigin().url()))
+        contents.byUrl().getOrDefault("s3://" + bucket + "/", List.of()).stream()
             .filter(one -> asker.maySee(one.name()))
             .toList();
-    long stores =
-        found.stream()
-            .map(one -> one.settings().authoritativeOrigin().endpoint())
-            .distinct()
-            .count();
-    return stores == 1
+    return !found.isEmpty() && found.stream().allMatch(found.getFirst()::sharesStore)
         ? Collections.max(found, Comparator.comparing(one -> one.settings().writable())).name()
         : bucket;
   }

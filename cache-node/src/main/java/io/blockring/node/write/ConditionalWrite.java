@@ -82,7 +82,7 @@ final class ConditionalWrite {
     this.holder = holder;
     this.writes = writes;
     this.volume = volume;
-    this.origin = Objects.requireNonNull(volume.origin().writer()).reporting(progress::advanced);
+    this.origin = Objects.requireNonNull(volume.origin().writer());
     this.change = change;
     this.key = change.getKey();
     this.upload = upload(change);
@@ -144,7 +144,7 @@ final class ConditionalWrite {
         Map<String, String> headers = origin.takesHeadersLast() ? Map.of() : headers();
         // MinIO copies no part into an upload with checksums.
         boolean hasCrcs = !change.hasSource() && usesCrc(Operation.PARTS_WITH_CRC);
-        String id = origin.begin(key, change.getWriteId(), headers, hasCrcs).id();
+        String id = origin.begin(key, headers, hasCrcs).id();
         yield done().setUploadId(hasCrcs ? WITH_CRCS + id : id);
       }
       case PUT_PART ->
@@ -232,12 +232,8 @@ final class ConditionalWrite {
           () -> body.isReleased,
           () -> {
             requireLog();
-            return origin.put(
-                key,
-                change.getWriteId(),
-                headers,
-                expectedByStore(),
-                new OriginWriter.Bytes(body, change.getLength(), checksum));
+            var content = new OriginWriter.Bytes(body, change.getLength(), checksum);
+            return origin.put(key, headers, expectedByStore(), content);
           },
           stored -> cache(stored, body));
     } finally {
@@ -263,31 +259,22 @@ final class ConditionalWrite {
   }
 
   private WriteReply.Builder delete() throws IOException, OriginException {
-    if (key.endsWith("/")) {
-      // A folder's marker has no bytes to lose, and some stores give it no ETag.
-      Request delete =
-          () -> {
-            origin.delete(key, null);
-            return null;
-          };
-      return commit(mark(true), () -> true, delete, _ -> {});
-    }
-    String expected = change.getExpectedEtag();
+    // A folder's marker has no bytes to lose, and some stores give it no ETag.
+    boolean isMarker = key.endsWith("/");
+    String expected = isMarker ? "" : change.getExpectedEtag();
     boolean isConditional =
         !expected.isEmpty() && writes.honours(volume, new Conditional(Operation.DELETE, true), key);
-    return commit(
-        mark(true),
-        () -> true,
+    Request delete =
         () -> {
-          if (!isConditional && !expected.equals(etag(origin.current(key)))) {
+          if (!isMarker && !isConditional && !expected.equals(etag(origin.current(key)))) {
             throw new OriginException(Kind.CHANGED, key + " has changed");
           }
-          if (!expected.isEmpty()) {
+          if (isMarker || !expected.isEmpty()) {
             origin.delete(key, isConditional ? expected : null);
           }
           return null;
-        },
-        _ -> {});
+        };
+    return commit(mark(true), () -> true, delete, _ -> {});
   }
 
   private WriteReply.Builder putPart(WriteBytes bytes) throws OriginException, IOException {
@@ -319,12 +306,7 @@ final class ConditionalWrite {
     CopySource source = change.getSource();
     String etag =
         origin.copyPart(
-            upload,
-            change.getPartNumber(),
-            source.getKey(),
-            source.getEtag(),
-            source.getOffset(),
-            change.getLength());
+            upload, change.getPartNumber(), source, change.getLength(), progress::advanced);
     writes
         .uploads()
         .copied(
@@ -362,8 +344,7 @@ final class ConditionalWrite {
     return commit(
         mark(false),
         () -> true,
-        () ->
-            origin.complete(upload, etags, change.getExpectedEtag(), change.getWriteId(), headers),
+        () -> origin.complete(upload, etags, change.getExpectedEtag(), headers, progress::advanced),
         stored -> {
           if (isAppend) { // The next append would make these blocks useless.
             writes.cache().abort(volume.info(), name(upload), change.getPartMembersList());

@@ -1,5 +1,7 @@
 package io.blockring.node.write;
 
+import static io.blockring.client.names.ObjectName.LINK_SUFFIX;
+
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.FolderOwner;
@@ -33,7 +35,6 @@ public final class FolderRights {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
   private static final int TURNS = 256;
   private static final int WRITE_INSIDE = FolderOwner.WRITE | FolderOwner.SEARCH;
-  private static final String LINK_SUFFIX = ".rclonelink";
 
   /** MinIO keeps the marker of a folder under the folder's name with this ending. */
   private static final String MINIO_MARKER = "__XLDIR__";

@@ -62,6 +62,9 @@ final class ObjectProperties {
     if (!change.getReceipt().isEmpty()) {
       addReceipts(headers, change.getReceipt(), kept.getOrDefault(OriginWriter.RECEIPTS, ""));
     }
+    if (!change.getWriteId().isEmpty()) {
+      headers.put(OriginWriter.WRITE_ID, change.getWriteId());
+    }
     return headers;
   }
 

@@ -9,12 +9,11 @@ import com.azure.core.util.BinaryData;
 import com.azure.core.util.Context;
 import com.azure.core.util.DateTimeRfc1123;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.OriginWriter.Bytes;
-import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.cloud.CloudOrigin;
 import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Download;
@@ -28,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,8 +81,9 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   @Override
-  public Download<ResponseHead> get(String key, String range, @Nullable String tag) {
-    Map<String, String> headers = condition(tag);
+  public Download<ResponseHead> get(String key, String range, @Nullable String etag)
+      throws OriginException {
+    Map<String, String> headers = condition(etag);
     if (!range.isEmpty()) {
       headers.put("range", range);
     }
@@ -107,7 +108,7 @@ final class AzureOrigin extends CloudOrigin {
     }
     String md5 = head.header("content-md5");
     return new Description(
-        tag(head.header("etag")),
+        unquoted(head.header("etag")),
         head.number("content-length"),
         md5.isEmpty() ? null : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, md5),
         headers);
@@ -145,37 +146,64 @@ final class AzureOrigin extends CloudOrigin {
         name,
         false,
         Long.parseLong(blob.text("Content-Length")),
-        etag(tag(blob.text("Etag"))),
+        etag(unquoted(blob.text("Etag"))),
         new DateTimeRfc1123(blob.text("Last-Modified")).getDateTime().toInstant().toEpochMilli(),
         blob.text("AccessTier").equals("Archive") ? ARCHIVED : "");
   }
 
   @Override
-  public String put(String key, Map<String, String> headers, @Nullable String tag, Bytes bytes) {
-    Map<String, String> all = forAzure(headers, tag);
+  public Stored put(String key, Map<String, String> headers, @Nullable String etag, Bytes bytes)
+      throws OriginException {
+    Map<String, String> all = forAzure(headers, etag);
     all.put("x-ms-blob-type", "BlockBlob");
-    return upload(blob(key), all, bytes);
+    return new Stored(once("PUT", key, true, () -> upload(blob(key), all, bytes)), "", headers);
   }
 
   /** Hex digits are valid Base64, which a block's id has to be. */
   @Override
-  public String putPart(Upload upload, String part, Bytes bytes) {
-    upload(blob(upload.key()) + "?comp=block&blockid=" + part, new HashMap<>(), bytes);
+  public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
+    String part = newId();
+    Callable<?> put =
+        () -> upload(blob(upload.key()) + "?comp=block&blockid=" + part, new HashMap<>(), bytes);
+    once("PUT part " + number + " of", upload.key(), false, put);
     return part;
   }
 
   @Override
-  public String complete(
-      Upload upload, List<String> parts, Map<String, String> headers, @Nullable String tag) {
-    StringBuilder xml = new StringBuilder("<?xml version=\"1.0\" encoding=\"utf-8\"?><BlockList>");
-    parts.forEach(part -> xml.append("<Latest>").append(part).append("</Latest>"));
-    Bytes list = Bytes.withMd5((xml + "</BlockList>").getBytes(StandardCharsets.UTF_8));
-    Map<String, String> all = forAzure(headers, tag);
+  public Stored complete(
+      Upload upload,
+      List<String> parts,
+      @Nullable String etag,
+      Map<String, String> headers,
+      Runnable onProgress)
+      throws OriginException {
+    Map<String, String> all = forAzure(headers, etag);
     all.put("content-type", "application/xml");
-    return upload(blob(upload.key()) + "?comp=blocklist", all, list);
+    Callable<String> join = () -> upload(blob(upload.key()) + "?comp=blocklist", all, list(parts));
+    return new Stored(once("COMPLETE", upload.key(), false, join), "", headers);
   }
 
-  /** Returns the blob's new tag; empty for a block. */
+  private static Bytes list(List<String> parts) {
+    StringBuilder xml = new StringBuilder("<?xml version=\"1.0\" encoding=\"utf-8\"?><BlockList>");
+    parts.forEach(part -> xml.append("<Latest>").append(id(part)).append("</Latest>"));
+    return Bytes.withMd5((xml + "</BlockList>").getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Override
+  public void abort(Upload upload) {}
+
+  @Override
+  public List<Upload> uploads(String key) {
+    return List.of();
+  }
+
+  /** Azure documents its conditions, and verifies no CRC32C. */
+  @Override
+  public boolean honours(Conditional conditional, String probeKey) {
+    return !conditional.operation().isCrc();
+  }
+
+  /** Returns the blob's new ETag. A block has none. */
   private String upload(String target, Map<String, String> headers, Bytes bytes) {
     ObjectChecksum sum = bytes.checksum();
     if (sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5) {
@@ -183,18 +211,18 @@ final class AzureOrigin extends CloudOrigin {
     }
     AzureTransport.Answer answer = send(HttpMethod.PUT, target, headers, bytes);
     answer.bytes();
-    return tag(answer.download().head().header("etag"));
+    return etag(unquoted(answer.download().head().header("etag")));
   }
 
   @Override
-  public void delete(String key, @Nullable String tag) {
-    send(HttpMethod.DELETE, blob(key), condition(tag), null).bytes();
+  public void delete(String key, @Nullable String etag) throws OriginException {
+    Callable<?> delete = () -> send(HttpMethod.DELETE, blob(key), condition(etag), null).bytes();
+    ifExists(() -> once("DELETE", key, false, delete));
   }
 
   private String blob(String key) {
     if (key.contains("\\")) {
-      throw new StoreRefusal(
-          new ResponseHead(400, Map.of()),
+      throw unsent(
           "(Azure takes a backslash for a slash, so the name would lead to another file)",
           Kind.DENIED);
     }
@@ -202,30 +230,27 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   /** A name of Azure's metadata must be an identifier of C#. */
-  private static Map<String, String> forAzure(Map<String, String> headers, @Nullable String tag) {
-    Map<String, String> all = condition(tag);
+  private static Map<String, String> forAzure(Map<String, String> headers, @Nullable String etag)
+      throws OriginException {
+    Map<String, String> all = condition(etag);
     headers.forEach(
         (name, value) -> {
           if (STANDARD.contains(name)) {
             all.put("x-ms-blob-" + name, value);
           } else if (name.startsWith(USER)) {
-            all.put("x-ms-meta-" + name.substring(USER.length()).replaceAll("\\W", "_"), value);
+            String identifier = name.substring(USER.length()).replaceAll("\\W|^(?=\\d)", "_");
+            all.put("x-ms-meta-" + identifier, value);
           }
         });
     return all;
   }
 
-  private static Map<String, String> condition(@Nullable String tag) {
-    Map<String, String> headers = new HashMap<>();
-    if (tag != null) {
-      headers.put(
-          tag.isEmpty() ? "if-none-match" : "if-match", tag.isEmpty() ? "*" : '"' + tag + '"');
-    }
-    return headers;
+  private static Map<String, String> condition(@Nullable String etag) throws OriginException {
+    return expecting(etag == null || etag.isEmpty() ? etag : '"' + tag(etag) + '"', Map.of());
   }
 
   /** An ETag has quotes in a header, and none in a listing. */
-  private static String tag(String etag) {
+  private static String unquoted(String etag) {
     return etag.replace("\"", "");
   }
 

@@ -9,8 +9,6 @@ import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
-import io.blockring.origin.OriginWriter.Bytes;
-import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.remote.BucketOrigin;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.HostNetwork;
@@ -19,11 +17,15 @@ import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
+import io.blockring.wire.v1.CopySource;
+import java.io.FilterInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -31,15 +33,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bucket in which a version's identity is its ETag, which listings show too. A subclass makes the
- * requests, and sends each once. A call throws a {@link StoreRefusal} for an answer that is no
- * success, and a {@link io.blockring.origin.remote.CredentialsFailure} without credentials. Safe
- * for many threads.
+ * requests. Those for reads throw a {@link StoreRefusal} for an answer that is no success. The
+ * store learns of an upload only by its parts. Safe for many threads.
  *
  * <p>Keys are relative to the volume. An object's headers have the names that S3 gives them, such
- * as {@code x-amz-meta-x}. A <i>tag</i> is the store's own name of a version, without quotes. As a
- * condition, an empty tag demands that the key does not exist, and null demands nothing.
+ * as {@code x-amz-meta-x}. A <i>tag</i> is the store's own name of a version, without quotes.
  */
-public abstract class CloudOrigin extends BucketOrigin {
+public abstract class CloudOrigin extends BucketOrigin implements OriginWriter {
   /** The prefix of user metadata everywhere outside a store. */
   protected static final String USER = "x-amz-meta-";
 
@@ -63,11 +63,6 @@ public abstract class CloudOrigin extends BucketOrigin {
     this.network = HostNetwork.of(settings, caFile);
     this.http = new Http(network, settings.limits());
     this.hasIdentities = settings.identityMode() != IdentityMode.NONE;
-  }
-
-  /** Returns whether the store verifies the CRC32C of a write. */
-  protected boolean checksCrc() {
-    return false;
   }
 
   /**
@@ -94,8 +89,8 @@ public abstract class CloudOrigin extends BucketOrigin {
    *
    * @param range the value of the header Range; empty for a HEAD request
    */
-  protected abstract Download<ResponseHead> get(String key, String range, @Nullable String tag)
-      throws IOException;
+  protected abstract Download<ResponseHead> get(String key, String range, @Nullable String etag)
+      throws IOException, OriginException;
 
   protected abstract Description describe(ResponseHead head);
 
@@ -108,33 +103,6 @@ public abstract class CloudOrigin extends BucketOrigin {
    */
   protected abstract Batch namesFrom(
       String folder, String delimiter, String first, String cursor, int maxKeys) throws IOException;
-
-  /** Stores an object, and returns its tag. */
-  protected abstract String put(
-      String key, Map<String, String> headers, @Nullable String tag, Bytes bytes)
-      throws IOException;
-
-  /**
-   * Stores a part that no reader sees, and returns its name.
-   *
-   * @param part 32 hex digits that no other part has, so that two writers' parts never mix
-   */
-  protected abstract String putPart(Upload upload, String part, Bytes bytes) throws IOException;
-
-  /** Joins parts to the object, and returns its tag. A missing part is NOT_FOUND. */
-  protected abstract String complete(
-      Upload upload, List<String> parts, Map<String, String> headers, @Nullable String tag)
-      throws IOException;
-
-  /** Deletes an upload's parts, unless the store does that by itself. */
-  protected void abort(Upload upload) throws IOException {}
-
-  /** Returns the uploads of a key that have parts to delete. */
-  protected List<Upload> uploads(String key) throws IOException {
-    return List.of();
-  }
-
-  protected abstract void delete(String key, @Nullable String tag) throws IOException;
 
   /** Returns what a writer has said about an object, by S3's names. */
   protected static Map<String, String> forReaders(
@@ -155,15 +123,11 @@ public abstract class CloudOrigin extends BucketOrigin {
 
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    ResponseHead head = askHead(key, deadlineNanos);
+    ResponseHead head = ask("HEAD", key, deadlineNanos, () -> sendHead(key));
     return metadata(head, Objects.requireNonNull(describe(head).size()));
   }
 
-  private ResponseHead askHead(String key, long deadlineNanos) throws OriginException {
-    return ask("HEAD", key, deadlineNanos, () -> sendHead(key));
-  }
-
-  ResponseHead sendHead(String key) throws IOException {
+  private ResponseHead sendHead(String key) throws IOException, OriginException {
     Download<ResponseHead> answer = get(key, "", null);
     answer.readAll(0);
     if (describe(answer.head()).size() == null) {
@@ -184,7 +148,7 @@ public abstract class CloudOrigin extends BucketOrigin {
   @Override
   protected Download<ResponseHead> get(String key, Range range, @Nullable Identity identity)
       throws IOException, OriginException {
-    return get(key, range.header(), identity == null ? null : tag(identity.value()));
+    return get(key, range.header(), identity == null ? null : identity.value());
   }
 
   /**
@@ -192,7 +156,7 @@ public abstract class CloudOrigin extends BucketOrigin {
    *
    * @throws OriginException of kind CHANGED when no version can have this ETag
    */
-  static String tag(String etag) throws OriginException {
+  protected static String tag(String etag) throws OriginException {
     Matcher parts = ETAG.matcher(etag);
     if (!parts.matches()) {
       throw new OriginException(Kind.CHANGED, etag + " is not an ETag of this store");
@@ -214,13 +178,85 @@ public abstract class CloudOrigin extends BucketOrigin {
   @Override
   public @Nullable ObjectChecksum checksum(String key, Identity identity, long deadlineNanos)
       throws OriginException {
-    Description object = describe(askHead(key, deadlineNanos));
+    Description object = describe(ask("HEAD", key, deadlineNanos, () -> sendHead(key)));
     return identity.value().equals(etag(object.tag())) ? object.checksum() : null;
   }
 
   @Override
   public OriginWriter writer() {
-    return new CloudWriter(this, () -> {});
+    return this;
+  }
+
+  @Override
+  public boolean hasUniqueEtags() {
+    return true;
+  }
+
+  @Override
+  public boolean takesHeadersLast() {
+    return true;
+  }
+
+  @Override
+  public Upload begin(String key, Map<String, String> headers, boolean hasCrcs) {
+    return new Upload(key, newId(), hasCrcs);
+  }
+
+  /** Returns 32 hex digits for an upload or a part, so that two writers' parts never mix. */
+  protected static String newId() {
+    return UUID.randomUUID().toString().replace("-", "");
+  }
+
+  /** Checks an id that has come back from a mount, because it becomes a part of a name. */
+  protected static String id(String given) {
+    String id = given.replace("\"", "");
+    if (!id.matches("[0-9a-f]{32}")) {
+      throw unsent("'" + id + "' is no upload or part of this store", Kind.NOT_FOUND);
+    }
+    return id;
+  }
+
+  /** Returns the refusal of a request that must not reach the store. */
+  protected static StoreRefusal unsent(String why, Kind kind) {
+    return new StoreRefusal(new ResponseHead(400, Map.of()), why, kind);
+  }
+
+  /** The bytes pass this node: Google copies no range, and Azure only from a signed address. */
+  @Override
+  public String copyPart(
+      Upload upload, int number, CopySource source, long length, Runnable onProgress)
+      throws OriginException {
+    String key = source.getKey();
+    String etag = source.getEtag();
+    String range = "bytes=" + source.getOffset() + "-" + (source.getOffset() + length - 1);
+    try (Download<ResponseHead> answer = once("GET", key, true, () -> get(key, range, etag))) {
+      if (!describe(answer.head()).tag().equals(tag(etag))
+          || !answer.head().header("content-range").startsWith(range.replace('=', ' ') + "/")) {
+        throw new OriginException(
+            Kind.CHANGED, what("GET", key) + ": the answer is not " + range + " of " + etag);
+      }
+      InputStream reported =
+          new FilterInputStream(answer.stream()) {
+            @Override
+            public int read(byte[] target, int offset, int count) throws IOException {
+              onProgress.run();
+              return super.read(target, offset, count);
+            }
+          };
+      return putPart(upload, number, new Bytes(reported, length, null));
+    }
+  }
+
+  @Override
+  public @Nullable Stored current(String key) throws OriginException {
+    Description object = ifExists(() -> once("HEAD", key, false, () -> describe(sendHead(key))));
+    return object == null ? null : new Stored(etag(object.tag()), "", object.headers());
+  }
+
+  @Override
+  public Map<String, String> properties(String key) throws OriginException {
+    Description object = ifExists(() -> once("HEAD", key, false, () -> describe(sendHead(key))));
+    return object == null ? Map.of() : object.headers();
   }
 
   @Override

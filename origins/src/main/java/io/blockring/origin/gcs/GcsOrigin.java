@@ -8,15 +8,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.OriginWriter.Bytes;
-import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.cloud.CloudOrigin;
 import io.blockring.origin.cloud.Element;
-import io.blockring.origin.remote.CredentialsFailure;
 import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
@@ -25,7 +23,6 @@ import io.blockring.origin.remote.StoreRefusal;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InterruptedIOException;
 import java.io.SequenceInputStream;
 import java.net.URI;
 import java.time.Instant;
@@ -35,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Gatherers;
@@ -101,8 +99,8 @@ final class GcsOrigin extends CloudOrigin {
   }
 
   @Override
-  public Download<ResponseHead> get(String key, String range, @Nullable String generation)
-      throws IOException {
+  public Download<ResponseHead> get(String key, String range, @Nullable String etag)
+      throws IOException, OriginException {
     String name = name(key, Kind.NOT_FOUND);
     // Without this header, Google unpacks an object that is stored with gzip, and ignores the
     // range.
@@ -110,8 +108,8 @@ final class GcsOrigin extends CloudOrigin {
     if (!range.isEmpty()) {
       headers.put("Range", range);
     }
-    if (generation != null) {
-      headers.put("x-goog-if-generation-match", generation);
+    if (etag != null) {
+      headers.put("x-goog-if-generation-match", tag(etag));
     }
     Download<ResponseHead> answer =
         send(
@@ -167,8 +165,9 @@ final class GcsOrigin extends CloudOrigin {
     }
   }
 
+  /** Google documents its conditions, and verifies a CRC32C. */
   @Override
-  public boolean checksCrc() {
+  public boolean honours(Conditional conditional, String probeKey) {
     return true;
   }
 
@@ -216,64 +215,61 @@ final class GcsOrigin extends CloudOrigin {
   /** Returns a key's name in the bucket. Nobody gets at the parts of an upload this way. */
   private String name(String key, Kind refusal) {
     if (isPart(key)) {
-      throw new StoreRefusal(
-          new ResponseHead(404, Map.of()), PARTS + " is kept for uploads", refusal);
+      throw unsent(PARTS + " is kept for uploads", refusal);
     }
     return prefix + key;
   }
 
   @Override
-  public String put(String key, Map<String, String> headers, @Nullable String tag, Bytes bytes)
-      throws IOException {
-    return insert(name(key, Kind.DENIED), headers, tag, bytes);
+  public Stored put(String key, Map<String, String> headers, @Nullable String etag, Bytes bytes)
+      throws OriginException {
+    return once("PUT", key, true, () -> insert(name(key, Kind.DENIED), headers, etag, bytes));
   }
 
   @Override
-  public String putPart(Upload upload, String part, Bytes bytes) throws IOException {
-    insert(folder(upload) + part, Map.of(), null, bytes);
+  public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
+    String part = newId();
+    Callable<?> put = () -> insert(folder(upload) + part, Map.of(), null, bytes);
+    once("PUT part " + number + " of", upload.key(), false, put);
     return part;
   }
 
-  /** One request joins only 32 objects, so more parts are joined in rounds. */
   @Override
-  public String complete(
-      Upload upload, List<String> parts, Map<String, String> headers, @Nullable String tag)
-      throws IOException {
-    String name = name(upload.key(), Kind.DENIED);
-    List<String> sources = parts.stream().map(part -> folder(upload) + part).toList();
-    while (sources.size() > MAX_SOURCES) {
-      sources =
-          concurrently(
-              sources.stream().gather(Gatherers.windowFixed(MAX_SOURCES)).toList(),
-              some -> {
-                String joined = folder(upload) + UUID.randomUUID();
-                compose(joined, some, Map.of(), null);
-                return joined;
-              });
-    }
-    String generation = compose(name, sources, headers, tag);
+  public Stored complete(
+      Upload upload,
+      List<String> parts,
+      @Nullable String etag,
+      Map<String, String> headers,
+      Runnable onProgress)
+      throws OriginException {
+    Callable<Stored> join =
+        () -> compose(name(upload.key(), Kind.DENIED), upload, parts, headers, etag);
+    Stored stored = once("COMPLETE", upload.key(), false, join);
     try {
       abort(upload);
-    } catch (IOException | StoreRefusal | CredentialsFailure e) {
-      log.warn("{} is stored, but its parts stay in {}: {}", name, folder(upload), e.getMessage());
+    } catch (OriginException e) {
+      log.warn("an object is stored, but its parts stay in {}: {}", folder(upload), e.getMessage());
     }
-    return generation;
+    return stored;
   }
 
   @Override
-  public void abort(Upload upload) throws IOException {
-    String cursor = "";
-    while (cursor != null) {
-      JsonNode page = page(folder(upload), "", "", cursor, MAX_BATCH_KEYS);
-      concurrently(
-          page.path("items").valueStream().map(item -> item.path("name").asText()).toList(),
-          name -> remove(name, null));
-      cursor = page.path("nextPageToken").textValue();
-    }
+  public void abort(Upload upload) throws OriginException {
+    once("DELETE the parts of", upload.key(), false, () -> removeAll(folder(upload)));
   }
 
-  private String remove(String name, @Nullable String generation) throws IOException {
-    String path = objects() + "/" + Http.encode(name) + condition(generation);
+  private String removeAll(String folder) throws Exception {
+    for (String cursor = ""; cursor != null; ) {
+      JsonNode page = page(folder, "", "", cursor, MAX_BATCH_KEYS);
+      List<String> names = page.path("items").findValuesAsText("name");
+      BoundedThreads.forEach(CONCURRENT_REQUESTS, names, name -> remove(name, null));
+      cursor = page.path("nextPageToken").textValue();
+    }
+    return folder;
+  }
+
+  private String remove(String name, @Nullable String etag) throws IOException, OriginException {
+    String path = objects() + "/" + Http.encode(name) + condition(etag);
     try {
       json("DELETE", path, "", null, Kind.NOT_FOUND);
     } catch (StoreRefusal e) {
@@ -285,9 +281,9 @@ final class GcsOrigin extends CloudOrigin {
   }
 
   @Override
-  public List<Upload> uploads(String key) throws IOException {
+  public List<Upload> uploads(String key) throws OriginException {
     String folder = folder(key);
-    return page(folder, "/", "", "", MAX_BATCH_KEYS)
+    return once("LIST the uploads of", key, false, () -> page(folder, "/", "", "", MAX_BATCH_KEYS))
         .path("prefixes")
         .valueStream()
         .map(name -> name.asText().substring(folder.length()).replace("/", ""))
@@ -300,22 +296,12 @@ final class GcsOrigin extends CloudOrigin {
   }
 
   private String folder(Upload upload) {
-    return folder(upload.key()) + upload.id() + "/";
+    return folder(upload.key()) + id(upload.id()) + "/";
   }
 
   @Override
-  public void delete(String key, @Nullable String tag) throws IOException {
-    remove(name(key, Kind.DENIED), tag);
-  }
-
-  private static <T> List<String> concurrently(
-      List<T> items, BoundedThreads.Mapping<T, String, IOException> request) throws IOException {
-    try {
-      return BoundedThreads.map(CONCURRENT_REQUESTS, items, request);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted");
-    }
+  public void delete(String key, @Nullable String etag) throws OriginException {
+    once("DELETE", key, false, () -> remove(name(key, Kind.DENIED), etag));
   }
 
   /** Lists with the bucket's own names. */
@@ -337,10 +323,10 @@ final class GcsOrigin extends CloudOrigin {
     return page;
   }
 
-  /** Stores an object in one request, and returns its generation. */
-  private String insert(
-      String name, Map<String, String> headers, @Nullable String generation, Bytes bytes)
-      throws IOException {
+  /** Stores an object in one request. */
+  private Stored insert(
+      String name, Map<String, String> headers, @Nullable String etag, Bytes bytes)
+      throws IOException, OriginException {
     ObjectNode resource = resource(headers).put("name", name);
     ObjectChecksum sum = bytes.checksum();
     if (sum != null) {
@@ -359,44 +345,53 @@ final class GcsOrigin extends CloudOrigin {
         new Http.Content(
             new SequenceInputStream(Collections.enumeration(pieces)),
             before.length + bytes.length() + after.length);
-    String path = "/upload" + objects() + condition(generation) + "&uploadType=multipart";
-    return generation(
-        json("POST", path, "multipart/related; boundary=" + boundary, body, Kind.NO_BUCKET));
+    String path = "/upload" + objects() + condition(etag) + "&uploadType=multipart";
+    String type = "multipart/related; boundary=" + boundary;
+    return stored(json("POST", path, type, body, Kind.NO_BUCKET), headers);
   }
 
-  /** Joins at most 32 objects to a new one, and returns its generation. */
-  private String compose(
-      String name, List<String> sources, Map<String, String> headers, @Nullable String generation)
-      throws IOException {
+  /** Joins parts to a new object. One request takes only 32, so more are joined in rounds. */
+  private Stored compose(
+      String name,
+      Upload upload,
+      List<String> parts,
+      Map<String, String> headers,
+      @Nullable String etag)
+      throws Exception {
+    while (parts.size() > MAX_SOURCES) {
+      parts =
+          BoundedThreads.map(
+              CONCURRENT_REQUESTS,
+              parts.stream().gather(Gatherers.windowFixed(MAX_SOURCES)).toList(),
+              some -> {
+                String joined = newId();
+                compose(folder(upload) + joined, upload, some, Map.of(), null);
+                return joined;
+              });
+    }
     ObjectNode request = JSON.createObjectNode().set("destination", resource(headers));
-    sources.forEach(
-        source -> request.withArrayProperty("sourceObjects").addObject().put("name", source));
-    String path = objects() + "/" + Http.encode(name) + "/compose" + condition(generation);
-    return generation(
-        json(
-            "POST",
-            path,
-            "application/json",
-            Http.Content.of(JSON.writeValueAsBytes(request)),
-            Kind.NOT_FOUND));
+    for (String part : parts) {
+      request.withArrayProperty("sourceObjects").addObject().put("name", folder(upload) + id(part));
+    }
+    String path = objects() + "/" + Http.encode(name) + "/compose" + condition(etag);
+    Http.Content body = Http.Content.of(JSON.writeValueAsBytes(request));
+    return stored(json("POST", path, "application/json", body, Kind.NOT_FOUND), headers);
   }
 
   private String objects() {
     return "/storage/v1/b/" + bucket + "/o";
   }
 
-  private static String condition(@Nullable String generation) {
+  private static String condition(@Nullable String etag) throws OriginException {
     return "?prettyPrint=false"
-        + (generation == null
-            ? ""
-            : "&ifGenerationMatch=" + (generation.isEmpty() ? "0" : generation));
+        + (etag == null ? "" : "&ifGenerationMatch=" + (etag.isEmpty() ? "0" : tag(etag)));
   }
 
-  private static String generation(JsonNode object) throws IOException {
+  private static Stored stored(JsonNode object, Map<String, String> headers) throws IOException {
     if (!object.hasNonNull("generation")) {
       throw new IOException("the answer names no generation");
     }
-    return object.path("generation").asText();
+    return new Stored(etag(object.path("generation").asText()), "", headers);
   }
 
   private static ObjectNode resource(Map<String, String> headers) {

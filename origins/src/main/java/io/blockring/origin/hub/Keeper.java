@@ -470,8 +470,7 @@ final class Keeper {
     } catch (TimeoutException e) {
       throw new OriginException(Kind.UNAVAILABLE, "the Hub did not answer before the deadline", e);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw OriginException.ofCaller(Kind.UNAVAILABLE, "interrupted", Duration.ZERO, e);
+      throw OriginException.interrupted("waiting for the Hub", e);
     }
   }
 }

@@ -10,12 +10,14 @@ import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.OriginWriter.Bytes;
-import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -40,9 +42,6 @@ public final class BucketCopies implements Copies {
   public Origin.Body getRange(
       String key, ObjectMetadata wanted, long offset, int length, long deadlineNanos)
       throws OriginException {
-    if (wanted.size() == 0) {
-      return new Origin.MemoryBody(wanted);
-    }
     Range range = new Range(bucket.what("GET copy", key), offset, length);
     var get = bucket.request(key, head -> requireCopy(head, head.rangeCheck(range), wanted));
     return bucket.calls.getRange(range, false, deadlineNanos, get);
@@ -68,14 +67,8 @@ public final class BucketCopies implements Copies {
 
   @Override
   public @Nullable ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    try {
-      return copied(bucket.head(key, deadlineNanos));
-    } catch (OriginException e) {
-      if (e.kind() != OriginException.Kind.NOT_FOUND) {
-        throw e;
-      }
-      return null;
-    }
+    ObjectMetadata object = BucketOrigin.ifExists(() -> bucket.head(key, deadlineNanos));
+    return object == null ? null : copied(object);
   }
 
   @Override
@@ -90,72 +83,48 @@ public final class BucketCopies implements Copies {
   }
 
   @Override
-  public void put(String key, ObjectMetadata source, ByteBuffer buffer, long deadlineNanos)
-      throws OriginException {
+  public void store(String key, ObjectMetadata source, Parts parts, Duration timeout)
+      throws IOException, OriginException, InterruptedException {
+    BucketOrigin.inside(key);
+    LongSupplier deadline = () -> System.nanoTime() + timeout.toNanos();
     Map<String, String> headers = mark.write(source);
-    byte[] bytes = copy(buffer);
-    Callable<?> put = () -> writer.put(key, "", headers, null, Bytes.withMd5(bytes));
-    bucket.ask("PUT copy", BucketOrigin.inside(key), deadlineNanos, put);
-  }
-
-  /** A late attempt must not see the caller's next bytes. */
-  private static byte[] copy(ByteBuffer buffer) {
-    byte[] bytes = new byte[buffer.remaining()];
-    buffer.duplicate().get(bytes);
-    return bytes;
-  }
-
-  @Override
-  public Upload begin(String key, ObjectMetadata source, long deadlineNanos)
-      throws OriginException {
-    return new Parts(BucketOrigin.inside(key), mark.write(source), deadlineNanos);
-  }
-
-  private final class Parts implements Upload {
-    private final Map<String, String> headers;
-    private final OriginWriter.Upload upload;
-    private final List<String> parts = new ArrayList<>();
-    private boolean isComplete;
-
-    Parts(String key, Map<String, String> headers, long deadlineNanos) throws OriginException {
-      this.headers = headers;
-      this.upload =
-          bucket.ask("POST copy", key, deadlineNanos, () -> writer.begin(key, "", headers, false));
+    byte[] first = parts.read(0);
+    if (first.length == source.size()) {
+      Callable<?> put = () -> writer.put(key, headers, null, Bytes.withMd5(first));
+      bucket.ask("PUT copy", key, deadline.getAsLong(), put);
+      return;
     }
-
-    @Override
-    public void part(ByteBuffer buffer, long deadlineNanos) throws OriginException {
-      byte[] bytes = copy(buffer);
-      int number = parts.size() + 1;
-      Callable<String> put = () -> writer.putPart(upload, number, Bytes.withMd5(bytes));
-      parts.add(bucket.ask("PUT part " + number + " of copy", upload.key(), deadlineNanos, put));
-    }
-
-    @Override
-    public void complete(long deadlineNanos) throws OriginException {
-      Callable<?> join = () -> writer.complete(upload, parts, null, "", headers);
-      var question = new OriginCalls.Question(bucket.what("COMPLETE copy", upload.key()), false);
-      completions.ask(question, deadlineNanos, join);
-      isComplete = true;
-    }
-
-    @Override
-    public void close() {
-      try {
-        if (!isComplete) {
-          // A store that learns of an upload only by its parts may delete them one by one.
-          long end =
-              System.nanoTime() + TimeUnit.SECONDS.toNanos(writer.takesHeadersLast() ? 60 : 5);
-          bucket.ask("DELETE the parts of copy", upload.key(), end, this::abort);
-        }
-      } catch (OriginException e) {
-        LoggerFactory.getLogger(getClass()).debug("the parts stay for a lifecycle rule", e);
+    OriginWriter.Upload upload =
+        bucket.ask("POST copy", key, deadline.getAsLong(), () -> writer.begin(key, headers, false));
+    try {
+      List<String> etags = new ArrayList<>();
+      for (long at = 0; at < source.size(); at += first.length) {
+        byte[] bytes = at == 0 ? first : parts.read(at);
+        int number = etags.size() + 1;
+        Callable<String> put = () -> writer.putPart(upload, number, Bytes.withMd5(bytes));
+        etags.add(bucket.ask("PUT part " + number + " of copy", key, deadline.getAsLong(), put));
       }
+      Callable<?> join = () -> writer.complete(upload, etags, null, headers, () -> {});
+      var question = new OriginCalls.Question(bucket.what("COMPLETE copy", key), false);
+      completions.ask(question, deadline.getAsLong(), join);
+    } catch (Throwable e) {
+      abort(upload);
+      throw e;
     }
+  }
 
-    private Object abort() throws OriginException {
-      writer.abort(upload);
-      return upload;
+  private void abort(OriginWriter.Upload upload) {
+    // A store that learns of an upload only by its parts may delete them one by one.
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(writer.takesHeadersLast() ? 60 : 5);
+    Callable<?> abort =
+        () -> {
+          writer.abort(upload);
+          return upload;
+        };
+    try {
+      bucket.ask("DELETE the parts of copy", upload.key(), end, abort);
+    } catch (OriginException e) {
+      LoggerFactory.getLogger(getClass()).debug("the parts stay for a lifecycle rule", e);
     }
   }
 }

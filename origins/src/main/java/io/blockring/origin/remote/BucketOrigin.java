@@ -13,11 +13,13 @@ import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** What S3, Azure and Google share: listings, refusals, and the reads of the current version. */
+/** What S3, Azure and Google share: listings, refusals, and the sending of requests. */
 public abstract class BucketOrigin implements Origin, OriginCalls.Errors {
   /**
    * What a caller lists.
@@ -127,14 +129,49 @@ public abstract class BucketOrigin implements Origin, OriginCalls.Errors {
     return calls.ask(new OriginCalls.Question(what(method, key), false), deadlineNanos, send);
   }
 
+  /** Makes a writer's request: once, on the caller's thread, and without a permit. */
+  public <A> A once(String method, String key, boolean isPinned, Callable<A> send)
+      throws OriginException {
+    var question = new OriginCalls.Question(what(method, key), isPinned);
+    try {
+      return send.call();
+    } catch (InterruptedException e) {
+      throw OriginException.interrupted(question.what(), e);
+    } catch (Exception e) {
+      throw withRoute(e instanceof OriginException known ? known : translate(question, e));
+    }
+  }
+
+  /** Returns a copy of the headers, with a condition of {@link OriginWriter} in HTTP's words. */
+  public static Map<String, String> expecting(@Nullable String etag, Map<String, String> headers) {
+    Map<String, String> all = new HashMap<>(headers);
+    if (etag != null) {
+      all.put(etag.isEmpty() ? "if-none-match" : "if-match", etag.isEmpty() ? "*" : etag);
+    }
+    return all;
+  }
+
+  /** Returns null if a request finds no such key. */
+  public static <A> @Nullable A ifExists(ScopedValue.CallableOp<A, OriginException> request)
+      throws OriginException {
+    try {
+      return request.call();
+    } catch (OriginException e) {
+      if (e.kind() != Kind.NOT_FOUND) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
   @Override
   public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
     Origin.requirePositive("maxBytes", maxBytes);
     Range range = new Range(what("GET", key), 0, maxBytes);
     var get = request(key, head -> head.rangeCheck(range).first(size -> metadata(head, size)));
     for (int attempt = 1; ; attempt++) {
-      Body body = calls.getIfAny(range, false, deadlineNanos, get);
-      if (body != null) {
+      Body body = calls.getRange(range, false, deadlineNanos, get);
+      if (!body.metadata().equals(RangeCheck.UNKNOWN)) {
         return body;
       }
       // A range from 0 has no byte, so the object is empty. That answer has no identity.
@@ -186,7 +223,7 @@ public abstract class BucketOrigin implements Origin, OriginCalls.Errors {
         return get(key, range, null).checked(check);
       } catch (StoreRefusal e) {
         if (e.status() == StoreRefusal.RANGE_NOT_SATISFIABLE) {
-          return null;
+          return new Download<>(e.head, (_, _, _) -> -1).checked(check);
         }
         throw e;
       }

@@ -30,7 +30,7 @@ public record Download<H>(H head, Source source) implements AutoCloseable {
     }
 
     /** Drops what was not read, and the connection unless the whole body has arrived. */
-    void close();
+    default void close() {}
   }
 
   /** Compares the head of an answer with its request. */

@@ -207,10 +207,7 @@ public abstract class FileSystemOrigin<F extends FileSystemOrigin.File> implemen
           } catch (TimeoutException e) {
             return 0;
           } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IOException(
-                OriginException.ofCaller(
-                    Kind.UNAVAILABLE, range + ": interrupted", Duration.ZERO, e));
+            throw new IOException(OriginException.interrupted(range.toString(), e));
           } catch (ExecutionException e) {
             Question question = new Question(range.object(), true);
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);

@@ -20,7 +20,6 @@ import io.blockring.origin.remote.RangeCheck.Expected;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -91,10 +90,7 @@ public final class OriginCalls {
 
   /** Makes one GET, and checks its head. */
   public interface RangeRequest {
-    /**
-     * @return null if the object has no byte in the range
-     */
-    @Nullable Download<Expected> send(Range range) throws Exception;
+    Download<Expected> send(Range range) throws Exception;
   }
 
   /** The failed requests in a row of one block, whoever has asked, and where the last one ended. */
@@ -152,28 +148,20 @@ public final class OriginCalls {
     return call.answer();
   }
 
-  /** Returns null if the object has no byte in the range. */
-  Origin.@Nullable Body getIfAny(
-      Range range, boolean isPinned, long deadlineNanos, RangeRequest get) throws OriginException {
-    return new Get(range, isPinned, deadlineNanos, get).open();
-  }
-
   /**
-   * Returns bytes that the object must have.
+   * Returns the body of a GET.
    *
    * @param isPinned see {@link Question}. Such a body goes on at its first missing byte if it
    *     breaks
    */
   public Origin.Body getRange(Range range, boolean isPinned, long deadlineNanos, RangeRequest get)
       throws OriginException {
-    return present(getIfAny(range, isPinned, deadlineNanos, get), range);
-  }
-
-  private static <T> T present(@Nullable T answer, Range range) throws OriginException {
-    if (answer == null) {
-      throw new OriginException(Kind.CHANGED, range + ": 416 InvalidRange: the object is shorter");
+    Get call = new Get(range, isPinned, deadlineNanos, get);
+    StreamBody body = new StreamBody(call, call.send(), counters);
+    if (body.length() == 0) {
+      body.end();
     }
-    return answer;
+    return body;
   }
 
   /** The attempts of one question. */
@@ -287,27 +275,9 @@ public final class OriginCalls {
       return (long) (BLOCK_PAUSES.pauseNanos(count, random) * random.nextDouble(1, 1.2));
     }
 
-    private Origin.@Nullable Body open() throws OriginException {
-      Answered<Download<Expected>> first = send();
-      StreamBody body = first == null ? null : new StreamBody(this, first, counters);
-      if (body != null && body.length() == 0) {
-        body.end();
-      }
-      return body;
-    }
-
-    private @Nullable Answered<Download<Expected>> send() throws OriginException {
+    private Answered<Download<Expected>> send() throws OriginException {
       Range part = missing;
-      Answered<Optional<Download<Expected>>> sent =
-          answer(
-              () -> Optional.ofNullable(request.send(part)),
-              late -> late.ifPresent(Download::close));
-      if (sent.answer().isEmpty()) {
-        succeeded();
-        sent.permit().succeeded();
-        return null;
-      }
-      return new Answered<>(sent.answer().get(), sent.permit());
+      return answer(() -> request.send(part), Download::close);
     }
 
     /** Asks for the rest of a body that broke off, or throws why it did. */
@@ -324,7 +294,7 @@ public final class OriginCalls {
         throw why;
       }
       counters.retries.increment();
-      return present(send(), range);
+      return send();
     }
 
     @Override
@@ -438,9 +408,7 @@ public final class OriginCalls {
           giveUp(new OriginException(Kind.UNAVAILABLE, why, new TimeoutException()));
         }
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        String why = question.what() + ": interrupted";
-        giveUp(OriginException.ofCaller(Kind.UNAVAILABLE, why, Duration.ZERO, e));
+        giveUp(OriginException.interrupted(question.what(), e));
       }
       // A request that is interrupted closes its connection.
       threads.forEach(Thread::interrupt);

@@ -21,6 +21,9 @@ public record RangeCheck(
   private static final Pattern CONTENT_RANGE =
       Pattern.compile("bytes (\\d{1,18})-(\\d{1,18})/(\\d{1,18})");
 
+  /** The status 416 says only that the range has no byte. */
+  static final ObjectMetadata UNKNOWN = new ObjectMetadata(null, 0, 0, "", "");
+
   /** What is known of a body before it arrives. */
   public record Expected(ObjectMetadata metadata, int length) {}
 
@@ -35,7 +38,9 @@ public record RangeCheck(
       long size = objectSize();
       return range(metadata.apply(size), (int) Math.min(maxBytes, size));
     }
-    if (status != 200) {
+    if (status == StoreRefusal.RANGE_NOT_SATISFIABLE) {
+      return new Expected(UNKNOWN, 0);
+    } else if (status != 200) {
       throw broken("status " + status);
     }
     if (contentLength == null || contentLength > maxBytes) {
@@ -97,7 +102,9 @@ public record RangeCheck(
   }
 
   private void requirePartial() throws OriginException {
-    if (status != 206) {
+    if (status == StoreRefusal.RANGE_NOT_SATISFIABLE) {
+      throw new OriginException(Kind.CHANGED, asked + ": 416 InvalidRange: the object is shorter");
+    } else if (status != 206) {
       throw broken("answered " + status + " to a range, not 206: it ignores Range");
     }
   }

@@ -17,6 +17,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +27,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A confirmation uses the permit and the deadline of the request that it confirms. The counters
  * show it as one more request, an abandoned one.
+ *
+ * @param isBucketKnown until it is set, the 404 of a HEAD may be about the bucket, and is confirmed
+ *     too
  */
-record S3Answers(S3Connection connection, OriginCounters counters) {
+record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean isBucketKnown) {
   private static final Set<String> LISTING_FIELDS =
       Set.of("IsTruncated", "KeyCount", "Name", "Contents", "CommonPrefixes", "Version");
 
@@ -43,8 +47,11 @@ record S3Answers(S3Connection connection, OriginCounters counters) {
     inside(query.getOrDefault("versionId", ""));
     Download<ResponseHead> answer = connection.send(method, inside(key), query, headers, null);
     if (answer.head().status() >= 300) {
-      throw new S3Refusal(answer.head(), Element.parse(answer.readAll(Element.MAX_BYTES)));
+      var refusal = new S3Refusal(answer.head(), Element.parse(answer.readAll(Element.MAX_BYTES)));
+      isBucketKnown.compareAndSet(false, refusal.code.equals("NoSuchKey"));
+      throw refusal;
     }
+    isBucketKnown.set(true);
     return answer;
   }
 
@@ -54,7 +61,7 @@ record S3Answers(S3Connection connection, OriginCounters counters) {
     try {
       answer = object("HEAD", key, query, headers);
     } catch (S3Refusal refusal) {
-      if (!refusal.isDoubtful()) {
+      if (!refusal.isDoubtful() && (refusal.status() != 404 || isBucketKnown.get())) {
         throw refusal;
       }
       throwRefusalOfGet(key, query, headers);

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.utils.DateUtils;
 
@@ -49,53 +50,22 @@ public final class S3Origin extends BucketOrigin {
   final S3Answers answers;
   private final S3Identities identities;
 
-  /** Once anything was found in the bucket, a 404 without a code is about the key. */
-  private volatile boolean isBucketKnown;
-
   S3Origin(OriginSettings settings, OriginCounters counters) {
     super(settings, counters, isDirectoryBucket(settings.location().bucket()));
     this.bucket = settings.location().bucket();
-    this.answers = new S3Answers(new S3Connection(settings), counters);
+    this.answers = new S3Answers(new S3Connection(settings), counters, new AtomicBoolean());
     this.identities = new S3Identities(settings.identityMode());
   }
 
   @Override
   public ObjectMetadata head(String key, long deadlineNanos) throws OriginException {
-    try {
-      ResponseHead head = head(key, Map.of(), Map.of(), deadlineNanos);
-      Long size = head.number("content-length");
-      if (size == null) {
-        throw new OriginException(
-            Kind.BROKEN, what("HEAD", key) + ": the answer has no Content-Length");
-      }
-      isBucketKnown = true;
-      return identities.metadata(head, size);
-    } catch (OriginException e) {
-      if (e.kind() == Kind.NOT_FOUND
-          && !isBucketKnown
-          && e.getCause() instanceof S3Refusal refusal
-          && refusal.code.isEmpty()) {
-        requireBucket(deadlineNanos);
-      }
-      throw e;
+    ResponseHead head = head(key, Map.of(), Map.of(), deadlineNanos);
+    Long size = head.number("content-length");
+    if (size == null) {
+      throw new OriginException(
+          Kind.BROKEN, what("HEAD", key) + ": the answer has no Content-Length");
     }
-  }
-
-  /** HEAD answers carry no code, so a missing bucket looks like a missing key: asks once more. */
-  private void requireBucket(long deadlineNanos) throws OriginException {
-    String what = "HEAD s3://" + bucket;
-    try {
-      Callable<byte[]> send = () -> answers.send("HEAD", "", Map.of(), Map.of()).readAll(0);
-      calls.ask(new Question(what, false), deadlineNanos, send);
-    } catch (OriginException e) {
-      if (e.kind() == Kind.NOT_FOUND || e.kind() == Kind.NO_BUCKET) {
-        throw new OriginException(Kind.NO_BUCKET, what + ": there is no such bucket", e);
-      }
-      if (e.kind() != Kind.DENIED) {
-        throw e; // Only a denial shows that the bucket exists.
-      }
-    }
-    isBucketKnown = true;
+    return identities.metadata(head, size);
   }
 
   @Override
@@ -182,7 +152,6 @@ public final class S3Origin extends BucketOrigin {
   }
 
   private Body confirmed(Body body, String key, @Nullable Identity identity, long deadlineNanos) {
-    isBucketKnown = true;
     if (identity == null || identity.kind() != Identity.Kind.WEAK || body.length() == 0) {
       return body;
     }
@@ -248,7 +217,6 @@ public final class S3Origin extends BucketOrigin {
       entries.add(new ListPage.Entry(relative(page.name(folded, "Prefix"), asked), true, 0, "", 0));
     }
     entries.removeIf(entry -> !entry.name().startsWith(folder));
-    isBucketKnown = true;
     return new Batch(
         entries, page.isTruncated() ? page.root().text("NextContinuationToken") : null);
   }
@@ -317,7 +285,7 @@ public final class S3Origin extends BucketOrigin {
 
   @Override
   public OriginWriter writer() {
-    return new S3Writer(relay(), bucket, prefix, () -> {});
+    return new S3Writer(this);
   }
 
   @Override

@@ -60,9 +60,14 @@ final class S3Refusal extends StoreRefusal {
     return head.status() < 500 && head.status() != 429 && code.isEmpty() && !isMarked;
   }
 
+  /** Returns whether the bytes of a write did not match their checksum. */
+  boolean isDamaged() {
+    return code.equals("BadDigest") || code.equals("XAmzContentChecksumMismatch");
+  }
+
   @Override
   protected Kind meaning(Question question) {
-    if (THROTTLING.contains(code)) {
+    if (THROTTLING.contains(code) || isDamaged()) {
       return Kind.THROTTLED;
     }
     if (DENIALS.contains(code)) {
@@ -70,7 +75,8 @@ final class S3Refusal extends StoreRefusal {
     }
     return switch (code) {
       case "InvalidObjectState" -> Kind.ARCHIVED;
-      case "KeyTooLongError" -> Kind.NOT_FOUND;
+      case "KeyTooLongError", "NoSuchUpload", "InvalidPart" -> Kind.NOT_FOUND;
+      case "PreconditionFailed" -> question.isPinned() ? Kind.CHANGED : Kind.BROKEN;
       case "NoSuchBucket" -> Kind.NO_BUCKET;
       case "RequestTimeout" -> Kind.UNAVAILABLE;
       default -> isDoubtful() ? Kind.UNAVAILABLE : meaningOfStatus(question);
@@ -79,6 +85,8 @@ final class S3Refusal extends StoreRefusal {
 
   private Kind meaningOfStatus(Question question) {
     return switch (status()) {
+      // A copy or a completion has failed after the bucket had sent its status.
+      case 200 -> Kind.UNAVAILABLE;
       // Redirects are not followed: the bucket is not at this endpoint.
       case 301, 307, 308 -> Kind.NO_BUCKET;
       // A request without a body is refused without a code: HEAD with an expired token gives this.
@@ -110,7 +118,7 @@ final class S3Refusal extends StoreRefusal {
       case "NoSuchKey" -> question.isPinned() ? " (the key was deleted)" : "";
       case "InvalidObjectState" -> " (the object is archived: restore it in the bucket)";
       case "RequestTimeTooSkewed" -> " (this machine's clock and the bucket's differ too much)";
-      default -> "";
+      default -> isDamaged() ? " (the bytes were damaged on their way to the bucket)" : "";
     };
   }
 }

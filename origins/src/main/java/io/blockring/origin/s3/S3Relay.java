@@ -70,7 +70,7 @@ public final class S3Relay {
   @SuppressWarnings("ArrayRecordComponent") // Responses are not compared.
   public record Response(int status, Map<String, String> headers, byte[] body) {}
 
-  final S3Connection connection;
+  private final S3Connection connection;
 
   S3Relay(S3Connection connection) {
     this.connection = connection;

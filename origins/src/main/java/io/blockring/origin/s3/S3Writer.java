@@ -1,5 +1,7 @@
 package io.blockring.origin.s3;
 
+import static io.blockring.origin.remote.BucketOrigin.expecting;
+
 import io.blockring.client.names.Crcs;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -7,107 +9,109 @@ import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.cloud.Element;
-import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
+import io.blockring.wire.v1.CopySource;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.utils.http.SdkHttpUtils;
 
 /**
  * Writes to a bucket through its {@link S3Relay}. The SDK's own calls would read a body twice, or
  * hash it for the signature.
  */
-record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress)
-    implements OriginWriter {
+record S3Writer(S3Origin origin) implements OriginWriter {
   /** The completion needs the checksum of each part, so that follows the part's ETag after this. */
   private static final String PART_CRC = ";crc32c=";
 
-  private static final Set<String> DAMAGED = Set.of("BadDigest", "XAmzContentChecksumMismatch");
-  private static final int NOT_FOUND = 404;
-  private static final int NOT_ALLOWED = 405;
-  private static final int CONFLICT = 409;
-  private static final int PRECONDITION_FAILED = 412;
-  private static final int NOT_IMPLEMENTED = 501;
-
+  private static final byte[] PROBE = "probe".getBytes(StandardCharsets.UTF_8);
+  private static final Bytes NO_BYTES = new Bytes(new ByteArrayInputStream(new byte[0]), 0, null);
   private static final String COPY_SOURCE = "x-amz-copy-source";
   private static final String NO_OBJECTS_ETAG = "\"" + "0".repeat(32) + "\"";
-  private static final Set<String> UPLOAD_LOST = Set.of("NoSuchUpload", "InvalidPart");
 
   /** The probes whose keys differ only in their last word run one after the other. */
   private static final Pattern PROBE_SERIES =
       Pattern.compile("(.*" + Pattern.quote(Origin.PROBE_KEY) + "-\\w+-)\\w+");
 
   @Override
-  public Stored put(
-      String key,
-      String writeId,
-      Map<String, String> headers,
-      @Nullable String expectedEtag,
-      Bytes bytes)
-      throws OriginException {
-    Call call = new Call("PUT", key).headers(headers, writeId).expect(expectedEtag).send(bytes);
-    // A store without ETags can still hold copies.
-    return expectedEtag == null ? call.stored(call.answer.header("etag")) : call.stored();
+  public boolean hasUniqueEtags() {
+    return false;
   }
 
   @Override
-  public Upload begin(String key, String writeId, Map<String, String> headers, boolean hasCrcs)
+  public boolean takesHeadersLast() {
+    return false;
+  }
+
+  @Override
+  public Stored put(String key, Map<String, String> headers, @Nullable String etag, Bytes bytes)
       throws OriginException {
-    Call call = new Call("POST", key).query("uploads", "").headers(headers, writeId);
+    Answer answer = send("PUT", key, Map.of(), expecting(etag, headers), bytes, () -> {});
+    // A store without ETags can still hold copies.
+    return stored(answer.head, etag == null ? S3Identities.etag(answer.head) : answer.etag());
+  }
+
+  @Override
+  public Upload begin(String key, Map<String, String> headers, boolean hasCrcs)
+      throws OriginException {
+    Map<String, String> all = new HashMap<>(headers);
     if (hasCrcs) {
-      call.header("x-amz-checksum-algorithm", "CRC32C")
-          .header("x-amz-checksum-type", "FULL_OBJECT");
+      all.put("x-amz-checksum-algorithm", "CRC32C");
+      all.put("x-amz-checksum-type", "FULL_OBJECT");
     }
-    return new Upload(key, call.send().required("UploadId"), hasCrcs);
+    return new Upload(
+        key, send("POST", key, Map.of("uploads", ""), all).required("UploadId"), hasCrcs);
   }
 
   @Override
   public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
-    String etag = part(upload, number).send(bytes).stored().etag();
+    String etag = send("PUT", upload.key(), part(upload, number), Map.of(), bytes, () -> {}).etag();
     ObjectChecksum sum = bytes.checksum();
     return upload.hasCrcs() && sum != null ? etag + PART_CRC + sum.value() : etag;
   }
 
   @Override
   public String copyPart(
-      Upload upload, int number, String sourceKey, String sourceEtag, long offset, long length)
+      Upload upload, int number, CopySource source, long length, Runnable onProgress)
       throws OriginException {
-    return part(upload, number)
-        .header(COPY_SOURCE, source(sourceKey))
-        .header(COPY_SOURCE + "-if-match", sourceEtag)
-        .header(COPY_SOURCE + "-range", "bytes=" + offset + "-" + (offset + length - 1))
-        .sendCopy()
-        .stored()
-        .etag();
+    long offset = source.getOffset();
+    Map<String, String> headers = new HashMap<>(Map.of(COPY_SOURCE, source(source.getKey())));
+    headers.put(COPY_SOURCE + "-if-match", source.getEtag());
+    headers.put(COPY_SOURCE + "-range", "bytes=" + offset + "-" + (offset + length - 1));
+    Answer answer = send("PUT", upload.key(), part(upload, number), headers, NO_BYTES, onProgress);
+    // A store that ignores the source of a copy stores an empty part, and sends no document.
+    if (answer.document.name().isEmpty() && answer.head.headers().containsKey("etag")) {
+      throw new OriginException(Kind.BROKEN, answer.what + ": the answer is not that of a copy");
+    }
+    return answer.etag();
   }
 
-  private Call part(Upload upload, int number) {
-    return new Call("PUT", upload.key())
-        .query("uploadId", upload.id())
-        .query("partNumber", Integer.toString(number));
+  private static Map<String, String> part(Upload upload, int number) {
+    return Map.of("uploadId", upload.id(), "partNumber", Integer.toString(number));
   }
 
   private String source(String key) {
-    return SdkHttpUtils.urlEncodeIgnoreSlashes(bucket + "/" + prefix + key);
+    return SdkHttpUtils.urlEncodeIgnoreSlashes(origin.bucket + "/" + origin.prefix + key);
   }
 
   @Override
   public Stored complete(
       Upload upload,
       List<String> partEtags,
-      @Nullable String expectedEtag,
-      String writeId,
-      Map<String, String> headers)
+      @Nullable String etag,
+      Map<String, String> headers,
+      Runnable onProgress)
       throws OriginException {
     StringBuilder parts = new StringBuilder("<CompleteMultipartUpload>");
     for (int i = 0; i < partEtags.size(); i++) {
@@ -118,17 +122,17 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
           "<Part><PartNumber>%s</PartNumber><ETag>%s</ETag>%s</Part>"
               .formatted(i + 1, part[0], crc));
     }
-    return new Call("POST", upload.key())
-        .query("uploadId", upload.id())
-        .header("content-type", "application/xml")
-        .expect(expectedEtag)
-        .send(parts + "</CompleteMultipartUpload>")
-        .stored();
+    byte[] xml = (parts + "</CompleteMultipartUpload>").getBytes(StandardCharsets.UTF_8);
+    Bytes body = new Bytes(new ByteArrayInputStream(xml), xml.length, null);
+    Map<String, String> all = expecting(etag, Map.of("content-type", "application/xml"));
+    Answer answer =
+        send("POST", upload.key(), Map.of("uploadId", upload.id()), all, body, onProgress);
+    return stored(answer.head, answer.etag());
   }
 
   @Override
   public void abort(Upload upload) throws OriginException {
-    new Call("DELETE", upload.key()).query("uploadId", upload.id()).mayMiss().send();
+    send("DELETE", upload.key(), Map.of("uploadId", upload.id()), Map.of());
   }
 
   @Override
@@ -138,7 +142,8 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
 
   /** Returns the open uploads whose keys begin with this text. */
   private List<Upload> uploadsFrom(String key) throws OriginException {
-    Call list = new Call("GET", null).query("uploads", "").query("prefix", prefix + key).send();
+    String prefix = origin.prefix;
+    Answer list = send("GET", "", Map.of("uploads", "", "prefix", prefix + key), Map.of());
     return list.document.all("Upload").stream()
         .filter(one -> one.text("Key").startsWith(prefix + key))
         .map(
@@ -147,26 +152,30 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
   }
 
   @Override
-  public void delete(String key, @Nullable String expectedEtag) throws OriginException {
-    new Call("DELETE", key).mayMiss().expect(expectedEtag).send();
+  public void delete(String key, @Nullable String etag) throws OriginException {
+    send("DELETE", key, Map.of(), expecting(etag, Map.of()));
   }
 
   @Override
   public @Nullable Stored current(String key) throws OriginException {
-    Call head = new Call("HEAD", key).mayMiss().send();
+    ResponseHead head = send("HEAD", key, Map.of(), Map.of()).head;
     // Some stores give the marker of a folder no ETag.
-    return head.answer.status() == NOT_FOUND ? null : head.stored(head.answer.header("etag"));
+    return head.status() == 404 ? null : stored(head, S3Identities.etag(head));
+  }
+
+  private static Stored stored(ResponseHead head, String etag) {
+    return new Stored(etag, head.header("x-amz-version-id"), head.headers());
   }
 
   @Override
   public Map<String, String> properties(String key) throws OriginException {
-    Call head = new Call("HEAD", key).mayMiss().send();
-    if (head.answer.status() == NOT_FOUND) {
+    ResponseHead head = send("HEAD", key, Map.of(), Map.of()).head;
+    if (head.status() == 404) {
       return Map.of();
     }
-    Map<String, String> kept = relay.connection.storage.keptOf(head.answer.headers());
-    if (!head.answer.headers().getOrDefault("x-amz-tagging-count", "0").equals("0")) {
-      Element tags = new Call("GET", key).query("tagging", "").mayMiss().send().document;
+    Map<String, String> kept = origin.answers.connection().storage.keptOf(head.headers());
+    if (!head.headers().getOrDefault("x-amz-tagging-count", "0").equals("0")) {
+      Element tags = send("GET", key, Map.of("tagging", ""), Map.of()).document;
       for (Element tag : tags.first("TagSet").all("Tag")) {
         String pair =
             SdkHttpUtils.urlEncode(tag.text("Key"))
@@ -179,24 +188,23 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
   }
 
   @Override
-  public boolean honours(Conditional conditional, String probeKey) throws OriginException {
+  public boolean honours(Conditional conditional, String key) throws OriginException {
     String failing = conditional.namesEtag() ? NO_OBJECTS_ETAG : "";
-    new Call("PUT", probeKey).send(probe());
+    Operation operation = conditional.operation();
+    // Object Lock demands a checksum of probes too.
+    String etag = put(key, Map.of(), null, Bytes.withMd5(PROBE)).etag();
     try {
-      switch (conditional.operation()) {
+      switch (operation) {
         case PUT_WITH_CRC, PARTS_WITH_CRC -> {
-          return checksCrc(probeKey, conditional.operation() == Operation.PARTS_WITH_CRC);
+          return !takes(operation, key, etag, 0)
+              && takes(operation, key, etag, Crcs.of(ByteBuffer.wrap(PROBE)));
         }
-        case PUT ->
-            new Call("PUT", probeKey).expect(failing).header("connection", "close").send(probe());
-        case DELETE -> delete(probeKey, failing);
-        case COMPLETE -> completeProbe(probeKey, failing);
-        case COPY ->
-            new Call("PUT", probeKey)
-                .header(COPY_SOURCE, source(probeKey))
-                .header("x-amz-metadata-directive", "REPLACE")
-                .expect(failing)
-                .send();
+        case PUT, COMPLETE -> writeProbe(operation, key, failing, Bytes.withMd5(PROBE));
+        case DELETE -> delete(key, failing);
+        case COPY -> {
+          var copy = Map.of(COPY_SOURCE, source(key), "x-amz-metadata-directive", "REPLACE");
+          send("PUT", key, Map.of(), expecting(failing, copy));
+        }
       }
       return false;
     } catch (OriginException e) {
@@ -205,68 +213,39 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
       }
       return e.kind() == Kind.CHANGED;
     } finally {
-      deleteProbe(probeKey);
+      deleteProbe(key);
     }
   }
 
-  /** Object Lock demands a checksum of probes too. */
-  private static Bytes probe() {
-    return Bytes.withMd5("probe".getBytes(StandardCharsets.UTF_8));
-  }
-
-  private void completeProbe(String key, String failing) throws OriginException {
-    Upload upload = begin(key, "", Map.of(), false);
+  private void writeProbe(Operation operation, String key, String etag, Bytes bytes)
+      throws OriginException {
+    if (operation == Operation.PUT || operation == Operation.PUT_WITH_CRC) {
+      put(key, operation.isCrc() ? Map.of() : Map.of("connection", "close"), etag, bytes);
+      return;
+    }
+    Upload upload = begin(key, Map.of(), operation.isCrc());
     try {
-      String etag = putPart(upload, 1, probe());
-      complete(upload, List.of(etag), failing, "", Map.of());
+      complete(upload, List.of(putPart(upload, 1, bytes)), etag, Map.of(), () -> {});
     } finally {
       abortWithEarlierProbes(upload);
     }
   }
 
-  /** Returns whether the store refuses a wrong CRC32C, and takes the right one. */
-  private boolean checksCrc(String key, boolean isInParts) throws OriginException {
-    Stored old = current(key);
-    String etag = old == null ? "" : old.etag();
-    String id = S3Relay.newWriteId();
-    if (!isInParts) {
-      Sender whole = bytes -> put(key, id, Map.of(), etag, bytes);
-      return !takesProbe(whole, false) && takesProbe(whole, true);
-    }
-    Upload upload = begin(key, id, Map.of(), true);
+  /** Returns whether the store takes the probe with this CRC32C. */
+  private boolean takes(Operation operation, String key, String etag, int crc)
+      throws OriginException {
+    var bytes =
+        new Bytes(new ByteArrayInputStream(PROBE), PROBE.length, ObjectChecksum.ofCrc32c(crc));
     try {
-      return !takesProbe(bytes -> putPart(upload, 1, bytes), false)
-          && takesProbe(
-              bytes -> complete(upload, List.of(putPart(upload, 1, bytes)), etag, id, Map.of()),
-              true);
-    } finally {
-      abortWithEarlierProbes(upload);
-    }
-  }
-
-  private static boolean takesProbe(Sender sender, boolean isCrcRight) throws OriginException {
-    byte[] probe = "probe".getBytes(StandardCharsets.UTF_8);
-    ObjectChecksum crc = ObjectChecksum.ofCrc32c(isCrcRight ? Crcs.of(ByteBuffer.wrap(probe)) : 0);
-    try {
-      sender.send(new Bytes(new ByteArrayInputStream(probe), probe.length, crc));
+      writeProbe(operation, key, etag, bytes);
       return true;
     } catch (OriginException e) {
-      boolean isDamaged =
-          e.getCause() instanceof S3Refusal refusal && DAMAGED.contains(refusal.code);
+      boolean isDamaged = e.getCause() instanceof S3Refusal refusal && refusal.isDamaged();
       if (isDamaged || e.kind() == Kind.CHANGED || e.kind() == Kind.NOT_FOUND) {
         return false;
       }
       throw e;
     }
-  }
-
-  private interface Sender {
-    void send(Bytes bytes) throws OriginException;
-  }
-
-  @Override
-  public OriginWriter reporting(Runnable listener) {
-    return new S3Writer(relay, bucket, prefix, listener);
   }
 
   /** A probe that lost an answer, or whose node died, has left its upload open. */
@@ -289,149 +268,76 @@ record S3Writer(S3Relay relay, String bucket, String prefix, Runnable onProgress
     try {
       delete(key, null);
     } catch (OriginException e) {
-      System.getLogger(S3Writer.class.getName())
-          .log(System.Logger.Level.WARNING, "a probe stays in the bucket: " + e.getMessage());
+      LoggerFactory.getLogger(getClass()).warn("a probe stays in the bucket: {}", e.getMessage());
     }
   }
 
-  /** One request, and then its answer. */
-  private final class Call {
-    private final String method;
-    private final String key;
-    private final Map<String, String> query = new TreeMap<>();
-    private final Map<String, String> headers = new TreeMap<>();
-    private Element document = Element.NONE;
-    private ResponseHead answer = new ResponseHead(0, Map.of());
-    private boolean mayMiss;
-
-    /**
-     * @param key null for the bucket itself
-     */
-    Call(String method, @Nullable String key) {
-      this.method = method;
-      this.key = key == null ? "" : prefix + key;
-    }
-
-    Call query(String name, String value) {
-      query.put(name, value);
-      return this;
-    }
-
-    Call header(String name, String value) {
-      headers.put(name, value);
-      return this;
-    }
-
-    Call headers(Map<String, String> more, String writeId) {
-      headers.putAll(more);
-      return writeId.isEmpty() ? this : header(WRITE_ID, writeId);
-    }
-
-    /** A store that ignores the source of a copy stores an empty part, and sends no document. */
-    Call sendCopy() throws OriginException {
-      if (send().document.name().isEmpty() && answer.headers().containsKey("etag")) {
-        throw new OriginException(Kind.BROKEN, this + ": the answer is not that of a copy");
-      }
-      return this;
-    }
-
-    Call expect(@Nullable String etag) {
-      if (etag == null) {
-        return this;
-      }
-      return etag.isEmpty() ? header("if-none-match", "*") : header("if-match", etag);
-    }
-
-    /** Takes the status 404 for an answer. */
-    Call mayMiss() {
-      mayMiss = true;
-      return this;
-    }
-
-    Call send() throws OriginException {
-      return send("");
-    }
-
-    Call send(String body) throws OriginException {
-      byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-      return send(new Bytes(new ByteArrayInputStream(bytes), bytes.length, null));
-    }
-
-    Call send(Bytes bytes) throws OriginException {
-      ObjectChecksum sum = bytes.checksum();
-      if (sum != null) {
-        boolean isMd5 = sum.algorithm() == ObjectChecksum.Algorithm.MD5;
-        header(isMd5 ? "content-md5" : sum.algorithm().header(), sum.value());
-      }
-      try {
-        var request =
-            new S3Relay.Request(method, key, query, headers, bytes.stream(), bytes.length());
-        S3Relay.Response response = relay.send(request, _ -> onProgress.run());
-        answer = new ResponseHead(response.status(), response.headers());
-        document = Element.parse(response.body());
-        if (answer.status() < 300
-            && document.name().isEmpty()
-            && !new String(response.body(), StandardCharsets.UTF_8).isBlank()) {
-          throw new IOException("the answer is no complete XML document");
-        }
-      } catch (IOException e) {
-        throw new OriginException(Kind.UNAVAILABLE, this + ": no answer: " + e.getMessage(), e);
-      }
-      // A copy or a completion can fail with the status 200.
-      if ((answer.status() >= 300 || !document.text("Code").isEmpty())
-          && !(mayMiss && answer.status() == NOT_FOUND)) {
-        throw refusal();
-      }
-      return this;
-    }
-
-    private OriginException refusal() {
-      S3Refusal refusal = new S3Refusal(answer, document);
-      int status = answer.status();
-      String code = refusal.code;
-      String text = this + ": " + status + " " + code;
-      if (status == PRECONDITION_FAILED || code.equals("PreconditionFailed")) {
-        return new OriginException(Kind.CHANGED, text);
-      }
-      if (DAMAGED.contains(code)) {
-        return new OriginException(
-            Kind.THROTTLED, text + " (the bytes were damaged on their way to the bucket)", refusal);
-      }
-      if (UPLOAD_LOST.contains(code)) {
-        return new OriginException(Kind.NOT_FOUND, text);
-      }
-      if (status == NOT_IMPLEMENTED || status == NOT_ALLOWED) {
-        return new OriginException(Kind.BROKEN, text);
-      }
-      if (status == CONFLICT || status < 300) {
-        // The bucket has met another write of the key, or has failed after it sent its status.
-        return new OriginException(Kind.UNAVAILABLE, text);
-      }
-      return StoreRefusal.translate(new Question(toString(), true), refusal);
-    }
-
+  private record Answer(String what, ResponseHead head, Element document) {
     String required(String element) throws OriginException {
       if (document.text(element).isEmpty()) {
-        throw new OriginException(Kind.UNAVAILABLE, this + ": the answer has no " + element);
+        throw new OriginException(Kind.UNAVAILABLE, what + ": the answer has no " + element);
       }
       return document.text(element);
     }
 
-    Stored stored() throws OriginException {
-      return stored(answer.header("etag").isEmpty() ? required("ETag") : answer.header("etag"));
+    String etag() throws OriginException {
+      String etag = head.header("etag");
+      return S3Identities.quoted(etag.isEmpty() ? required("ETag") : etag);
     }
+  }
 
-    Stored stored(String etag) {
-      return new Stored(
-          S3Identities.quoted(etag),
-          answer.header("x-amz-version-id"),
-          answer.header(WRITE_ID),
-          answer.header(RECEIPTS));
-    }
+  private Answer send(
+      String method, String key, Map<String, String> query, Map<String, String> headers)
+      throws OriginException {
+    return send(method, key, query, headers, NO_BYTES, () -> {});
+  }
 
-    @Override
-    public String toString() {
-      return method + " s3://" + bucket + "/" + key;
+  /** Sends one request. Unless it writes an object or a part, the status 404 is an answer too. */
+  private Answer send(
+      String method,
+      String key,
+      Map<String, String> query,
+      Map<String, String> headers,
+      Bytes bytes,
+      Runnable onProgress)
+      throws OriginException {
+    Map<String, String> all = new HashMap<>(headers);
+    ObjectChecksum sum = bytes.checksum();
+    if (sum != null) {
+      boolean isMd5 = sum.algorithm() == ObjectChecksum.Algorithm.MD5;
+      all.put(isMd5 ? "content-md5" : sum.algorithm().header(), sum.value());
     }
+    String target = query.containsKey("prefix") ? "" : origin.prefix + key;
+    var request =
+        new S3Relay.Request(
+            method, target, new TreeMap<>(query), all, bytes.stream(), bytes.length());
+    Callable<Answer> send =
+        () -> answer(method, key, origin.relay().send(request, _ -> onProgress.run()));
+    return origin.once(method, key, true, send);
+  }
+
+  private Answer answer(String method, String key, S3Relay.Response response)
+      throws IOException, OriginException {
+    int status = response.status();
+    ResponseHead head = new ResponseHead(status, response.headers());
+    Element document = Element.parse(response.body());
+    if (status < 300
+        && document.name().isEmpty()
+        && !new String(response.body(), StandardCharsets.UTF_8).isBlank()) {
+      throw new IOException("the answer is no complete XML document");
+    }
+    boolean isMissing = status == 404 && !method.equals("PUT") && !method.equals("POST");
+    // A copy or a completion can fail with the status 200.
+    if (isMissing || (status < 300 && document.text("Code").isEmpty())) {
+      return new Answer(origin.what(method, key), head, document);
+    }
+    S3Refusal refusal = new S3Refusal(head, document);
+    throw switch (status) {
+      case 412 -> new StoreRefusal(head, refusal.code, Kind.CHANGED);
+      case 405, 501 -> new StoreRefusal(head, refusal.code, Kind.BROKEN);
+      // The bucket has met another write of the key.
+      case 409 -> new StoreRefusal(head, refusal.code, Kind.UNAVAILABLE);
+      default -> refusal;
+    };
   }
 }

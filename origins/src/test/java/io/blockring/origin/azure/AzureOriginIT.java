@@ -8,6 +8,7 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
+import io.blockring.origin.OriginWriter;
 import io.blockring.origin.Origins;
 import io.blockring.origin.cloud.CloudContract;
 import io.blockring.origin.remote.Http;
@@ -16,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,5 +145,24 @@ class AzureOriginIT extends CloudContract {
             .hasMessageNotContaining("c2VjcmV0");
       }
     }
+  }
+
+  @Test
+  void a_name_of_metadata_becomes_an_identifier() throws Exception {
+    origin
+        .writer()
+        .put(
+            "named",
+            Map.of("x-amz-meta-3d-view", "b"),
+            null,
+            OriginWriter.Bytes.withMd5(new byte[1]));
+
+    assertThat(origin.writer().properties("named")).containsEntry("x-amz-meta-_3d_view", "b");
+  }
+
+  @Test
+  void a_prefix_that_leads_through_a_file_has_no_names() throws Exception {
+    assertThat(origin.list("model.safetensors/", "/", null, 9, in(60_000)).entries()).isEmpty();
+    assertFails(Kind.NOT_FOUND, () -> origin.head("model.safetensors/a", in(60_000)));
   }
 }

@@ -18,6 +18,7 @@ import io.blockring.origin.OriginWriter;
 import io.blockring.origin.OriginWriter.Stored;
 import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.Origins;
+import io.blockring.wire.v1.CopySource;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -50,6 +52,8 @@ public abstract class CloudContract extends OriginContract {
   private static final HttpClient CLIENT =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private static final String WRITE = "0123456789abcdef";
+
+  private static final Map<String, String> WITH_ID = Map.of(OriginWriter.WRITE_ID, WRITE);
 
   /** The folder of the running test in the bucket. */
   protected final String folder = UUID.randomUUID().toString();
@@ -193,7 +197,7 @@ public abstract class CloudContract extends OriginContract {
     var headers =
         Map.of("content-type", "text/csv", "cache-control", "no-cache", "x-amz-meta-a", "b");
     put("kept", new byte[1]);
-    origin.writer().put("kept", "", headers, null, OriginWriter.Bytes.withMd5(new byte[2]));
+    origin.writer().put("kept", headers, null, OriginWriter.Bytes.withMd5(new byte[2]));
     assertThat(origin.writer().properties("kept"))
         .containsAllEntriesOf(headers)
         .doesNotContainKey(OriginWriter.WRITE_ID);
@@ -239,19 +243,14 @@ public abstract class CloudContract extends OriginContract {
         Kind.UNAVAILABLE,
         () ->
             writer()
-                .put(
-                    "a",
-                    WRITE,
-                    Map.of(),
-                    "",
-                    new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
+                .put("a", WITH_ID, "", new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
         "end here");
     assertFails(
         Kind.UNAVAILABLE,
         () ->
             writer()
                 .putPart(
-                    writer().begin("a", WRITE, Map.of(), false),
+                    writer().begin("a", WITH_ID, false),
                     1,
                     new OriginWriter.Bytes(failing, moreThanAnArrayHolds, null)),
         "end here");
@@ -264,16 +263,14 @@ public abstract class CloudContract extends OriginContract {
 
     assertFails(
         Kind.UNAVAILABLE,
-        () ->
-            writer()
-                .put("short", WRITE, Map.of(), "", new OriginWriter.Bytes(bytes, SIZE + 1, null)));
+        () -> writer().put("short", WITH_ID, "", new OriginWriter.Bytes(bytes, SIZE + 1, null)));
     assertThat(writer().current("short")).isNull();
   }
 
   @Test
   void the_parts_of_two_writers_never_mix_and_the_second_one_loses() throws Exception {
-    Upload ours = writer().begin("large", WRITE, Map.of(), false);
-    Upload theirs = writer().begin("large", WRITE, Map.of(), false);
+    Upload ours = writer().begin("large", WITH_ID, false);
+    Upload theirs = writer().begin("large", WITH_ID, false);
     List<String> ourParts = new ArrayList<>();
     List<String> theirParts = new ArrayList<>();
     for (int i = 0; i < 40; i++) { // Google joins only 32 parts at once.
@@ -296,12 +293,16 @@ public abstract class CloudContract extends OriginContract {
     Stored stored =
         writer()
             .complete(
-                ours, ourParts, "", WRITE, Map.of("content-type", "text/x", "x-amz-meta-a", "b"));
+                ours,
+                ourParts,
+                "",
+                Map.of(OriginWriter.WRITE_ID, WRITE, "content-type", "text/x", "x-amz-meta-a", "b"),
+                () -> {});
 
     assertThat(
             catchThrowableOfType(
                     OriginException.class,
-                    () -> writer().complete(theirs, theirParts, "", WRITE, Map.of()))
+                    () -> writer().complete(theirs, theirParts, "", WITH_ID, () -> {}))
                 .kind())
         .isIn(Kind.CHANGED, Kind.NOT_FOUND);
     writer().abort(theirs);
@@ -321,7 +322,6 @@ public abstract class CloudContract extends OriginContract {
     writer()
         .put(
             "typed",
-            WRITE,
             given,
             "",
             new OriginWriter.Bytes(new ByteArrayInputStream(new byte[1]), 1, null));
@@ -330,14 +330,26 @@ public abstract class CloudContract extends OriginContract {
   }
 
   @Test
+  void the_id_of_a_part_leads_to_no_other_object() throws Exception {
+    Upload upload = writer().begin("copy", WITH_ID, false);
+
+    assertFails(
+        Kind.NOT_FOUND,
+        () -> writer().complete(upload, List.of("../x"), "", WITH_ID, () -> {}),
+        "no upload or part");
+  }
+
+  @Test
   void a_part_is_copied_from_one_version() throws Exception {
     String etag = origin.head("model.safetensors", in(60_000)).etag();
-    Upload upload = writer().begin("copy", WRITE, Map.of(), false);
+    Upload upload = writer().begin("copy", WITH_ID, false);
 
-    String part = writer().copyPart(upload, 1, "model.safetensors", etag, 5, 1000);
+    CopySource source =
+        CopySource.newBuilder().setKey("model.safetensors").setEtag(etag).setOffset(5).build();
+    String part = writer().copyPart(upload, 1, source, 1000, () -> {});
     put("model.safetensors", new byte[2000]);
-    assertFails(Kind.CHANGED, () -> writer().copyPart(upload, 2, "model.safetensors", etag, 0, 9));
-    writer().complete(upload, List.of(part), "", WRITE, Map.of());
+    assertFails(Kind.CHANGED, () -> writer().copyPart(upload, 2, source, 9, () -> {}));
+    writer().complete(upload, List.of(part), "", WITH_ID, () -> {});
 
     try (Origin.Body body = origin.getFirst("copy", SIZE, in(60_000))) {
       assertThat(readAll(body)).isEqualTo(Arrays.copyOfRange(CONTENT, 5, 1005));
@@ -354,12 +366,10 @@ public abstract class CloudContract extends OriginContract {
             Origins.openCopies(settings(), OriginSettings.at("s3://source"), counters);
         Copies strangers =
             Origins.openCopies(settings(), OriginSettings.at("s3://other"), counters)) {
-      copies.put("whole", version, ByteBuffer.wrap(CONTENT, 0, 200), in(60_000));
-      try (Copies.Upload upload = copies.begin("parts", version, in(60_000))) {
-        upload.part(ByteBuffer.wrap(CONTENT, 0, 100), in(60_000));
-        upload.part(ByteBuffer.wrap(CONTENT, 100, 100), in(60_000));
-        upload.complete(in(60_000));
-      }
+      Duration minute = Duration.ofMinutes(1);
+      copies.store("whole", version, _ -> Arrays.copyOf(CONTENT, 200), minute);
+      copies.store(
+          "parts", version, at -> Arrays.copyOfRange(CONTENT, (int) at, (int) at + 100), minute);
 
       for (String key : List.of("whole", "parts")) {
         assertThat(copies.head(key, in(60_000))).isEqualTo(version);
@@ -389,8 +399,7 @@ public abstract class CloudContract extends OriginContract {
     return writer()
         .put(
             key,
-            WRITE,
-            Map.of(),
+            WITH_ID,
             expectedEtag,
             new OriginWriter.Bytes(new ByteArrayInputStream(bytes), bytes.length, checksum));
   }

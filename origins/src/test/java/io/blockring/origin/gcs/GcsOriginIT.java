@@ -60,7 +60,7 @@ class GcsOriginIT extends CloudContract {
   @Test
   void the_parts_of_an_upload_are_no_files_and_an_abort_finds_them() throws Exception {
     OriginWriter writer = Objects.requireNonNull(origin.writer());
-    OriginWriter.Upload upload = writer.begin("large", "", Map.of(), false);
+    OriginWriter.Upload upload = writer.begin("large", Map.of(), false);
     writer.putPart(
         upload, 1, new OriginWriter.Bytes(new ByteArrayInputStream(CONTENT, 0, 9), 9, null));
     put(".blockring-uploads/part", new byte[1]);

@@ -14,7 +14,6 @@ import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.origin.remote.CopyMark;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,6 +25,8 @@ import org.junit.jupiter.api.Test;
 class S3CopiesTest extends ScriptedBucketTests {
   private static final ObjectMetadata WANTED =
       new ObjectMetadata(IDENTITY, OBJECT.length, 0, ETAG, "");
+  private static final byte[] HALF = slice(0, OBJECT.length / 2);
+  private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final CopyMark MARK =
       CopyMark.ofSource(OriginSettings.at("s3://far/prod").location(), "http://far:9000");
 
@@ -64,25 +65,28 @@ class S3CopiesTest extends ScriptedBucketTests {
     byte[] xml = "<Result><UploadId>u</UploadId></Result>".getBytes(StandardCharsets.UTF_8);
     bucket.then(answer(200, Map.of("ETag", ETAG, "Content-Length", "" + xml.length), xml));
     try (Copies copies = copies("s3://far/prod", "http://far:9000")) {
-      copies.put("key", WANTED, ByteBuffer.wrap(OBJECT), in(60_000));
-      try (Copies.Upload upload = copies.begin("key", WANTED, in(60_000))) {
-        upload.part(ByteBuffer.wrap(OBJECT), in(60_000));
-        upload.complete(in(60_000));
-      }
-      copies.begin("key", WANTED, in(60_000)).close();
-      assertFails(Kind.DENIED, () -> copies.begin("../key", WANTED, in(60_000)));
-      assertFails(
-          Kind.DENIED, () -> copies.put("../key", WANTED, ByteBuffer.wrap(OBJECT), in(60_000)));
+      copies.store("key", WANTED, _ -> OBJECT, MINUTE);
+      copies.store("key", WANTED, _ -> HALF, MINUTE);
+      Copies.Parts breaking =
+          at -> {
+            if (at > 0) {
+              throw new OriginException(Kind.CHANGED, "the source has changed");
+            }
+            return HALF;
+          };
+      assertFails(Kind.CHANGED, () -> copies.store("key", WANTED, breaking, MINUTE));
+      assertFails(Kind.DENIED, () -> copies.store("../key", WANTED, _ -> OBJECT, MINUTE));
     }
+
     var requests = bucket.requests();
     assertThat(requests)
         .map(ScriptedBucket.Request::method)
-        .containsExactly("PUT", "POST", "PUT", "POST", "POST", "DELETE");
+        .containsExactly("PUT", "POST", "PUT", "PUT", "POST", "POST", "PUT", "DELETE");
     assertThat(requests.get(0).headers())
         .containsAllEntriesOf(MARK.write(WANTED))
         .containsKey("content-md5")
         .doesNotContainKeys("if-none-match", "x-amz-meta-blockring-write");
-    assertThat(requests.get(3).headers()).doesNotContainKey("if-none-match");
+    assertThat(requests.get(4).headers()).doesNotContainKey("if-none-match");
     assertThat(requests.get(1).headers()).containsAllEntriesOf(MARK.write(WANTED));
     assertThat(requests.get(2).headers()).containsKey("content-md5");
   }
@@ -100,15 +104,15 @@ class S3CopiesTest extends ScriptedBucketTests {
         });
     OriginLimits limits = PATIENT.withTimeouts(Duration.ofMinutes(1), timeout, timeout);
     try (Copies copies = copies("s3://far/prod", "", limits)) {
-      Copies.Upload upload = null;
-      for (long end = in(60_000); upload == null; ) {
+
+      for (long end = in(60_000); ; ) {
         try {
-          upload = copies.begin("key", WANTED, end);
+          copies.store("key", WANTED, _ -> HALF, MINUTE);
+          break;
         } catch (OriginException e) { // A busy machine can miss the short timeout.
           assertThat(end - System.nanoTime()).as(e.toString()).isPositive();
         }
       }
-      upload.complete(in(60_000));
     }
     assertThat(bucket.requests())
         .filteredOn(one -> one.headers().containsValue("application/xml"))

@@ -206,10 +206,10 @@ class S3OriginIT extends OriginContract {
               new ByteArrayInputStream("123456789".getBytes(StandardCharsets.UTF_8)), 9, sum);
       String key = operation.name();
       if (operation == OriginWriter.Operation.PUT_WITH_CRC) {
-        writer.put(key, "id", Map.of(), "", bytes);
+        writer.put(key, Map.of(), "", bytes);
       } else {
-        OriginWriter.Upload upload = writer.begin(key, "id", Map.of(), isCrc);
-        writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", "id", Map.of());
+        OriginWriter.Upload upload = writer.begin(key, Map.of(), isCrc);
+        writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", Map.of(), () -> {});
       }
       assertThat(writer.current(key)).isNotNull();
       writer.delete(key, null);

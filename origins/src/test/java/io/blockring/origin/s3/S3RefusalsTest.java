@@ -134,7 +134,10 @@ class S3RefusalsTest extends ScriptedBucketTests {
 
   @Test
   void a_key_that_head_misses_is_not_found_when_the_bucket_exists() {
-    bucket.then(error(404, "", Map.of())).then(text(200, "")).then(error(404, "", Map.of()));
+    bucket
+        .then(error(404, "", Map.of()))
+        .then(error(404, "NoSuchKey", Map.of()))
+        .then(error(404, "", Map.of()));
 
     assertFails(Kind.NOT_FOUND, () -> origin.head("key", in(60_000)), "HEAD s3://bucket/prod/key");
     assertFails(Kind.NOT_FOUND, () -> origin.head("key", in(60_000)), "404");
@@ -143,9 +146,9 @@ class S3RefusalsTest extends ScriptedBucketTests {
 
   @Test
   void a_key_that_head_misses_is_no_bucket_when_that_is_missing_too() {
-    bucket.then(error(404, "", Map.of()));
+    bucket.then(error(404, "", Map.of())).then(error(404, "NoSuchBucket", Map.of()));
 
-    assertFails(Kind.NO_BUCKET, () -> origin.head("key", in(60_000)), "no such bucket");
+    assertFails(Kind.NO_BUCKET, () -> origin.head("key", in(60_000)), "NoSuchBucket");
   }
 
   @Test

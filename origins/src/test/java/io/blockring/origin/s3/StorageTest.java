@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginWriter;
+import io.blockring.wire.v1.CopySource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -73,7 +74,7 @@ class StorageTest extends ScriptedBucketTests {
   private Map<String, String> headersOfCopy() throws Exception {
     bucket.then(DONE);
     OriginWriter writer = writer();
-    writer.begin("new", "1", writer.properties("old"), false);
+    writer.begin("new", writer.properties("old"), false);
     return bucket.requests().getLast().headers();
   }
 
@@ -87,7 +88,13 @@ class StorageTest extends ScriptedBucketTests {
     for (int i = 0; i < 3; i++) {
       assertFails(
           OriginException.Kind.BROKEN,
-          () -> writer.copyPart(new OriginWriter.Upload("new", "1", false), 1, "old", ETAG, 0, 9));
+          () ->
+              writer.copyPart(
+                  new OriginWriter.Upload("new", "1", false),
+                  1,
+                  CopySource.newBuilder().setKey("old").setEtag(ETAG).build(),
+                  9,
+                  () -> {}));
     }
   }
 

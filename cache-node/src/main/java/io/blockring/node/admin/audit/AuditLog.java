@@ -15,6 +15,7 @@ import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.flow.WorkerPool;
+import io.blockring.client.names.ObjectName;
 import io.blockring.node.admin.http.MessageJson;
 import io.blockring.node.serve.http.ReadTrace;
 import io.blockring.node.volumes.OperationException;
@@ -208,7 +209,7 @@ public final class AuditLog implements AutoCloseable {
   private static Predicate<String> matcher(AuditQuery query) throws IOException {
     String path = query.getPath().replaceFirst("/$", "");
     List<String> names = new ArrayList<>();
-    for (String end : List.of("/", "\"", ".rclonelink\"")) {
+    for (String end : List.of("/", "\"", ObjectName.LINK_SUFFIX + '"')) {
       names.addAll(List.of(beginning("path", path) + end, beginning("to", path) + end));
     }
     String action = beginning("action", query.getAction());

@@ -370,7 +370,7 @@ class ControlPortTest {
   void the_topology_follows_the_volumes_while_the_view_stays() throws Exception {
     assertThat(client.topology(address, DEADLINE).getVolumesCount()).isEqualTo(2);
 
-    volumes.remove(ALIAS.name());
+    volumes.put(ALIAS.name(), null);
     assertThat(client.topology(address, DEADLINE).getVolumesList())
         .containsExactly(ControlWire.wire(VOLUME, 0));
   }
