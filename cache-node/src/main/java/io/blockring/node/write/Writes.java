@@ -267,7 +267,8 @@ public final class Writes {
     for (String key : keys) {
       String whole = written.inBucket(key);
       inBucket.add(whole);
-      // Stores on file systems write a//b and /a/b to a/b.
+      // Stores on file systems write a//b and /a/b to a/b. FolderRights joins more spellings, but
+      // the mark of a name that was not written would stand as its last known state in an outage.
       if (whole.startsWith("/") || whole.contains("//")) {
         inBucket.add(whole.replaceAll("(^|/)/+", "$1"));
       }

@@ -2,11 +2,7 @@ package io.blockring.origin.azure;
 
 import com.azure.core.http.HttpHeaderName;
 import com.azure.core.http.HttpMethod;
-import com.azure.core.http.HttpPipelineBuilder;
 import com.azure.core.http.HttpRequest;
-import com.azure.core.http.policy.AddDatePolicy;
-import com.azure.core.util.BinaryData;
-import com.azure.core.util.Context;
 import com.azure.core.util.DateTimeRfc1123;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
@@ -21,6 +17,7 @@ import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -48,7 +45,7 @@ final class AzureOrigin extends CloudOrigin {
 
   private final String usualEndpoint;
   private final String givenEndpoint;
-  private final AzureTransport transport;
+
   private final AzureCredentials credentials;
   private final String container;
   private volatile String lastEndpoint;
@@ -63,8 +60,9 @@ final class AzureOrigin extends CloudOrigin {
             : settings.endpoint().replaceFirst("/$", "")
                 + (settings.options().flag("pathStyle") ? "/" + names[0] : "");
     this.lastEndpoint = givenEndpoint.isEmpty() ? usualEndpoint : givenEndpoint;
-    this.transport = new AzureTransport(http);
-    this.credentials = AzureCredentials.of(names[0], settings.credentials(), transport);
+
+    this.credentials =
+        AzureCredentials.of(names[0], settings.credentials(), new AzureTransport(http));
     this.container = names[1];
   }
 
@@ -82,13 +80,13 @@ final class AzureOrigin extends CloudOrigin {
 
   @Override
   public Download<ResponseHead> get(String key, String range, @Nullable String etag)
-      throws OriginException {
+      throws IOException, OriginException {
     Map<String, String> headers = condition(etag);
     if (!range.isEmpty()) {
       headers.put("range", range);
     }
     HttpMethod method = range.isEmpty() ? HttpMethod.HEAD : HttpMethod.GET;
-    Download<ResponseHead> answer = send(method, blob(key), headers, null).download();
+    Download<ResponseHead> answer = send(method, blob(key), headers, null);
     if (answer.head().header("x-ms-meta-" + IS_FOLDER).equalsIgnoreCase("true")) {
       answer.close();
       throw new StoreRefusal(answer.head(), "(this is a directory)", Kind.NOT_FOUND);
@@ -115,8 +113,8 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   @Override
-  public Batch namesFrom(
-      String folder, String delimiter, String first, String cursor, int maxKeys) {
+  public Batch namesFrom(String folder, String delimiter, String first, String cursor, int maxKeys)
+      throws IOException {
     String query =
         "?restype=container&comp=list&include=metadata&maxresults="
             + maxKeys
@@ -124,10 +122,10 @@ final class AzureOrigin extends CloudOrigin {
             + parameter("delimiter", delimiter)
             + parameter("startFrom", first.isEmpty() ? "" : prefix + first)
             + parameter("marker", cursor);
-    AzureTransport.Answer answer = send(HttpMethod.GET, query, Map.of(), null);
-    Element page = Element.parse(answer.bytes());
+    Download<ResponseHead> answer = send(HttpMethod.GET, query, Map.of(), null);
+    Element page = Element.parse(answer.readAll(Element.MAX_BYTES));
     if (!page.name().equals("EnumerationResults")) {
-      throw StoreRefusal.foreign(answer.download().head());
+      throw StoreRefusal.foreign(answer.head());
     }
     List<ListPage.Entry> entries = new ArrayList<>();
     for (Element item : page.first("Blobs").children()) {
@@ -204,19 +202,21 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   /** Returns the blob's new ETag. A block has none. */
-  private String upload(String target, Map<String, String> headers, Bytes bytes) {
+  private String upload(String target, Map<String, String> headers, Bytes bytes)
+      throws IOException {
     ObjectChecksum sum = bytes.checksum();
     if (sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5) {
       headers.put("content-md5", sum.value());
     }
-    AzureTransport.Answer answer = send(HttpMethod.PUT, target, headers, bytes);
-    answer.bytes();
-    return etag(unquoted(answer.download().head().header("etag")));
+    Download<ResponseHead> answer = send(HttpMethod.PUT, target, headers, bytes);
+    answer.readAll(Element.MAX_BYTES);
+    return etag(unquoted(answer.head().header("etag")));
   }
 
   @Override
   public void delete(String key, @Nullable String etag) throws OriginException {
-    Callable<?> delete = () -> send(HttpMethod.DELETE, blob(key), condition(etag), null).bytes();
+    Callable<?> delete =
+        () -> send(HttpMethod.DELETE, blob(key), condition(etag), null).readAll(Element.MAX_BYTES);
     ifExists(() -> once("DELETE", key, false, delete));
   }
 
@@ -286,8 +286,9 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   /** Sends a request to the account's real address, with its current credentials. */
-  private AzureTransport.Answer send(
-      HttpMethod method, String target, Map<String, String> headers, @Nullable Bytes body) {
+  private Download<ResponseHead> send(
+      HttpMethod method, String target, Map<String, String> headers, @Nullable Bytes body)
+      throws IOException {
     AzureCredentials.Access access = credentials.access().get();
     String endpoint =
         Stream.of(givenEndpoint, access.endpoint(), usualEndpoint)
@@ -299,21 +300,16 @@ final class AzureOrigin extends CloudOrigin {
     HttpRequest request = new HttpRequest(method, endpoint + "/" + container + target);
     headers.forEach((name, value) -> request.setHeader(HttpHeaderName.fromString(name), value));
     request.setHeader(HttpHeaderName.fromString("x-ms-version"), VERSION);
-    request.setHeader(HttpHeaderName.CONTENT_LENGTH, "0"); // The SDK signs wrongly without it.
-    if (body != null) {
-      request.setBody(BinaryData.fromStream(body.stream(), body.length()));
-    }
-    AzureTransport.Answer answer =
-        (AzureTransport.Answer)
-            new HttpPipelineBuilder()
-                .httpClient(transport)
-                .policies(new AddDatePolicy(), access.signer())
-                .build()
-                .sendSync(request, Context.NONE);
-    ResponseHead head = answer.download().head();
+    // The signature covers the length, also one of 0.
+    request.setHeader(HttpHeaderName.CONTENT_LENGTH, body == null ? "0" : "" + body.length());
+    AzureTransport.sign(request, access.signer());
+    URI uri = URI.create(request.getUrl().toString());
+    Http.Content content = body == null ? null : new Http.Content(body.stream(), body.length());
+    var answer = exchange(method.name(), uri, request.getHeaders().toMap(), content);
+    ResponseHead head = answer.head();
     boolean isAzures = head.headers().containsKey("x-ms-request-id");
     if (!isAzures || head.status() >= 300) {
-      answer.bytes(); // This keeps the connection.
+      answer.readAll(Element.MAX_BYTES); // This keeps the connection.
       throw isAzures ? refusal(head) : StoreRefusal.foreign(head);
     }
     return answer;

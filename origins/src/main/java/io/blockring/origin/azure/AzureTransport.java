@@ -3,15 +3,15 @@ package io.blockring.origin.azure;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.azure.core.http.HttpClient;
-import com.azure.core.http.HttpHeaderName;
 import com.azure.core.http.HttpHeaders;
+import com.azure.core.http.HttpPipelineBuilder;
 import com.azure.core.http.HttpRequest;
 import com.azure.core.http.HttpResponse;
+import com.azure.core.http.policy.AddDatePolicy;
+import com.azure.core.http.policy.HttpPipelinePolicy;
 import com.azure.core.util.BinaryData;
 import com.azure.core.util.Context;
-import io.blockring.origin.Origin;
 import io.blockring.origin.cloud.Element;
-import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.ResponseHead;
 import java.io.IOException;
@@ -19,12 +19,15 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
+import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Sends the requests of Azure's libraries through an origin's connections, on the caller's thread.
+ * Sends the requests of Azure's library of identities through an origin's connections, on the
+ * caller's thread.
  */
 record AzureTransport(Http http) implements HttpClient {
   @Override
@@ -33,82 +36,57 @@ record AzureTransport(Http http) implements HttpClient {
   }
 
   @Override
-  public Answer sendSync(HttpRequest request, Context context) {
+  public HttpResponse sendSync(HttpRequest request, Context context) {
     BinaryData body = request.getBodyAsBinaryData();
-    Http.Content content = null;
-    if (body != null) {
-      Long length = body.getLength();
-      content =
-          length == null
-              ? Http.Content.of(body.toBytes())
-              : new Http.Content(body.toStream(), length);
-    }
+    Http.Content content = body == null ? null : Http.Content.of(body.toBytes());
+    URI uri = URI.create(request.getUrl().toString());
     try {
-      URI uri = URI.create(request.getUrl().toString());
-      String method = request.getHttpMethod().name();
-      var headers = request.getHeaders().toMap();
-      return new Answer(
-          request,
-          method.equals("PUT") || method.equals("DELETE")
-              ? http.send(method, uri, headers, content, Origin.WRITE_TIMEOUT)
-              : http.send(method, uri, headers, content));
+      var answer =
+          http.send(request.getHttpMethod().name(), uri, request.getHeaders().toMap(), content);
+      return new Answer(request, answer.head(), answer.readAll(Element.MAX_BYTES));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /**
-   * An answer for one thread. The libraries get its body in one piece; blobs are streamed from
-   * {@link #download}.
-   */
-  static final class Answer extends HttpResponse {
-    private final Download<ResponseHead> download;
-    private final HttpHeaders headers = new HttpHeaders();
-    private byte @Nullable [] body;
+  /** Dates and signs a request in place. The pipeline of the signer sends nothing. */
+  static void sign(HttpRequest request, HttpPipelinePolicy signer) {
+    HttpClient nowhere =
+        _ -> Mono.just(new Answer(request, new ResponseHead(200, Map.of()), new byte[0]));
+    var pipeline =
+        new HttpPipelineBuilder().httpClient(nowhere).policies(new AddDatePolicy(), signer);
+    pipeline.build().sendSync(request, Context.NONE).close();
+  }
 
-    private Answer(HttpRequest request, Download<ResponseHead> download) {
+  private static final class Answer extends HttpResponse {
+    private final ResponseHead head;
+    private final byte[] body;
+
+    Answer(HttpRequest request, ResponseHead head, byte[] body) {
       super(request);
-      this.download = download;
-      download
-          .head()
-          .headers()
-          .forEach((name, value) -> headers.set(HttpHeaderName.fromString(name), value));
-    }
-
-    Download<ResponseHead> download() {
-      return download;
-    }
-
-    byte[] bytes() {
-      try {
-        if (body == null) {
-          body = download.readAll(Element.MAX_BYTES);
-        }
-        return body;
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      this.head = head;
+      this.body = body;
     }
 
     @Override
     public int getStatusCode() {
-      return download.head().status();
+      return head.status();
     }
 
     @Override
     @Deprecated
     public @Nullable String getHeaderValue(String name) {
-      return headers.getValue(HttpHeaderName.fromString(name));
+      return head.headers().get(name.toLowerCase(Locale.ROOT));
     }
 
     @Override
     public HttpHeaders getHeaders() {
-      return headers;
+      return new HttpHeaders(head.headers());
     }
 
     @Override
     public BinaryData getBodyAsBinaryData() {
-      return BinaryData.fromBytes(bytes());
+      return BinaryData.fromBytes(body);
     }
 
     @Override
@@ -118,7 +96,7 @@ record AzureTransport(Http http) implements HttpClient {
 
     @Override
     public Mono<byte[]> getBodyAsByteArray() {
-      return Mono.fromCallable(this::bytes);
+      return Mono.just(body);
     }
 
     @Override
@@ -129,13 +107,6 @@ record AzureTransport(Http http) implements HttpClient {
     @Override
     public Mono<String> getBodyAsString(Charset charset) {
       return getBodyAsByteArray().map(bytes -> new String(bytes, charset));
-    }
-
-    @Override
-    public void close() {
-      if (body == null) {
-        download.close();
-      }
     }
   }
 }

@@ -21,6 +21,7 @@ import io.blockring.wire.v1.CopySource;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,6 +115,15 @@ public abstract class CloudOrigin extends BucketOrigin implements OriginWriter {
       }
     }
     return headers;
+  }
+
+  /** Sends a signed request. The answer to a write may take minutes. */
+  protected Download<ResponseHead> exchange(
+      String method, URI uri, Map<String, String> headers, Http.@Nullable Content content)
+      throws IOException {
+    return method.equals("GET") || method.equals("HEAD")
+        ? http.send(method, uri, headers, null)
+        : http.send(method, uri, headers, content, WRITE_TIMEOUT);
   }
 
   /** Returns a parameter that continues a query; nothing for an empty value. */

@@ -447,10 +447,7 @@ final class GcsOrigin extends CloudOrigin {
     if (credentials != null) {
       all.putAll(credentials.headers(uri));
     }
-    Download<ResponseHead> answer =
-        method.equals("GET") || method.equals("HEAD")
-            ? http.send(method, uri, all, null)
-            : http.send(method, uri, all, content, WRITE_TIMEOUT);
+    Download<ResponseHead> answer = exchange(method, uri, all, content);
     if (credentials != null && answer.head().status() == 401) {
       credentials.refused();
     }

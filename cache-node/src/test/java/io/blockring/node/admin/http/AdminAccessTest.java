@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.net.ssl.SSLContext;
@@ -150,6 +151,25 @@ class AdminAccessTest {
     }
     assertThat(ask("GET", "/healthz").statusCode()).isEqualTo(200);
     assertThat(ask("GET", "/readyz").statusCode()).isIn(200, 503);
+  }
+
+  @Test
+  void the_secret_of_events_stands_in_for_a_key_only_there() throws Exception {
+    String events = "/api/v1/events";
+    String basic =
+        "Basic "
+            + Base64.getEncoder().encodeToString("sns:geheim".getBytes(StandardCharsets.UTF_8));
+    int admitted = as(OPERATOR, "POST", events).statusCode();
+
+    assertThat(admitted).isNotIn(401, 403);
+    assertThat(ask("POST", events, "authorization", basic).statusCode()).isEqualTo(admitted);
+    assertThat(ask("POST", events + "?token=geheim").statusCode()).isEqualTo(admitted);
+    assertThat(
+            ask("POST", events, AdminAccess.SIGNATURE_HEADER, FakeListings.SIGNATURE).statusCode())
+        .isEqualTo(admitted);
+    assertRefused(ask("POST", events + "?token=wrong"), 401, "unauthorized");
+    assertRefused(ask("GET", "/api/v1/nodes", "authorization", basic), 401, "unauthorized");
+    assertThat(as(READER, "POST", events).body()).contains("the role operator");
   }
 
   @Test
