@@ -61,13 +61,13 @@ public final class BlockTiers implements FillTiers {
           .asMap();
 
   /** The earlier names of renamed versions, the latest first. */
-  private final Map<Version, List<Version>> sources = expiring(Duration.ofHours(1));
+  private final Map<Version, List<Version>> sources = expiring(20_000, Duration.ofHours(1));
 
   /** The ends of the writes that have just sent a block here, by the block's placement hash. */
-  private final Map<Long, CompletableFuture<?>> commits = expiring(Duration.ofSeconds(15));
+  private final Map<Long, CompletableFuture<?>> commits = expiring(20_000, Duration.ofSeconds(15));
 
   /** A version whose reader has waited for a commit in vain is older than the running write. */
-  private final Map<Version, Boolean> older = expiring(Duration.ofHours(1));
+  private final Map<Version, Boolean> older = expiring(20_000, Duration.ofHours(1));
 
   public BlockTiers(
       Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store, ByteBudget budget) {
@@ -78,9 +78,10 @@ public final class BlockTiers implements FillTiers {
     this.ownDisks = new StoreSource(store, budget);
   }
 
-  private static <K, V> Map<K, V> expiring(Duration lifetime) {
+  /** Returns a bounded table that forgets old entries, and has no thread. */
+  public static <K, V> Map<K, V> expiring(int maxEntries, Duration lifetime) {
     return Caffeine.newBuilder()
-        .maximumSize(20_000)
+        .maximumSize(maxEntries)
         .expireAfterWrite(lifetime)
         .executor(Runnable::run)
         .<K, V>build()

@@ -1,6 +1,8 @@
 package io.blockring.node.write;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
+import static io.blockring.node.read.BlockTiers.expiring;
+import static io.blockring.node.write.PendingBlocks.ABANDONED_AFTER;
+
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
@@ -53,26 +55,17 @@ public final class Uploads {
       new ByteBudget((long) Writes.MAX_WRITES * SPARE_BYTES, SPARE_BYTES);
 
   /** The keys give the order in which the bucket has answered. */
-  private final Map<Long, Part> parts = expiring(MAX_PARTS);
+  private final Map<Long, Part> parts = expiring(MAX_PARTS, ABANDONED_AFTER);
 
   private final AtomicLong partCount = new AtomicLong();
-  private final Map<UploadName, String> writeIds = expiring(MAX_UPLOADS);
-  private final Map<UploadName, Long> partBytes = expiring(MAX_UPLOADS);
+  private final Map<UploadName, String> writeIds = expiring(MAX_UPLOADS, ABANDONED_AFTER);
+  private final Map<UploadName, Long> partBytes = expiring(MAX_UPLOADS, ABANDONED_AFTER);
 
   public Uploads(ByteBudget buffers, Routes routes, PeerClient peers, PendingBlocks own) {
     this.buffers = buffers;
     this.routes = routes;
     this.peers = peers;
     this.own = own;
-  }
-
-  private static <K, V> Map<K, V> expiring(int maxEntries) {
-    return Caffeine.newBuilder()
-        .maximumSize(maxEntries)
-        .expireAfterWrite(PendingBlocks.ABANDONED_AFTER)
-        .executor(Runnable::run)
-        .<K, V>build()
-        .asMap();
   }
 
   /** Returns the name of an upload, with the id that its bucket has given it. */
