@@ -2,19 +2,14 @@ package io.blockring.origin.azure;
 
 import com.azure.core.http.HttpHeaderName;
 import com.azure.core.http.HttpMethod;
-import com.azure.core.http.HttpPipelineBuilder;
 import com.azure.core.http.HttpRequest;
-import com.azure.core.http.policy.AddDatePolicy;
-import com.azure.core.util.BinaryData;
-import com.azure.core.util.Context;
 import com.azure.core.util.DateTimeRfc1123;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.OriginWriter.Bytes;
-import io.blockring.origin.OriginWriter.Upload;
 import io.blockring.origin.cloud.CloudOrigin;
 import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Download;
@@ -22,12 +17,14 @@ import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
+import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +45,7 @@ final class AzureOrigin extends CloudOrigin {
 
   private final String usualEndpoint;
   private final String givenEndpoint;
-  private final AzureTransport transport;
+
   private final AzureCredentials credentials;
   private final String container;
   private volatile String lastEndpoint;
@@ -63,8 +60,9 @@ final class AzureOrigin extends CloudOrigin {
             : settings.endpoint().replaceFirst("/$", "")
                 + (settings.options().flag("pathStyle") ? "/" + names[0] : "");
     this.lastEndpoint = givenEndpoint.isEmpty() ? usualEndpoint : givenEndpoint;
-    this.transport = new AzureTransport(http);
-    this.credentials = AzureCredentials.of(names[0], settings.credentials(), transport);
+
+    this.credentials =
+        AzureCredentials.of(names[0], settings.credentials(), new AzureTransport(http));
     this.container = names[1];
   }
 
@@ -81,13 +79,14 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   @Override
-  public Download<ResponseHead> get(String key, String range, @Nullable String tag) {
-    Map<String, String> headers = condition(tag);
+  public Download<ResponseHead> get(String key, String range, @Nullable String etag)
+      throws IOException, OriginException {
+    Map<String, String> headers = condition(etag);
     if (!range.isEmpty()) {
       headers.put("range", range);
     }
     HttpMethod method = range.isEmpty() ? HttpMethod.HEAD : HttpMethod.GET;
-    Download<ResponseHead> answer = send(method, blob(key), headers, null).download();
+    Download<ResponseHead> answer = send(method, blob(key), headers, null);
     if (answer.head().header("x-ms-meta-" + IS_FOLDER).equalsIgnoreCase("true")) {
       answer.close();
       throw new StoreRefusal(answer.head(), "(this is a directory)", Kind.NOT_FOUND);
@@ -107,15 +106,15 @@ final class AzureOrigin extends CloudOrigin {
     }
     String md5 = head.header("content-md5");
     return new Description(
-        tag(head.header("etag")),
+        unquoted(head.header("etag")),
         head.number("content-length"),
         md5.isEmpty() ? null : new ObjectChecksum(ObjectChecksum.Algorithm.MD5, md5),
         headers);
   }
 
   @Override
-  public Batch namesFrom(
-      String folder, String delimiter, String first, String cursor, int maxKeys) {
+  public Batch namesFrom(String folder, String delimiter, String first, String cursor, int maxKeys)
+      throws IOException {
     String query =
         "?restype=container&comp=list&include=metadata&maxresults="
             + maxKeys
@@ -123,10 +122,10 @@ final class AzureOrigin extends CloudOrigin {
             + parameter("delimiter", delimiter)
             + parameter("startFrom", first.isEmpty() ? "" : prefix + first)
             + parameter("marker", cursor);
-    AzureTransport.Answer answer = send(HttpMethod.GET, query, Map.of(), null);
-    Element page = Element.parse(answer.bytes());
+    Download<ResponseHead> answer = send(HttpMethod.GET, query, Map.of(), null);
+    Element page = Element.parse(answer.readAll(Element.MAX_BYTES));
     if (!page.name().equals("EnumerationResults")) {
-      throw StoreRefusal.foreign(answer.download().head());
+      throw StoreRefusal.foreign(answer.head());
     }
     List<ListPage.Entry> entries = new ArrayList<>();
     for (Element item : page.first("Blobs").children()) {
@@ -145,56 +144,85 @@ final class AzureOrigin extends CloudOrigin {
         name,
         false,
         Long.parseLong(blob.text("Content-Length")),
-        etag(tag(blob.text("Etag"))),
+        etag(unquoted(blob.text("Etag"))),
         new DateTimeRfc1123(blob.text("Last-Modified")).getDateTime().toInstant().toEpochMilli(),
         blob.text("AccessTier").equals("Archive") ? ARCHIVED : "");
   }
 
   @Override
-  public String put(String key, Map<String, String> headers, @Nullable String tag, Bytes bytes) {
-    Map<String, String> all = forAzure(headers, tag);
+  public Stored put(String key, Map<String, String> headers, @Nullable String etag, Bytes bytes)
+      throws OriginException {
+    Map<String, String> all = forAzure(headers, etag);
     all.put("x-ms-blob-type", "BlockBlob");
-    return upload(blob(key), all, bytes);
+    return new Stored(once("PUT", key, true, () -> upload(blob(key), all, bytes)), "", headers);
   }
 
   /** Hex digits are valid Base64, which a block's id has to be. */
   @Override
-  public String putPart(Upload upload, String part, Bytes bytes) {
-    upload(blob(upload.key()) + "?comp=block&blockid=" + part, new HashMap<>(), bytes);
+  public String putPart(Upload upload, int number, Bytes bytes) throws OriginException {
+    String part = newId();
+    Callable<?> put =
+        () -> upload(blob(upload.key()) + "?comp=block&blockid=" + part, new HashMap<>(), bytes);
+    once("PUT part " + number + " of", upload.key(), false, put);
     return part;
   }
 
   @Override
-  public String complete(
-      Upload upload, List<String> parts, Map<String, String> headers, @Nullable String tag) {
-    StringBuilder xml = new StringBuilder("<?xml version=\"1.0\" encoding=\"utf-8\"?><BlockList>");
-    parts.forEach(part -> xml.append("<Latest>").append(part).append("</Latest>"));
-    Bytes list = Bytes.withMd5((xml + "</BlockList>").getBytes(StandardCharsets.UTF_8));
-    Map<String, String> all = forAzure(headers, tag);
+  public Stored complete(
+      Upload upload,
+      List<String> parts,
+      @Nullable String etag,
+      Map<String, String> headers,
+      Runnable onProgress)
+      throws OriginException {
+    Map<String, String> all = forAzure(headers, etag);
     all.put("content-type", "application/xml");
-    return upload(blob(upload.key()) + "?comp=blocklist", all, list);
+    Callable<String> join = () -> upload(blob(upload.key()) + "?comp=blocklist", all, list(parts));
+    return new Stored(once("COMPLETE", upload.key(), false, join), "", headers);
   }
 
-  /** Returns the blob's new tag; empty for a block. */
-  private String upload(String target, Map<String, String> headers, Bytes bytes) {
+  private static Bytes list(List<String> parts) {
+    StringBuilder xml = new StringBuilder("<?xml version=\"1.0\" encoding=\"utf-8\"?><BlockList>");
+    parts.forEach(part -> xml.append("<Latest>").append(id(part)).append("</Latest>"));
+    return Bytes.withMd5((xml + "</BlockList>").getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Override
+  public void abort(Upload upload) {}
+
+  @Override
+  public List<Upload> uploads(String key) {
+    return List.of();
+  }
+
+  /** Azure documents its conditions, and verifies no CRC32C. */
+  @Override
+  public boolean honours(Conditional conditional, String probeKey) {
+    return !conditional.operation().isCrc();
+  }
+
+  /** Returns the blob's new ETag. A block has none. */
+  private String upload(String target, Map<String, String> headers, Bytes bytes)
+      throws IOException {
     ObjectChecksum sum = bytes.checksum();
     if (sum != null && sum.algorithm() == ObjectChecksum.Algorithm.MD5) {
       headers.put("content-md5", sum.value());
     }
-    AzureTransport.Answer answer = send(HttpMethod.PUT, target, headers, bytes);
-    answer.bytes();
-    return tag(answer.download().head().header("etag"));
+    Download<ResponseHead> answer = send(HttpMethod.PUT, target, headers, bytes);
+    answer.readAll(Element.MAX_BYTES);
+    return etag(unquoted(answer.head().header("etag")));
   }
 
   @Override
-  public void delete(String key, @Nullable String tag) {
-    send(HttpMethod.DELETE, blob(key), condition(tag), null).bytes();
+  public void delete(String key, @Nullable String etag) throws OriginException {
+    Callable<?> delete =
+        () -> send(HttpMethod.DELETE, blob(key), condition(etag), null).readAll(Element.MAX_BYTES);
+    ifExists(() -> once("DELETE", key, false, delete));
   }
 
   private String blob(String key) {
     if (key.contains("\\")) {
-      throw new StoreRefusal(
-          new ResponseHead(400, Map.of()),
+      throw unsent(
           "(Azure takes a backslash for a slash, so the name would lead to another file)",
           Kind.DENIED);
     }
@@ -202,30 +230,27 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   /** A name of Azure's metadata must be an identifier of C#. */
-  private static Map<String, String> forAzure(Map<String, String> headers, @Nullable String tag) {
-    Map<String, String> all = condition(tag);
+  private static Map<String, String> forAzure(Map<String, String> headers, @Nullable String etag)
+      throws OriginException {
+    Map<String, String> all = condition(etag);
     headers.forEach(
         (name, value) -> {
           if (STANDARD.contains(name)) {
             all.put("x-ms-blob-" + name, value);
           } else if (name.startsWith(USER)) {
-            all.put("x-ms-meta-" + name.substring(USER.length()).replaceAll("\\W", "_"), value);
+            String identifier = name.substring(USER.length()).replaceAll("\\W|^(?=\\d)", "_");
+            all.put("x-ms-meta-" + identifier, value);
           }
         });
     return all;
   }
 
-  private static Map<String, String> condition(@Nullable String tag) {
-    Map<String, String> headers = new HashMap<>();
-    if (tag != null) {
-      headers.put(
-          tag.isEmpty() ? "if-none-match" : "if-match", tag.isEmpty() ? "*" : '"' + tag + '"');
-    }
-    return headers;
+  private static Map<String, String> condition(@Nullable String etag) throws OriginException {
+    return expecting(etag == null || etag.isEmpty() ? etag : '"' + tag(etag) + '"', Map.of());
   }
 
   /** An ETag has quotes in a header, and none in a listing. */
-  private static String tag(String etag) {
+  private static String unquoted(String etag) {
     return etag.replace("\"", "");
   }
 
@@ -261,8 +286,9 @@ final class AzureOrigin extends CloudOrigin {
   }
 
   /** Sends a request to the account's real address, with its current credentials. */
-  private AzureTransport.Answer send(
-      HttpMethod method, String target, Map<String, String> headers, @Nullable Bytes body) {
+  private Download<ResponseHead> send(
+      HttpMethod method, String target, Map<String, String> headers, @Nullable Bytes body)
+      throws IOException {
     AzureCredentials.Access access = credentials.access().get();
     String endpoint =
         Stream.of(givenEndpoint, access.endpoint(), usualEndpoint)
@@ -274,21 +300,16 @@ final class AzureOrigin extends CloudOrigin {
     HttpRequest request = new HttpRequest(method, endpoint + "/" + container + target);
     headers.forEach((name, value) -> request.setHeader(HttpHeaderName.fromString(name), value));
     request.setHeader(HttpHeaderName.fromString("x-ms-version"), VERSION);
-    request.setHeader(HttpHeaderName.CONTENT_LENGTH, "0"); // The SDK signs wrongly without it.
-    if (body != null) {
-      request.setBody(BinaryData.fromStream(body.stream(), body.length()));
-    }
-    AzureTransport.Answer answer =
-        (AzureTransport.Answer)
-            new HttpPipelineBuilder()
-                .httpClient(transport)
-                .policies(new AddDatePolicy(), access.signer())
-                .build()
-                .sendSync(request, Context.NONE);
-    ResponseHead head = answer.download().head();
+    // The signature covers the length, also one of 0.
+    request.setHeader(HttpHeaderName.CONTENT_LENGTH, body == null ? "0" : "" + body.length());
+    AzureTransport.sign(request, access.signer());
+    URI uri = URI.create(request.getUrl().toString());
+    Http.Content content = body == null ? null : new Http.Content(body.stream(), body.length());
+    var answer = exchange(method.name(), uri, request.getHeaders().toMap(), content);
+    ResponseHead head = answer.head();
     boolean isAzures = head.headers().containsKey("x-ms-request-id");
     if (!isAzures || head.status() >= 300) {
-      answer.bytes(); // This keeps the connection.
+      answer.readAll(Element.MAX_BYTES); // This keeps the connection.
       throw isAzures ? refusal(head) : StoreRefusal.foreign(head);
     }
     return answer;
