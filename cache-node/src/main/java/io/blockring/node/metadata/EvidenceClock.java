@@ -1,14 +1,17 @@
 package io.blockring.node.metadata;
 
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
  * Dates evidence, in microseconds since 1970. Each reading is later than the one before. The clock
  * follows the time of day forwards, but never backwards, so a step of the system's clock can only
- * make evidence older. Safe for many threads.
+ * make evidence older. Every wait for the end of a lease or a vote passes here, so that a test can
+ * simulate it. Safe for many threads.
  */
-public final class EvidenceClock {
+public class EvidenceClock {
   private final LongSupplier nanoTime;
   private final LongSupplier epochMillis;
   private final long startNanos;
@@ -36,5 +39,15 @@ public final class EvidenceClock {
 
   long nanoTime() {
     return nanoTime.getAsLong();
+  }
+
+  /** Sleeps until this {@link #uptimeMicros}. */
+  void sleepUntil(long micros) throws InterruptedException {
+    TimeUnit.MICROSECONDS.sleep(micros - uptimeMicros());
+  }
+
+  /** Returns whether an event has come before this {@link #uptimeMicros}. */
+  boolean await(CountDownLatch event, long micros) throws InterruptedException {
+    return event.await(micros - uptimeMicros(), TimeUnit.MICROSECONDS);
   }
 }

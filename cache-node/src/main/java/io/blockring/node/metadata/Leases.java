@@ -123,13 +123,12 @@ public final class Leases {
   void revoke(Collection<Folder> folders, List<ObjectName> keys, OwnLease spared)
       throws InterruptedException {
     for (Lease lease : startRevoking(folders, keys, spared)) {
-      long left = lease.until - clock.uptimeMicros();
-      if (!lease.givenBack.await(left, TimeUnit.MICROSECONDS)) {
+      if (!clock.await(lease.givenBack, lease.until)) {
         counters.leasesWaitedOut.increment();
       }
     }
     if (!folders.isEmpty()) {
-      TimeUnit.MICROSECONDS.sleep(unknownUntil - clock.uptimeMicros());
+      clock.sleepUntil(unknownUntil);
     }
   }
 

@@ -285,7 +285,7 @@ public final class Quorum implements AutoCloseable {
         throw new IOException(lackOf(agreements(), now.roster().half()));
       }
       task.wake();
-      Thread.sleep(RETRY_PAUSE.dividedBy(4));
+      clock.sleepUntil(clock.uptimeMicros() + TimeUnit.MICROSECONDS.convert(RETRY_PAUSE) / 4);
     }
   }
 
@@ -312,7 +312,7 @@ public final class Quorum implements AutoCloseable {
     if (missing > 0) {
       return false;
     }
-    TimeUnit.MICROSECONDS.sleep(lapse - clock.uptimeMicros());
+    clock.sleepUntil(lapse);
     counters.fences.increment();
     // At the moment of the lapse, the first witness must still have been withholding its vote.
     return lapse < sent + Witness.FENCE * 99 / 100;

@@ -19,6 +19,7 @@ import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterRoutes;
 import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.node.cluster.membership.HastyClock;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
@@ -62,17 +63,22 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
  * The metadata caches of a few members over one bucket, with real control ports and disks. Their
- * clock stands still, and their background work rests, unless a test moves them.
+ * clock stands still, and their background work rests, unless a test moves them. A member that
+ * would sleep moves the clock instead.
  */
 final class TestedCaches implements AutoCloseable {
   static final Duration FRESHNESS = Duration.ofSeconds(30);
   private static final Duration WAIT = Duration.ofMinutes(1);
+  private static final long SECOND_NANOS = 1_000_000_000;
 
   final MemoryBucket bucket = new MemoryBucket();
   final PathFreshness freshness = new PathFreshness();
@@ -84,7 +90,6 @@ final class TestedCaches implements AutoCloseable {
   final Queue<PageReply> repliesToClients = new ConcurrentLinkedQueue<>();
 
   private final AtomicLong nanos = new AtomicLong();
-  private final long startNanos = System.nanoTime();
   private final Path folder;
   private final VolumeSettings settings;
 
@@ -93,9 +98,6 @@ final class TestedCaches implements AutoCloseable {
   volatile int maxPagesInShard = PageHandoff.MAX_PAGES_IN_SHARD;
   volatile long clockAheadMillis;
   volatile List<ControlAddress> moreSeeds = List.of();
-
-  /** Set this before the first member starts. The members then also ask for votes by themselves. */
-  volatile boolean isClockRunning;
 
   /** The methods of the names service that were called. */
   final Queue<String> calls = new ConcurrentLinkedQueue<>();
@@ -131,17 +133,15 @@ final class TestedCaches implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       nodes.add(new Node("n" + nodes.size()));
     }
-    Eventually.within(
-        WAIT,
+    awaitRings(
         () ->
             nodes.stream()
                 .map(node -> node.cluster.view())
                 .allMatch(
                     view ->
                         view.asked().size() == nodes.size()
-                            && view.ring().owningMembers().size() == nodes.size()),
-        () -> "the members have not met");
-    if (!isClockRunning && settings.writable()) {
+                            && view.ring().owningMembers().size() == nodes.size()));
+    if (settings.writable()) {
       vote();
     }
     return this;
@@ -151,13 +151,69 @@ final class TestedCaches implements AutoCloseable {
   void vote() throws InterruptedException {
     do {
       pass(Duration.of(Witness.FENCE, ChronoUnit.MICROS));
-      for (Node node : nodes) {
-        for (Thread call : node.cache.quorum.renew()) {
-          call.join();
-        }
-      }
+      askForVotes();
     } while (moreSeeds.isEmpty()
         && !nodes.stream().allMatch(node -> node.cache.quorum.right().isHeld()));
+  }
+
+  /** Has each running member ask the witnesses once, as it does every second. */
+  void askForVotes() throws InterruptedException {
+    for (Node node : nodes) {
+      for (Thread call : node.isStopped ? List.<Thread>of() : node.cache.quorum.renew()) {
+        call.join();
+      }
+    }
+  }
+
+  /** Waits for a condition that needs new rings. */
+  void awaitRings(BooleanSupplier condition) throws InterruptedException {
+    Eventually.within(
+        WAIT,
+        () -> {
+          nodes.forEach(node -> node.ringClock.skipToNextRing(node.cluster));
+          return condition.getAsBoolean();
+        },
+        () -> nodes.stream().map(node -> node.cluster.view().ring()).toList());
+  }
+
+  /** Lets time pass while the members go on voting. */
+  synchronized void run(Duration time) throws InterruptedException {
+    long end = nanos.get() + time.toNanos();
+    for (long second = nanos.get() / SECOND_NANOS + 1; second * SECOND_NANOS <= end; second++) {
+      nanos.accumulateAndGet(second * SECOND_NANOS, Math::max);
+      askForVotes();
+    }
+    nanos.accumulateAndGet(end, Math::max);
+  }
+
+  Duration now() {
+    return Duration.ofNanos(nanos.get());
+  }
+
+  private final class SimulatedClock extends EvidenceClock {
+    SimulatedClock(long aheadMillis) {
+      super(
+          TestedCaches.this::nanoTime,
+          () -> 1_800_000_000_000L + aheadMillis + nanos.get() / 1_000_000);
+    }
+
+    @Override
+    void sleepUntil(long micros) throws InterruptedException {
+      synchronized (TestedCaches.this) {
+        run(Duration.of(micros - uptimeMicros(), ChronoUnit.MICROS));
+      }
+    }
+
+    /** A confirmation crosses the real network, unless the test has cut that. */
+    @Override
+    boolean await(CountDownLatch event, long micros) throws InterruptedException {
+      boolean isDeaf = nodes.stream().anyMatch(node -> node.refused.contains("AwaitRevocations"));
+      if (event.await(isDeaf ? 0 : micros - uptimeMicros(), TimeUnit.MICROSECONDS)) {
+        return true;
+      }
+      sleepUntil(micros);
+      return false;
+    }
   }
 
   /** One member. */
@@ -171,6 +227,8 @@ final class TestedCaches implements AutoCloseable {
     private final int port;
     volatile MetadataCache cache;
     private ControlServer server;
+    private volatile boolean isStopped;
+    private final HastyClock ringClock = new HastyClock();
 
     /** The methods of the names service that fail here, as if the network lost their calls. */
     volatile Set<String> refused = Set.of();
@@ -192,7 +250,7 @@ final class TestedCaches implements AutoCloseable {
               () -> seeds,
               WAIT,
               () -> true,
-              System::nanoTime,
+              ringClock,
               System::currentTimeMillis);
       health =
           new BucketHealth(
@@ -211,26 +269,17 @@ final class TestedCaches implements AutoCloseable {
     }
 
     private MetadataCache newCache() {
-      long ahead = clockAheadMillis;
-      EvidenceClock clock =
-          new EvidenceClock(
-              TestedCaches.this::nanoTime,
-              () -> 1_800_000_000_000L + ahead + passedNanos() / 1_000_000);
+      EvidenceClock clock = new SimulatedClock(clockAheadMillis);
       FirstBlocks.Blocks blocks =
           new FirstBlocks.Blocks(_ -> false, (_, body, _, _) -> body.close());
-      MetadataCache made =
-          new MetadataCache(
-              new MetadataCache.Limits(file(), maxBytes, maxPagesInShard),
-              new MetadataCache.Members(cluster, state, control, calls()),
-              volumes,
-              new FirstBlocks(blocks, cluster::view, clock, WAIT),
-              freshness,
-              clock,
-              counters);
-      if (isClockRunning) {
-        made.quorum.start();
-      }
-      return made;
+      return new MetadataCache(
+          new MetadataCache.Limits(file(), maxBytes, maxPagesInShard),
+          new MetadataCache.Members(cluster, state, control, calls()),
+          volumes,
+          new FirstBlocks(blocks, cluster::view, clock, WAIT),
+          freshness,
+          clock,
+          counters);
     }
 
     /** No member reaches its names, and it gets no vote. Mounts still reach it. */
@@ -293,6 +342,7 @@ final class TestedCaches implements AutoCloseable {
 
     /** Its port refuses from now on. */
     void stop() {
+      isStopped = true;
       server.close();
       cache.close();
     }
@@ -301,6 +351,7 @@ final class TestedCaches implements AutoCloseable {
     void start() throws Exception {
       cache = newCache();
       server = newServer(port);
+      isStopped = false;
       server.start();
       for (Node node : nodes) {
         Eventually.within(WAIT, () -> node.reaches(port), () -> node.id + " does not reach " + id);
@@ -332,12 +383,7 @@ final class TestedCaches implements AutoCloseable {
 
   /** Each reading is a microsecond later, so that events keep their order. */
   private long nanoTime() {
-    nanos.addAndGet(1_000);
-    return passedNanos();
-  }
-
-  private long passedNanos() {
-    return nanos.get() + (isClockRunning ? System.nanoTime() - startNanos : 0);
+    return nanos.addAndGet(1_000);
   }
 
   private boolean isCutOff(String id) {
@@ -454,11 +500,8 @@ final class TestedCaches implements AutoCloseable {
 
   @Override
   public void close() {
-    for (Node node : nodes) {
-      node.cluster.close();
-      node.stop();
-      node.control.close();
-      node.state.close();
-    }
+    nodes.forEach(node -> node.cluster.close());
+    nodes.forEach(node -> node.control.close()); // A port would wait for their open calls.
+    nodes.forEach(Node::stop);
   }
 }

@@ -10,7 +10,6 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
-import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.metadata.TestedCaches.Node;
 import io.blockring.node.write.WriteMarks;
 import io.blockring.wire.v1.OwnLease;
@@ -18,7 +17,6 @@ import io.blockring.wire.v1.WriteMark.Outcome;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * docs/design/writes.md, with real control ports. The volume is immutable, so only the protocol
- * makes anybody ask the bucket again. The clock runs, because a writer waits for leases to end.
+ * makes anybody ask the bucket again. The clock is simulated.
  */
 @Timeout(300)
 @SuppressWarnings("NullAway.Init") // Each test starts its own caches.
@@ -49,7 +47,7 @@ class WriteLeasesTest {
 
   private void start(int nodes) throws Exception {
     caches = new TestedCaches(folder, "freshness", "immutable", "writable", "true");
-    caches.isClockRunning = true;
+
     caches.add(nodes).bucket.objects.put(KEY, 1);
   }
 
@@ -85,13 +83,10 @@ class WriteLeasesTest {
 
   /** Returns when a client answers from a leased copy. */
   private void awaitLease(MetadataClient client, int version) throws Exception {
-    Eventually.within(
-        WAIT,
-        () -> {
-          assertThat(open(client)).isEqualTo(version);
-          return client.openNonBlocking(caches.volume, KEY) != null;
-        },
-        () -> "the client gets no lease");
+    caches.vote();
+    // The first name of a folder ends all leases that are on their way.
+    assertThat(List.of(open(client), open(client))).containsOnly(version);
+    assertThat(client.openNonBlocking(caches.volume, KEY)).isNotNull();
   }
 
   private Node otherThan(Node node) {
@@ -128,10 +123,10 @@ class WriteLeasesTest {
     start(1);
     caches.bucket.objects.put("ann/", 1);
     MetadataClient markers = caches.ownerOf(KEY).cache.markers;
-    do { // On a busy host the lease may run out.
-      markers.openSettled(caches.volume, "ann/", TestedCaches.scope());
-      caches.mark("ann/x", Outcome.DELETED);
-    } while (markers.openNonBlocking(caches.volume, "ann/") == null);
+    caches.open(0, "ann/");
+    markers.openSettled(caches.volume, "ann/", TestedCaches.scope());
+    caches.mark("ann/x", Outcome.DELETED);
+    assertThat(markers.openNonBlocking(caches.volume, "ann/")).isNotNull();
 
     caches.bucket.objects.put("ann/", 2);
     caches.mark("ann/", Outcome.WRITTEN);
@@ -206,24 +201,24 @@ class WriteLeasesTest {
     Node owner = caches.ownerOf(KEY);
     MetadataClient mount = owner.newClient();
     awaitLease(mount, 1);
-    awaitLease(owner.cache.client, 1);
+    assertThat(open(owner.cache.client)).isOne();
     owner.cutOff();
 
     write(otherThan(owner), 2);
 
     assertThat(List.of(open(mount), open(owner.cache.client))).containsOnly(2);
-    caches.pass(Duration.of(Witness.TERM, ChronoUnit.MICROS)); // A vote may have been on its way.
+
     assertThatThrownBy(() -> begin(owner, Duration.ofMillis(1)))
         .hasMessageContaining("of the 2 votes that it needs");
     write(otherThan(owner), 3);
     owner.refused = Set.of("OfferPages");
-    Eventually.within(WAIT, () -> owner.cache.quorum.right().isHeld(), () -> "it has no right");
+    caches.run(Duration.ofSeconds(7));
+    assertThat(owner.cache.quorum.right().isHeld()).isTrue();
     caches.nodes.forEach(node -> node.refused = Set.of("OfferPages", "GetPages"));
     assertThat(open(owner.cache.client)).isEqualTo(3);
   }
 
   @Test
-  @Tag("long")
   void an_owner_that_only_the_writer_cannot_reach_is_fenced_and_can_still_write() throws Exception {
     start(3);
     Node owner = caches.ownerOf(KEY);
@@ -241,7 +236,6 @@ class WriteLeasesTest {
   }
 
   @Test
-  @Tag("long")
   void two_members_read_and_write_with_one_down_and_it_shows_that_in_an_outage() throws Exception {
     start(2);
     Node owner = caches.ownerOf(KEY);
@@ -259,7 +253,6 @@ class WriteLeasesTest {
   }
 
   @Test
-  @Tag("long")
   void an_owner_that_is_back_serves_no_old_page_in_its_own_outage_before_it_has_heard_another()
       throws Exception {
     start(3);
@@ -269,21 +262,12 @@ class WriteLeasesTest {
     write(otherThan(owner), 2);
     caches.beginOutage();
     caches.nodes.forEach(node -> node.refused = Set.of("OfferPages", "GetPages"));
-    Eventually.within(WAIT, () -> isRefusedWithRight(owner), () -> "it does not refuse");
+    caches.vote();
+    assertThatThrownBy(() -> caches.open(owner.cache.client, KEY))
+        .isInstanceOf(ReadException.class);
 
     caches.nodes.forEach(node -> node.refused = Set.of("OfferPages"));
     assertThat(open(owner.cache.client)).isEqualTo(2);
-  }
-
-  /** Without a majority, an outage may show the older state. */
-  private boolean isRefusedWithRight(Node owner) {
-    try {
-      owner.cache.client.endLeases();
-      caches.open(owner.cache.client, KEY);
-      return false;
-    } catch (ReadException e) {
-      return owner.cache.quorum.right().isHeld();
-    }
   }
 
   @Test
@@ -293,7 +277,8 @@ class WriteLeasesTest {
     begin(only, WAIT);
     only.stop();
     only.start();
-    Eventually.within(WAIT, () -> only.cache.quorum.right().isHeld(), () -> "it has no right");
+    caches.run(Duration.ofSeconds(7));
+    assertThat(only.cache.quorum.right().isHeld()).isTrue();
     assertThat(open(only.cache.client)).isOne();
 
     caches.bucket.objects.put(KEY, 2); // The bucket ends the write of the dead process.
@@ -302,7 +287,6 @@ class WriteLeasesTest {
   }
 
   @Test
-  @Tag("long")
   void a_write_reaches_the_owners_that_the_ring_has_named_since_its_beginning() throws Exception {
     start(3);
     Node first = caches.ownerOf(KEY);
@@ -311,7 +295,8 @@ class WriteLeasesTest {
     before.forEach(id -> first.cluster.setWeight(id, 0));
     Node last =
         caches.nodes.stream().filter(one -> !before.contains(one.id)).findAny().orElseThrow();
-    Eventually.within(WAIT, () -> owners(last).equals(Set.of(last.id)), () -> "the ring stays");
+    caches.awaitRings(
+        () -> caches.nodes.stream().allMatch(one -> owners(one).equals(Set.of(last.id))));
     awaitLease(last.cache.client, 1);
 
     end(mark, 2);

@@ -460,7 +460,7 @@ public final class Cluster implements AutoCloseable {
     update();
   }
 
-  private void update() {
+  void update() {
     synchronized (updateLock) {
       long now = nanoTime.getAsLong();
       if (ownRecord != null) {

@@ -16,6 +16,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.HastyClock;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
@@ -70,6 +71,7 @@ final class HandoffNode implements AutoCloseable {
   final Plan plan;
   final SsdBlockStore store;
   final FakeMember service = new FakeMember();
+  final HastyClock clock = new HastyClock();
   final Cluster cluster;
   final Handoff handoff;
 
@@ -109,7 +111,7 @@ final class HandoffNode implements AutoCloseable {
             () -> seeds,
             Duration.ofSeconds(2),
             () -> true,
-            System::nanoTime,
+            clock,
             System::currentTimeMillis);
     handoff =
         new Handoff(

@@ -146,7 +146,12 @@ class HandoffTest {
 
   private void eventually(BooleanSupplier condition) throws InterruptedException {
     Eventually.within(
-        SOON, condition, () -> nodes.stream().map(n -> n.handoff.progress()).toList());
+        SOON,
+        () -> {
+          nodes.forEach(node -> node.clock.skipToNextRing(node.cluster));
+          return condition.getAsBoolean();
+        },
+        () -> nodes.stream().map(n -> n.handoff.progress()).toList());
   }
 
   private void awaitAllAtTheirOwners(List<Block> blocks) throws Exception {
