@@ -256,9 +256,9 @@ public final class MemberClient extends ControlClient {
   }
 
   /** Marks the keys of a write on a member, or ends the mark. */
-  public void markWrite(ControlAddress node, WriteMark mark, ReadScope scope)
+  public WriteMarkReply markWrite(ControlAddress node, WriteMark mark, ReadScope scope)
       throws ControlException {
-    this.<WriteMarkReply>callWatched(
+    return callWatched(
         node, scope, (stub, reply) -> stub.markWrite(mark, reply), WriteMarkReply::getIsWorking);
   }
 

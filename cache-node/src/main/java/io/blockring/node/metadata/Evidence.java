@@ -5,18 +5,37 @@ import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
+import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.node.metadata.Listings.Query;
+import io.blockring.node.metadata.MarkedKeys.Name;
+import io.blockring.node.volumes.Volume;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Turns what the origin has said into pages. */
 final class Evidence {
   private Evidence() {}
+
+  /** A listing of the origin, and when it was true. */
+  record Listed(ListPage page, Span span) {}
+
+  static Listed list(Volume volume, Query query, ReadScope scope, EvidenceClock clock)
+      throws OriginException {
+    String after = query.startAfter().isEmpty() ? null : query.startAfter();
+    var origin = volume.origin().askedFor(scope);
+    long sent = clock.now();
+    ListPage page =
+        origin.list(
+            query.prefix(), query.delimiter(), after, query.maxKeys(), scope.deadlineNanos());
+    return new Listed(page, new Span(sent, clock.now()));
+  }
 
   /** Returns the page of a listing with the delimiter {@code /}. */
   static Page ofFolder(
@@ -100,29 +119,16 @@ final class Evidence {
     return entry == null || entry.isPrefix() || entry.identity() != null;
   }
 
-  /** Collects facts about names of any folders. */
-  static final class Facts {
-    private final Map<Folder, List<Fact>> byFolder = new HashMap<>();
+  /** Returns the pages of facts about names in any folders. */
+  static <T> List<Page> ofNames(
+      Stream<T> names, Function<T, Folder> folder, Function<T, Fact> fact) {
+    return names.collect(Collectors.groupingBy(folder)).entrySet().stream()
+        .map(one -> Page.ofFacts(one.getKey(), one.getValue().stream().map(fact).toList()))
+        .toList();
+  }
 
-    void addKey(VolumeId volume, Fact fact) {
-      add(Folder.ofKey(volume, fact.name()), fact);
-    }
-
-    /** Adds a fact for each folder above a key. */
-    void addFolders(ObjectName name, Function<String, Fact> ofPrefix) {
-      for (Folder folder : Folder.ofKey(name.volume(), name.key()).chain()) {
-        add(folder.parent(), ofPrefix.apply(folder.prefix()));
-      }
-    }
-
-    void add(Folder folder, Fact fact) {
-      byFolder.computeIfAbsent(folder, _ -> new ArrayList<>()).add(fact);
-    }
-
-    List<Page> pages() {
-      return byFolder.entrySet().stream()
-          .map(one -> Page.ofFacts(one.getKey(), one.getValue()))
-          .toList();
-    }
+  /** Returns the pages which have the origin asked about these names again. */
+  static List<Page> ofDoubts(Stream<Name> names, Span span, Fact.Trust trust) {
+    return ofNames(names, Name::folder, one -> Fact.absent(one.name(), span).with(trust));
   }
 }

@@ -16,11 +16,11 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.origin.Origin;
 import io.blockring.wire.v1.FirstReply;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -48,8 +48,7 @@ public final class FirstBlocks {
   private final Supplier<ClusterView> view;
   private final EvidenceClock clock;
   private final Duration timeout;
-  private final ConcurrentMap<ObjectName, CompletableFuture<Fact>> running =
-      new ConcurrentHashMap<>();
+  private final ConcurrentMap<ObjectName, FutureTask<Fact>> running = new ConcurrentHashMap<>();
 
   /**
    * @param timeout how long the origin may take, whatever the readers' deadlines
@@ -83,21 +82,18 @@ public final class FirstBlocks {
       throw outage;
     }
     ObjectName name = new ObjectName(volume.id(), key);
-    CompletableFuture<Fact> own = new CompletableFuture<>();
-    CompletableFuture<Fact> other = running.putIfAbsent(name, own);
+    FutureTask<Fact> own =
+        new FutureTask<>(
+            () -> {
+              try {
+                return ask(volume, name, expected, scope);
+              } finally {
+                running.remove(name);
+              }
+            });
+    FutureTask<Fact> other = running.putIfAbsent(name, own);
     if (other == null) {
-      Runnable request =
-          () -> {
-            try {
-              Fact fact = ask(volume, name, expected, scope);
-              running.remove(name, own);
-              own.complete(fact);
-            } catch (OriginException | RuntimeException e) {
-              running.remove(name, own);
-              own.completeExceptionally(e);
-            }
-          };
-      thread.execute(request);
+      thread.execute(own);
     }
     try {
       return (other == null ? own : other).get();

@@ -7,12 +7,9 @@ import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectMetadata;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
-import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -21,11 +18,11 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.PageChanges;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
@@ -101,14 +98,11 @@ public final class Listings {
     while (Folder.isBefore(after, end) && versions.size() < query.maxKeys()) {
       Page page = client.pageAfter(volume, prefix, after, scope);
       for (Fact fact : page.facts(after, end)) {
-        ObjectMetadata known = versions.size() < query.maxKeys() ? fact.lastKnown() : null;
+
         if (folder.isChild(fact.name())) {
           addKnown(volume, fact.name(), query, versions, scope);
-        } else if (known != null) {
-          versions.add(
-              Objects.requireNonNull(
-                  OpenObject.of(volume, new ObjectName(volume.id(), fact.name()), known)
-                      .version()));
+        } else if (versions.size() < query.maxKeys()) {
+          Optional.ofNullable(OriginLookups.version(volume, fact)).ifPresent(versions::add);
         }
       }
       after = page.through();
@@ -181,29 +175,18 @@ public final class Listings {
   private Loaded ask(Volume volume, Query query, ReadScope scope) throws OriginException {
     String prefix = query.prefix();
     String after = query.startAfter();
-    long sent = clock.now();
-    ListPage listed =
-        volume
-            .origin()
-            .askedFor(scope)
-            .list(
-                prefix,
-                query.delimiter(),
-                after.isEmpty() ? null : after,
-                query.maxKeys(),
-                scope.deadlineNanos());
-    Span span = new Span(sent, clock.now());
+    Evidence.Listed answer = Evidence.list(volume, query, scope, clock);
+    ListPage listed = answer.page();
+    Span span = answer.span();
     List<Page> evidence =
         switch (query.delimiter()) {
           case "" -> Evidence.ofTree(volume.id(), prefix, after, listed, span);
           case "/" -> List.of(Evidence.ofFolder(volume.id(), prefix, after, listed, span));
-          default -> {
-            Evidence.Facts facts = new Evidence.Facts();
-            listed.entries().stream()
-                .filter(entry -> !entry.isPrefix())
-                .forEach(entry -> facts.addKey(volume.id(), Fact.listed(entry, span)));
-            yield facts.pages();
-          }
+          default ->
+              Evidence.ofNames(
+                  listed.entries().stream().filter(entry -> !entry.isPrefix()),
+                  entry -> Folder.ofKey(volume.id(), entry.name()),
+                  entry -> Fact.listed(entry, span));
         };
     PageChanges changes = pages.offer(evidence);
     if (scope.trafficClass().isForReader() || changes.getContradicted() > 0) {
@@ -285,7 +268,7 @@ public final class Listings {
 
     /** Small folders are fetched several at a time, because each costs a call. */
     private boolean add(List<ListPage.Entry> names) throws ReadException {
-      Map<String, Folders.Listing> ahead = new HashMap<>();
+      Map<String, Folders.Listing> ahead = new ConcurrentHashMap<>();
       int window = 1;
       for (int i = 0; i < names.size() && !isFull(); i++) {
         ListPage.Entry entry = names.get(i);
@@ -311,15 +294,12 @@ public final class Listings {
       List<String> folders =
           names.stream().filter(ListPage.Entry::isPrefix).map(ListPage.Entry::name).toList();
       try {
-        List<Optional<Folders.Listing>> parts =
-            BoundedThreads.map(
-                MAX_FOLDERS_AHEAD,
-                folders,
-                folder -> Optional.ofNullable(list(folder, startOf(folder))));
-        for (int i = 0; i < folders.size(); i++) {
-          String folder = folders.get(i);
-          parts.get(i).ifPresent(part -> ahead.put(folder, part));
-        }
+        BoundedThreads.forEach(
+            MAX_FOLDERS_AHEAD,
+            folders,
+            one ->
+                Optional.ofNullable(list(one, startOf(one)))
+                    .ifPresent(part -> ahead.put(one, part)));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new ReadException(ReadException.Kind.UNAVAILABLE, "interrupted while listing");

@@ -18,18 +18,17 @@ import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMark.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,7 +60,7 @@ public final class MarkedKeys {
   /** A name with the folder that lists it. The empty name stands for all names of the folder. */
   public record Name(Folder folder, String name) {
     /** Returns a key, and then the folders above it. */
-    private static List<Name> of(ObjectName key) {
+    static List<Name> of(ObjectName key) {
       Folder own = Folder.ofKey(key.volume(), key.key());
       List<Name> names = new ArrayList<>(List.of(new Name(own, key.key())));
       own.chain().forEach(folder -> names.add(new Name(folder.parent(), folder.prefix())));
@@ -112,7 +111,7 @@ public final class MarkedKeys {
    */
   record Marked(List<String> names, boolean isWhole) {}
 
-  private record Mark(Set<Name> names, long until) {}
+  private record Mark(String id, Set<Name> names, long until) {}
 
   private record Recording(
       Set<Folder> folders, CompletableFuture<Boolean> due, CompletableFuture<?> done) {}
@@ -135,9 +134,9 @@ public final class MarkedKeys {
   private final Cache<String, Boolean> ended =
       Caffeine.newBuilder().maximumSize(MAX_ENDED).executor(Runnable::run).build();
 
-  /** The ids of the unlinks whose marks lie on disk. */
+  /** The marks of the unlinks that lie on disk, by their ids. */
   @GuardedBy("this")
-  private final Set<String> storedUnlinks = new HashSet<>();
+  private final Map<String, Mark> storedUnlinks = new HashMap<>();
 
   /** The ends that were answered and are not in the pages yet, by their ids. */
   private final Map<String, Recording> recording = new ConcurrentHashMap<>();
@@ -159,10 +158,9 @@ public final class MarkedKeys {
       names.add(
           new Name(new Folder(VolumeId.parse(one.getVolumeId()), one.getFolder()), one.getName()));
     }
-    put(id, new Mark(names, stored.getUntil()));
+    put(new Mark(id, names, stored.getUntil()));
     if (stored.getIsUnlink()) {
-      pages.keep(
-          doubts(names.stream().filter(name -> !name.isFolder()).toList(), Fact.Trust.DOUBTED));
+      pages.keep(doubts(names.stream().filter(name -> !name.isFolder()), Fact.Trust.DOUBTED));
       store.commitMark(id, stored.toBuilder().clearIsUnlink().build());
     }
   }
@@ -193,12 +191,12 @@ public final class MarkedKeys {
       }
     }
     if (!isUnlink(mark)) {
-      overtakeUnlinks(names).forEach(older -> commit(older.getKey(), older, false));
+      overtakeUnlinks(names).forEach(older -> commit(older.id(), older, false));
     }
     if (mark.getOutcome() != Outcome.RUNNING) {
       takeEnd(mark, keys, names, revoked);
     } else if (!names.isEmpty()) {
-      Map.Entry<String, Mark> added = add(id, names);
+      Mark added = add(id, names);
       if (isUnlink(mark)) {
         soon().thenRunAsync(() -> commit(id, added, true), Thread::startVirtualThread);
       } else {
@@ -221,15 +219,15 @@ public final class MarkedKeys {
         .completeOnTimeout(true, BEHIND_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void commit(String id, Map.Entry<String, Mark> added, boolean isUnlink) {
+  private void commit(String id, Mark added, boolean isUnlink) {
     if (ended.getIfPresent(id) != null) {
       remove(id);
       return;
     }
-    store.commitMark(added.getKey(), stored(added.getValue()).setIsUnlink(isUnlink).build());
+    store.commitMark(added.id(), stored(added).setIsUnlink(isUnlink).build());
     synchronized (this) {
       if (isUnlink && marks.containsKey(id)) {
-        storedUnlinks.add(id);
+        storedUnlinks.put(id, added);
       }
     }
     if (ended.getIfPresent(id) != null) {
@@ -263,21 +261,16 @@ public final class MarkedKeys {
   /**
    * Returns the unfinished unlinks of these keys. After a crash they must not hide a later write.
    */
-  private synchronized List<Map.Entry<String, Mark>> overtakeUnlinks(Set<Name> names) {
-    List<Map.Entry<String, Mark>> overtaken = new ArrayList<>();
-    for (String id : List.copyOf(storedUnlinks)) {
-      Mark mark = Objects.requireNonNull(marks.get(id));
-      if (mark.names().stream().anyMatch(name -> !name.isFolder() && names.contains(name))) {
-        storedUnlinks.remove(id);
-        overtaken.add(Map.entry(id, mark));
-      }
-    }
+  private synchronized List<Mark> overtakeUnlinks(Set<Name> names) {
+    List<Mark> overtaken = new ArrayList<>(storedUnlinks.values());
+    overtaken.removeIf(
+        mark -> mark.names().stream().noneMatch(name -> !name.isFolder() && names.contains(name)));
+    overtaken.forEach(mark -> storedUnlinks.remove(mark.id()));
     return overtaken;
   }
 
   synchronized boolean isStoredUnlink(String id, Set<Name> names) {
-    return storedUnlinks.contains(id)
-        && Objects.requireNonNull(marks.get(id)).names().equals(names);
+    return storedUnlinks.containsKey(id) && storedUnlinks.get(id).names().equals(names);
   }
 
   /** Waits until the pages of these folders have every end that was answered. */
@@ -317,21 +310,21 @@ public final class MarkedKeys {
   }
 
   private void record(WriteMark mark, List<ObjectName> keys, Set<Name> names, Span span) {
-    Evidence.Facts facts = new Evidence.Facts();
+    Map<Name, Fact> facts = new HashMap<>();
     for (Name name : names) {
       if (!name.isFolder()) {
-        facts.add(name.folder(), fact(mark, name.name(), span));
+        facts.put(name, fact(mark, name.name(), span));
       } else if (mark.getOutcome() == Outcome.DELETED || mark.getOutcome() == Outcome.UNKNOWN) {
-        facts.add(name.folder(), Fact.absent(name.name(), span).with(Fact.Trust.QUESTIONED));
+        facts.put(name, Fact.absent(name.name(), span).with(Fact.Trust.QUESTIONED));
       } else if (mark.getOutcome() == Outcome.WRITTEN && !exists(name, known(name))) {
-        facts.add(name.folder(), Fact.folder(name.name(), span).with(Fact.Trust.DOUBTED));
+        facts.put(name, Fact.folder(name.name(), span).with(Fact.Trust.DOUBTED));
       }
     }
     List<Page> newFolders =
         mark.getOutcome() == Outcome.WRITTEN
             ? keys.stream().flatMap(key -> foldersMadeBy(key, names).stream()).toList()
             : List.of();
-    pages.keep(facts.pages());
+    pages.keep(Evidence.ofNames(facts.keySet().stream(), Name::folder, facts::get));
     pages.offer(newFolders);
     if (mark.getOutcome() == Outcome.DELETED) {
       names.stream()
@@ -389,40 +382,33 @@ public final class MarkedKeys {
 
   /** Ends the marks of the writes whose outcome has stayed unknown. */
   void expire() {
-    expired()
-        .forEach(
-            (id, mark) -> {
-              List<Page> doubts = doubts(mark.names(), Fact.Trust.QUESTIONED);
-              if (doubts.isEmpty()) {
-                quorum.distrustPages(); // The mark no longer knows its names.
-              }
-              pages.keep(doubts);
-              if (removeIfSame(id, mark)) {
-                store.removeMark(id);
-              }
-            });
-  }
-
-  private List<Page> doubts(Collection<Name> names, Fact.Trust trust) {
-    long now = clock.now();
-    Evidence.Facts facts = new Evidence.Facts();
-    for (Name name : names) {
-      if (!name.name().isEmpty() && !name.equals(Name.allOf(name.folder().volume()))) {
-        facts.add(name.folder(), Fact.absent(name.name(), new Span(now, now)).with(trust));
+    for (Mark mark : expired()) {
+      List<Page> doubts = doubts(mark.names().stream(), Fact.Trust.QUESTIONED);
+      if (doubts.isEmpty()) {
+        quorum.distrustPages(); // The mark no longer knows its names.
+      }
+      pages.keep(doubts);
+      if (removeIfSame(mark)) {
+        store.commitMark(mark.id(), null);
       }
     }
-    return facts.pages();
   }
 
-  private synchronized Map<String, Mark> expired() {
+  private List<Page> doubts(Stream<Name> names, Fact.Trust trust) {
     long now = clock.now();
-    return marks.entrySet().stream()
-        .filter(one -> one.getValue().until() <= now)
-        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    Stream<Name> single =
+        names.filter(
+            one -> !one.name().isEmpty() && !one.equals(Name.allOf(one.folder().volume())));
+    return Evidence.ofDoubts(single, new Span(now, now), trust);
   }
 
-  private synchronized boolean removeIfSame(String id, Mark mark) {
-    return mark.equals(marks.get(id)) && remove(id);
+  private synchronized List<Mark> expired() {
+    long now = clock.now();
+    return marks.values().stream().filter(mark -> mark.until() <= now).toList();
+  }
+
+  private synchronized boolean removeIfSame(Mark mark) {
+    return mark.equals(marks.get(mark.id())) && remove(mark.id());
   }
 
   private void end(String id) {
@@ -431,8 +417,8 @@ public final class MarkedKeys {
     store.commitMark(id, null);
   }
 
-  /** Returns the mark that covers the names now, with its id. */
-  private synchronized Map.Entry<String, Mark> add(String id, Set<Name> names) {
+  /** Returns the mark that covers the names now. */
+  private synchronized Mark add(String id, Set<Name> names) {
     remove(id);
     long until = clock.now() + TimeUnit.MICROSECONDS.convert(LIFETIME);
     Set<Name> covered = names;
@@ -446,7 +432,7 @@ public final class MarkedKeys {
     // In the end the writes of the same volumes share a mark, which only expires.
     String kept = weight < 3 * MAX_NAMES ? id : covered.toString();
     remove(kept);
-    return put(kept, new Mark(covered, until));
+    return put(new Mark(kept, covered, until));
   }
 
   private synchronized boolean isCrowded(Name name) {
@@ -454,10 +440,10 @@ public final class MarkedKeys {
   }
 
   @GuardedBy("this")
-  private Map.Entry<String, Mark> put(String id, Mark mark) {
-    marks.put(id, mark);
+  private Mark put(Mark mark) {
+    marks.put(mark.id(), mark);
     count(mark.names(), 1);
-    return Map.entry(id, mark);
+    return mark;
   }
 
   private synchronized boolean remove(String id) {

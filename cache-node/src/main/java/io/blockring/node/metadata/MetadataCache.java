@@ -1,5 +1,6 @@
 package io.blockring.node.metadata;
 
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.PeriodicTask;
@@ -28,14 +29,34 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
-import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** This node's part of the metadata cache. The constructor is the recipe. */
 public final class MetadataCache implements AutoCloseable {
   /** The cluster, as the metadata cache uses it. */
   public record Members(
-      Cluster cluster, ClusterState state, MemberClient control, OwnerCalls calls) {}
+      Cluster cluster, ClusterState state, MemberClient control, OwnerCalls calls) {
+    private static final Logger LOG = LoggerFactory.getLogger(Members.class);
+
+    interface Call<T> {
+      T to(MemberClient control, ControlAddress node) throws ControlException;
+    }
+
+    /** Makes a call that the cache can do without. A member that has been silent gets none. */
+    <T> Optional<T> tryAsk(Routes.Member member, Call<T> call) {
+      try {
+        return calls.mayAsk(member)
+            ? Optional.of(calls.to(member, _ -> call.to(control, ControlAddress.of(member))))
+            : Optional.empty();
+      } catch (ControlException e) {
+        LOG.debug("{} did not answer: {}", member.id(), e.getMessage());
+        return Optional.empty();
+      }
+    }
+  }
 
   /** Where the pages lie, and how much they may take. */
   public record Limits(Path file, long maxBytes, int maxPagesInShard) {
@@ -92,7 +113,7 @@ public final class MetadataCache implements AutoCloseable {
     this.clock = clock;
     boolean hasRunBefore = Files.exists(limits.file());
     store = new PageStore(limits.file(), limits.maxBytes(), clock);
-    pages = new OwnedPages(store, clock, members.cluster()::view, control, members.calls());
+    pages = new OwnedPages(store, clock, members);
     Runnable followSplits = () -> pages.followSplits(Placement.splitsIn(members.state()));
     members.state().onChange(Placement.SPLIT, followSplits);
     followSplits.run();
@@ -112,13 +133,13 @@ public final class MetadataCache implements AutoCloseable {
             clock::nanoTime);
     renewals = client.newRenewalTask();
     marked = new MarkedKeys(store, pages, leases, quorum, clock);
-    OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, control, members.calls());
-    sweeps = new Sweeps(volumes, pages, clock, control, members.calls());
+    OriginLookups lookups = new OriginLookups(pages, firstBlocks, clock, members);
+    sweeps = new Sweeps(volumes, pages, clock, members);
     refresher = new Refresher(pages, lookups, sweeps, clock, counters);
     Resolver.Rules rules = new Resolver.Rules(volumes, freshness, marked, quorum, leases);
     resolver = new Resolver(pages, lookups, sweeps, refresher, rules, clock, counters);
     listings = new Listings(volumes, client, pages, clock);
-    notes = new Notes(pages, members.calls(), this::ask, clock);
+    notes = new Notes(pages, calls, clock);
     members.cluster().onChange(this::follow);
   }
 
@@ -150,14 +171,9 @@ public final class MetadataCache implements AutoCloseable {
       throws ControlException, InterruptedException {
     if (owner.isSelf()) {
       marked.take(mark);
-      return;
+    } else {
+      calls.to(owner.route(), _ -> control.markWrite(owner.control(), mark, scope));
     }
-    calls.to(
-        owner.route(),
-        _ -> {
-          control.markWrite(owner.control(), mark, scope);
-          return mark;
-        });
   }
 
   void expire() {
@@ -194,22 +210,16 @@ public final class MetadataCache implements AutoCloseable {
 
   /** Has the origin asked about these keys and their folders before they are used again. */
   public void question(Collection<ObjectName> names) {
-    Function<String, Fact> doubt =
-        name -> Fact.absent(name, Span.ON_ARRIVAL).with(Fact.Trust.QUESTIONED);
-    Evidence.Facts facts = new Evidence.Facts();
-    for (ObjectName name : names) {
-      facts.addKey(name.volume(), doubt.apply(name.key()));
-      facts.addFolders(name, doubt);
-    }
-    pages.offer(facts.pages());
+    var all = names.stream().flatMap(key -> MarkedKeys.Name.of(key).stream());
+    pages.offer(Evidence.ofDoubts(all, Span.ON_ARRIVAL, Fact.Trust.QUESTIONED));
     client.endLeases();
   }
 
   /** Gives what this node has learnt about keys to their owners. */
   public void keep(Map<ObjectName, Fact> keys) {
-    Evidence.Facts facts = new Evidence.Facts();
-    keys.forEach((name, fact) -> facts.addKey(name.volume(), fact));
-    pages.offer(facts.pages());
+    pages.offer(
+        Evidence.ofNames(
+            keys.keySet().stream(), name -> Folder.ofKey(name.volume(), name.key()), keys::get));
   }
 
   @Override

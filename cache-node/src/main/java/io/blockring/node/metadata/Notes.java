@@ -1,9 +1,7 @@
 package io.blockring.node.metadata;
 
-import io.blockring.client.cluster.ControlException;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
-import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Shard;
@@ -12,9 +10,6 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.Routes;
-import io.blockring.wire.v1.PageReply;
-import io.blockring.wire.v1.PageRequest;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -36,13 +31,11 @@ public final class Notes {
 
   private final OwnedPages pages;
   private final OwnerCalls calls;
-  private final MetadataClient.Owners owners;
   private final EvidenceClock clock;
 
-  Notes(OwnedPages pages, OwnerCalls calls, MetadataClient.Owners owners, EvidenceClock clock) {
+  Notes(OwnedPages pages, OwnerCalls calls, EvidenceClock clock) {
     this.pages = pages;
     this.calls = calls;
-    this.owners = owners;
     this.clock = clock;
   }
 
@@ -61,31 +54,18 @@ public final class Notes {
   public @Nullable Note get(Digest subject, ReadScope scope) {
     String name = name(subject);
     Folder folder = Folder.ofKey(SPACE, name);
-    PageRequest request =
-        PageRequest.newBuilder()
-            .setVolumeId(SPACE.toString())
-            .setFolder(folder.prefix())
-            .setName(name)
-            .setNeed(PageRequest.Need.STORED)
-            .build();
     return calls.candidates(pages.placement().shardOf(folder, name)).stream()
         .limit(Shard.OWNERS + 1)
-        .filter(calls::mayAsk)
-        .flatMap(member -> Stream.ofNullable(ask(member, request, scope)))
+        .flatMap(member -> pages.storedAt(member, folder, name, 1, scope).stream())
+        .flatMap(reply -> Stream.ofNullable(note(Page.of(reply.getPages(0)).fact(name))))
         .max(Comparator.comparingLong(Note::epochMillis))
         .orElse(null);
   }
 
-  private @Nullable Note ask(Routes.Member member, PageRequest request, ReadScope scope) {
-    try {
-      PageReply reply = calls.to(member, _ -> owners.ask(member, request, scope));
-      Fact fact = Page.of(reply.getPages(0)).fact(request.getName());
-      return fact == null || fact.entry() == null
-          ? null
-          : new Note(fact.entry().etag(), fact.span().sent() / 1_000);
-    } catch (ControlException e) {
-      return null; // The other owner has it too.
-    }
+  private static @Nullable Note note(@Nullable Fact fact) {
+    return fact == null || fact.entry() == null
+        ? null
+        : new Note(fact.entry().etag(), fact.span().sent() / 1_000);
   }
 
   /** The notes are spread over 256 folders, and so over the members. */

@@ -7,7 +7,6 @@ import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
-import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
@@ -17,12 +16,15 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.Listings.Query;
+import io.blockring.node.metadata.MetadataCache.Members;
 import io.blockring.node.volumes.Volume;
 import io.blockring.wire.v1.FirstReply;
 import io.blockring.wire.v1.FirstRequest;
@@ -48,8 +50,7 @@ final class OriginLookups {
   private final OwnedPages pages;
   private final FirstBlocks firstBlocks;
   private final EvidenceClock clock;
-  private final MemberClient control;
-  private final OwnerCalls calls;
+  private final Members members;
   private final Cache<Digest, Boolean> resident =
       Caffeine.newBuilder()
           .maximumSize(MAX_RESIDENT)
@@ -57,17 +58,11 @@ final class OriginLookups {
           .executor(Runnable::run)
           .build();
 
-  OriginLookups(
-      OwnedPages pages,
-      FirstBlocks firstBlocks,
-      EvidenceClock clock,
-      MemberClient control,
-      OwnerCalls calls) {
+  OriginLookups(OwnedPages pages, FirstBlocks firstBlocks, EvidenceClock clock, Members members) {
     this.pages = pages;
     this.firstBlocks = firstBlocks;
     this.clock = clock;
-    this.control = control;
-    this.calls = calls;
+    this.members = members;
   }
 
   /** Asks about one name: with HEAD for a key, and with a listing of one name for a folder. */
@@ -75,20 +70,18 @@ final class OriginLookups {
     if (!known.folder().isChild(name)) {
       return keep(known, firstBlocks.head(volume, name, scope));
     }
-    long sent = clock.now();
-    ListPage any =
-        volume
-            .origin()
-            .askedFor(scope)
-            .list(name, ListPage.ANY_NAME, null, 1, firstBlocks.deadlineNanos(volume));
-    Span span = new Span(sent, clock.now());
-    return keep(known, any.entries().isEmpty() ? Fact.absent(name, span) : Fact.folder(name, span));
+    Query query = new Query(name, ListPage.ANY_NAME, "", 1);
+    Evidence.Listed any =
+        Evidence.list(volume, query, scope.until(firstBlocks.deadlineNanos(volume)), clock);
+    Span span = any.span();
+    return keep(
+        known, any.page().entries().isEmpty() ? Fact.absent(name, span) : Fact.folder(name, span));
   }
 
   /** Has the owner of a key's block 0 ask about the key: see {@link FirstBlocks}. */
   Page first(Volume volume, Page known, String key, ReadScope scope) throws OriginException {
     ObjectName name = new ObjectName(volume.id(), key);
-    Version expected = version(volume, known.fact(key));
+    Version expected = version(volume.info(), known.fact(key));
     Member owner = pages.placement().view().owner(name.placement().hash(0)).orElse(null);
     if (owner == null || owner.isSelf()) {
       return keep(known, firstBlocks.fetch(volume, key, expected, scope));
@@ -98,15 +91,13 @@ final class OriginLookups {
     if (expected != null) {
       request.setListed(ControlWire.wire(expected));
     }
-    ReadScope own = scope.until(sharedDeadline(volume, scope));
+    ReadScope own = shared(volume, scope);
     long sent = clock.now();
-    FirstReply reply;
-    try {
-      if (!calls.mayAsk(owner.route())) {
-        return name(volume, known, key, scope);
-      }
-      reply = calls.to(owner.route(), _ -> control.fetchFirst(owner.control(), request, own));
-    } catch (ControlException e) {
+    FirstReply reply =
+        members
+            .tryAsk(owner.route(), (control, node) -> control.fetchFirst(node, request, own))
+            .orElse(null);
+    if (reply == null) {
       return name(volume, known, key, scope);
     }
     if (reply.hasTrouble()) {
@@ -132,32 +123,23 @@ final class OriginLookups {
   Listed listing(
       Volume volume, Page known, Shard range, String prefix, int maxNames, ReadScope scope)
       throws OriginException {
-    long sent = clock.now();
-    String after = range.after();
-    ListPage listed =
-        volume
-            .origin()
-            .askedFor(scope)
-            .list(
-                prefix,
-                "/",
-                after.isEmpty() ? null : after,
-                maxNames,
-                sharedDeadline(volume, scope));
-    Span span = new Span(sent, clock.now());
+    Query query = new Query(prefix, "/", range.after(), maxNames);
+    Evidence.Listed listed = Evidence.list(volume, query, shared(volume, scope), clock);
+    Span span = listed.span();
     Page page =
-        Evidence.ofFolder(volume.id(), prefix, after, listed, span).slice("", range.through());
+        Evidence.ofFolder(volume.id(), prefix, range.after(), listed.page(), span)
+            .slice("", range.through());
     if (!volume.listsAll(page.folder())) {
       List<Fact> facts = page.facts("", Folder.END);
       Page partial = Page.of(page.folder(), page.after(), page.through(), Span.PARTIAL, facts);
       return new Listed(keep(known, partial, span), false);
     }
-    return new Listed(keep(known, page, span), !listed.isSortedHere());
+    return new Listed(keep(known, page, span), !listed.page().isSortedHere());
   }
 
   /** Other readers may wait for a request, so it outlasts the one who began it. */
-  private long sharedDeadline(Volume volume, ReadScope scope) {
-    return Math.max(scope.deadlineNanos(), firstBlocks.deadlineNanos(volume));
+  private ReadScope shared(Volume volume, ReadScope scope) {
+    return scope.until(Math.max(scope.deadlineNanos(), firstBlocks.deadlineNanos(volume)));
   }
 
   private Page keep(Page known, Fact fact) {
@@ -177,7 +159,7 @@ final class OriginLookups {
 
   /** Whether a version's bytes can be had even if its key was overwritten a moment ago. */
   boolean isObtainable(Volume volume, @Nullable Fact fact) {
-    Version version = version(volume, fact);
+    Version version = version(volume.info(), fact);
     if (version == null
         || version.identity().kind() == Identity.Kind.VERSION_ID
         || version.identity().isContent()
@@ -192,16 +174,12 @@ final class OriginLookups {
         byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
       }
     }
+    MemberClient control = members.control();
+    BoundedThreads.Mapping<Member, Boolean, ControlException> hasItsBlocks =
+        one ->
+            control.residency(one.control(), version, RESIDENCY_TIMEOUT).contains(byOwner.get(one));
     try {
-      List<Boolean> held =
-          BoundedThreads.map(
-              MAX_SAMPLED_OWNERS,
-              byOwner.entrySet(),
-              one ->
-                  control
-                      .residency(one.getKey().control(), version, RESIDENCY_TIMEOUT)
-                      .contains(one.getValue()));
-      if (held.contains(false)) {
+      if (BoundedThreads.map(MAX_SAMPLED_OWNERS, byOwner.keySet(), hasItsBlocks).contains(false)) {
         return false;
       }
     } catch (ControlException e) {
@@ -214,10 +192,10 @@ final class OriginLookups {
     return true;
   }
 
-  static @Nullable Version version(Volume volume, @Nullable Fact fact) {
+  static @Nullable Version version(VolumeInfo volume, @Nullable Fact fact) {
     ObjectMetadata known = fact == null ? null : fact.lastKnown();
     return fact == null || known == null
         ? null
-        : OpenObject.of(volume.info(), new ObjectName(volume.id(), fact.name()), known).version();
+        : OpenObject.of(volume, new ObjectName(volume.id(), fact.name()), known).version();
   }
 }

@@ -3,7 +3,6 @@ package io.blockring.node.metadata;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.cluster.ControlAddress;
-import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
@@ -14,14 +13,12 @@ import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.KeyOrder;
-import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.cluster.MemberClient;
-import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.MetadataCache.Members;
 import io.blockring.wire.v1.PageChanges;
 import io.blockring.wire.v1.PageData;
 import io.blockring.wire.v1.PageOffer;
@@ -36,15 +33,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The pages that this node owns, and the way by which any evidence reaches its owner. Safe for many
@@ -56,7 +51,6 @@ import org.slf4j.LoggerFactory;
  * only stands in always does that.
  */
 public final class OwnedPages {
-  private static final Logger log = LoggerFactory.getLogger(OwnedPages.class);
   static final long SETTLING_MICROS = TimeUnit.MINUTES.toMicros(1);
 
   /**
@@ -72,9 +66,7 @@ public final class OwnedPages {
 
   private final PageStore store;
   private final EvidenceClock clock;
-  private final Supplier<ClusterView> view;
-  private final MemberClient control;
-  private final OwnerCalls calls;
+  private final Members members;
   private volatile Map<Folder, NavigableSet<String>> splits = Map.of();
   private volatile long unsettledAt;
   private volatile long folderChangedAt;
@@ -91,22 +83,16 @@ public final class OwnedPages {
           .executor(Runnable::run)
           .build();
 
-  OwnedPages(
-      PageStore store,
-      EvidenceClock clock,
-      Supplier<ClusterView> view,
-      MemberClient control,
-      OwnerCalls calls) {
+  OwnedPages(PageStore store, EvidenceClock clock, Members members) {
+
     this.store = store;
     this.clock = clock;
-    this.view = view;
-    this.control = control;
-    this.calls = calls;
+    this.members = members;
     this.unsettledAt = clock.now();
   }
 
   Placement placement() {
-    return new Placement(view.get(), splits);
+    return new Placement(members.cluster().view(), splits);
   }
 
   void followSplits(Map<Folder, NavigableSet<String>> now) {
@@ -132,41 +118,21 @@ public final class OwnedPages {
    */
   record Read(List<Page> pages, boolean mayLag) {}
 
-  /** A range for which the other holders were asked. */
-  private record Completion(Shard range, boolean isAnswered) {}
-
   /**
    * See {@link PageStore#read}.
    *
    * @param mustAsk whether to ask the other holders anew, which may know of later writes
    */
-  Read read(
-      VolumeInfo volume,
-      Folder folder,
-      String name,
-      String through,
-      int maxFacts,
-      boolean mustAsk) {
+  Read read(Folder folder, String name, String through, int maxFacts, boolean mustAsk) {
     if (mustAsk) {
       completed.invalidate(folder);
     }
     Placement placement = placement();
-    Completion done = new Completion(placement.shardOf(folder, name), true);
-    if (mustAsk
-        || clock.now() - unsettledAt < SETTLING_MICROS
-        || !placement.isHeldHere(done.range())) {
-      done = complete(volume, placement, done.range(), name, maxFacts);
-    }
-    boolean mayLag = !done.isAnswered() && placement.view().ring().owningMembers().size() > 1;
-    return new Read(readStored(done.range(), name, through, maxFacts), mayLag);
-  }
-
-  private @Nullable Shard completedRange(Folder folder, String name) {
-    NavigableMap<String, String> ranges = completed.getIfPresent(folder);
-    Map.Entry<String, String> done = ranges == null ? null : ranges.lowerEntry(name);
-    return done == null || Folder.isBefore(done.getValue(), name)
-        ? null
-        : new Shard(folder, done.getKey(), done.getValue());
+    Shard shard = placement.shardOf(folder, name);
+    boolean isSettled = clock.now() - unsettledAt >= SETTLING_MICROS && placement.isHeldHere(shard);
+    Shard done = isSettled && !mustAsk ? shard : complete(placement, shard, name, maxFacts);
+    boolean mayLag = done == null && placement.view().ring().owningMembers().size() > 1;
+    return new Read(readStored(done == null ? shard : done, name, through, maxFacts), mayLag);
   }
 
   /** Like {@link #read}, but asks no other member. */
@@ -178,58 +144,64 @@ public final class OwnedPages {
         .toList();
   }
 
-  /** Merges what the next candidates have around a name. */
-  private Completion complete(
-      VolumeInfo volume, Placement placement, Shard shard, String name, int maxFacts) {
-    Folder folder = shard.folder();
-    NavigableMap<String, String> ranges =
-        completed.get(folder, _ -> new ConcurrentSkipListMap<>(KeyOrder.UTF_8));
-    Shard done = completedRange(folder, name);
-    if (done != null) {
-      return new Completion(done, true);
-    }
-    Set<Routes.Member> others = new LinkedHashSet<>(nextCandidates(shard));
-    if (!shard.after().isEmpty()) { // The names were part of the shard before, until it was split.
-      others.addAll(nextCandidates(placement.shardOf(folder, shard.after())));
-    }
+  /** Returns what this node has stored from a name on, whoever owns it. */
+  PageReply stored(Folder folder, String name, int maxFacts) {
+    List<PageData> stored =
+        store.read(folder, name, Folder.END, maxFacts).stream().map(Page::data).toList();
+    return PageReply.newBuilder().addAllPages(stored).setNow(clock.now()).build();
+  }
+
+  /** Returns what any member has {@link #stored}, if it answers. */
+  Optional<PageReply> storedAt(
+      Routes.Member member, Folder folder, String name, int maxFacts, ReadScope scope) {
     PageRequest request =
         PageRequest.newBuilder()
-            .setVolumeId(volume.id().toString())
+            .setVolumeId(folder.volume().toString())
             .setFolder(folder.prefix())
             .setName(name)
             .setMaxNames(maxFacts)
             .setNeed(PageRequest.Need.STORED)
             .setFromMember(true)
             .build();
+    return member.isSelf()
+        ? Optional.of(stored(folder, name, maxFacts))
+        : members.tryAsk(member, (control, node) -> control.pages(node, request, scope));
+  }
+
+  /** Merges what the next candidates have around a name. Returns that range, if any answered. */
+  private @Nullable Shard complete(Placement placement, Shard shard, String name, int maxFacts) {
+    Folder folder = shard.folder();
+    NavigableMap<String, String> ranges =
+        completed.get(folder, _ -> new ConcurrentSkipListMap<>(KeyOrder.UTF_8));
+    Map.Entry<String, String> done = ranges.lowerEntry(name);
+    if (done != null && !Folder.isBefore(done.getValue(), name)) {
+      return new Shard(folder, done.getKey(), done.getValue());
+    }
+    Set<Routes.Member> others = new LinkedHashSet<>(nextCandidates(shard));
+    if (!shard.after().isEmpty()) { // The names were part of the shard before, until it was split.
+      others.addAll(nextCandidates(placement.shardOf(folder, shard.after())));
+    }
     String after = shard.after();
     String through = shard.through();
     int answered = 0;
-    for (Routes.Member other : others.stream().filter(calls::mayAsk).toList()) {
-      try {
-        PageReply reply =
-            calls.to(other, member -> control.pages(ControlAddress.of(member), request, scope()));
-        take(
-            PageOffer.newBuilder()
-                .addAllPages(reply.getPagesList())
-                .setNow(reply.getNow())
-                .setIsCopy(true)
-                .build());
+    for (Routes.Member other : others) {
+      PageReply reply = storedAt(other, folder, name, maxFacts, scope()).orElse(null);
+      if (reply != null) {
+        take(reply.getPagesList(), reply.getNow(), true);
         after = Folder.later(after, reply.getPages(0).getAfter());
         through = Folder.earlier(through, Page.of(reply.getPagesList().getLast()).through());
         answered++;
-      } catch (ControlException e) {
-        log.debug("{} did not send its pages: {}", other.id(), e.getMessage());
       }
     }
     if (answered > 0 && answered == others.size() && placement.isHeldHere(shard)) {
       ranges.put(after, through);
       completed.asMap().replace(folder, ranges, ranges); // This weighs them again.
     }
-    return new Completion(new Shard(folder, after, through), answered > 0);
+    return answered > 0 ? new Shard(folder, after, through) : null;
   }
 
   private List<Routes.Member> nextCandidates(Shard shard) {
-    return calls.candidates(shard).stream()
+    return members.calls().candidates(shard).stream()
         .filter(member -> !member.isSelf())
         .limit(Shard.OWNERS)
         .toList();
@@ -241,16 +213,20 @@ public final class OwnedPages {
    * @throws IllegalArgumentException when a page is malformed
    */
   public PageChanges take(PageOffer offer) {
+    return take(offer.getPagesList(), offer.getNow(), offer.getIsCopy());
+  }
+
+  private PageChanges take(List<PageData> sent, long theirNow, boolean isCopy) {
     long now = clock.now();
-    long skew = offer.getNow() - now;
-    long ahead = skew > (offer.getIsCopy() ? SKEW_MICROS : 0) ? skew : 0;
+    long skew = theirNow - now;
+    long ahead = skew > (isCopy ? SKEW_MICROS : 0) ? skew : 0;
     List<Page> pages = new ArrayList<>();
-    for (PageData data : offer.getPagesList()) {
+    for (PageData data : sent) {
       Page page = Page.checked(data);
       boolean isLate = ahead > 0 || data.getLatest() > now;
       pages.add(isLate ? page.retimed(at -> Math.min(now, at - ahead)) : page);
     }
-    if (!offer.getIsCopy()) {
+    if (!isCopy) {
       return apply(pages);
     }
     PageMerge merge = new PageMerge();
@@ -329,18 +305,12 @@ public final class OwnedPages {
 
   /** Gives pages to another holder. Returns whether it has taken them. */
   boolean sendCopies(String memberId, List<Page> pages) {
-    Routes.Member member =
-        view.get().member(memberId).filter(Member::isAlive).map(Member::route).orElse(null);
-    try {
-      if (member != null && calls.mayAsk(member)) {
-        PageOffer offer = message(pages).setIsCopy(true).build();
-        calls.to(member, _ -> control.offerPages(ControlAddress.of(member), offer, scope()));
-        return true;
-      }
-    } catch (ControlException e) {
-      log.debug("{} did not take pages: {}", memberId, e.getMessage());
-    }
-    return false;
+    Member member = members.cluster().view().member(memberId).filter(Member::isAlive).orElse(null);
+    PageOffer offer = message(pages).setIsCopy(true).build();
+    return member != null
+        && members
+            .tryAsk(member.route(), (control, node) -> control.offerPages(node, offer, scope()))
+            .isPresent();
   }
 
   /** Gives evidence to its owners, and waits for them. What no owner takes is handed on later. */
@@ -348,7 +318,7 @@ public final class OwnedPages {
     Placement placement = placement();
     Map<String, List<Page>> byOwner = new HashMap<>();
     for (Page page : evidence.stream().flatMap(one -> placement.cut(one).stream()).toList()) {
-      List<Routes.Member> candidates = calls.candidates(placement.shardOf(page));
+      List<Routes.Member> candidates = members.calls().candidates(placement.shardOf(page));
       String owner = candidates.isEmpty() ? "" : candidates.getFirst().id();
       byOwner.computeIfAbsent(owner, _ -> new ArrayList<>()).add(page);
     }
@@ -370,13 +340,14 @@ public final class OwnedPages {
     PageOffer offer = message(batch).build();
     ReadScope scope = scope();
     try {
+      OwnerCalls calls = members.calls();
       return calls.first(
           placement.shardOf(batch.getFirst()),
           scope,
           member ->
               member.isSelf()
                   ? take(offer)
-                  : control.offerPages(ControlAddress.of(member), offer, scope));
+                  : members.control().offerPages(ControlAddress.of(member), offer, scope));
     } catch (ReadException e) {
       return take(offer);
     }

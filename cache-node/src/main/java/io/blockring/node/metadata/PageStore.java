@@ -8,12 +8,12 @@ import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.PageMerge;
 import io.blockring.client.metadata.Shard;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
 import io.blockring.wire.v1.PageData;
 import io.blockring.wire.v1.StoredMark;
 import io.blockring.wire.v1.StoredPage;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -37,11 +37,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
 import org.h2.mvstore.MVStoreException;
@@ -114,7 +112,7 @@ public final class PageStore implements AutoCloseable {
       if (Files.exists(file) && Files.exists(inUse())) {
         recover(file);
       }
-      opened = open(file, Files.exists(file));
+      opened = open(Files.exists(file) ? file : SecretFile.recreate(file));
     } catch (IOException | RuntimeException e) {
       opened = begin(e);
     }
@@ -144,13 +142,13 @@ public final class PageStore implements AutoCloseable {
         .close();
   }
 
-  private static Maps open(@Nullable Path file, boolean isKept) throws IOException {
+  private static Maps open(@Nullable Path file) {
     MVStore.Builder builder =
         new MVStore.Builder()
             .cacheSize(CACHE_MEBIBYTES)
             .autoCommitBufferSize(WRITE_BUFFER_KIBIBYTES);
     if (file != null) {
-      builder.fileName((isKept ? file : SecretFile.recreate(file)).toString());
+      builder.fileName(file.toString());
     }
     MVStore store = builder.open();
     try {
@@ -183,14 +181,10 @@ public final class PageStore implements AutoCloseable {
   private Maps begin(Exception cause) {
     log.warn("{} cannot be used, so its names are learnt again: {}", file, cause.toString());
     try {
-      return open(file, false);
+      return open(SecretFile.recreate(file));
     } catch (IOException | RuntimeException e) {
       log.error("{} cannot be made, so names are kept in memory: {}", file, e.toString());
-      try {
-        return open(null, false);
-      } catch (IOException impossible) {
-        throw new UncheckedIOException(impossible);
-      }
+      return open(null);
     }
   }
 
@@ -357,34 +351,27 @@ public final class PageStore implements AutoCloseable {
 
   /** Writes all changes to the file, so that they survive the end of this process. */
   void commit() {
-    commitWith(_ -> {});
+    run(0L, null, PageStore::commit);
   }
 
   /** Stores a mark, or removes it for null, and commits. */
   void commitMark(String id, @Nullable StoredMark mark) {
-    commitWith(
+    run(
+        0L,
+        null,
         now -> {
-          if (mark == null) {
-            now.marks().remove(id);
-          } else {
-            now.marks().put(id, mark.toByteArray());
-          }
+          var _ = mark == null ? now.marks().remove(id) : now.marks().put(id, mark.toByteArray());
+          return commit(now);
         });
   }
 
-  private void commitWith(Consumer<Maps> change) {
-    run(
-        false,
-        null,
-        now -> {
-          change.accept(now);
-          now.store().commit();
-          if (now.store().isPersistent()) {
-            // The store's own thread may have taken the changes, and may still be writing them.
-            now.store().executeFilestoreOperation(() -> {});
-          }
-          return true;
-        });
+  private static long commit(Maps now) {
+    long version = now.store().commit();
+    if (now.store().isPersistent()) {
+      // The store's own thread may have taken the changes, and may still be writing them.
+      now.store().executeFilestoreOperation(() -> {});
+    }
+    return version;
   }
 
   /** Evicts pages that were not used for long, until the rest fits. Returns their number. */
@@ -407,13 +394,10 @@ public final class PageStore implements AutoCloseable {
 
   private static List<StoredPage> oldestOfSample(Maps now) {
     long size = now.heads().sizeAsLong();
+    LongStream ranks =
+        ThreadLocalRandom.current().longs(size == 0 ? 0 : SAMPLE, 0, Math.max(1, size));
     List<StoredPage> sample =
-        ThreadLocalRandom.current()
-            .longs(size == 0 ? 0 : SAMPLE, 0, Math.max(1, size))
-            .distinct()
-            .mapToObj(now.heads()::getKey)
-            .filter(Objects::nonNull)
-            .flatMap(key -> Stream.ofNullable(head(now.heads().get(key))))
+        headsAt(now, ranks.distinct())
             .sorted(
                 Comparator.comparingInt(StoredPage::getUsedEpochHour)
                     .thenComparingLong(head -> head.getPage().getLatest()))
@@ -437,13 +421,14 @@ public final class PageStore implements AutoCloseable {
 
   /** Listings of narrow prefixes leave many pages with few names, which are not worth a split. */
   private static boolean isDense(Maps now, long from, long to) {
-    return LongStream.range(0, SAMPLE)
-            .mapToObj(i -> now.heads().getKey(from + i * (to - from) / SAMPLE))
-            .filter(Objects::nonNull)
-            .flatMap(key -> Stream.ofNullable(head(now.heads().get(key))))
-            .mapToLong(StoredPage::getBytes)
-            .sum()
-        > (long) SAMPLE * DENSE_PAGE_BYTES;
+    LongStream ranks = LongStream.range(0, SAMPLE).map(i -> from + i * (to - from) / SAMPLE);
+    return headsAt(now, ranks).mapToInt(StoredPage::getBytes).sum() > SAMPLE * DENSE_PAGE_BYTES;
+  }
+
+  private static Stream<StoredPage> headsAt(Maps now, LongStream ranks) {
+    return ranks
+        .mapToObj(now.heads()::getKey)
+        .flatMap(key -> Stream.ofNullable(key == null ? null : head(now.heads().get(key))));
   }
 
   private static long rank(Maps now, String key) {
@@ -566,14 +551,10 @@ public final class PageStore implements AutoCloseable {
               try {
                 marks.put(id, StoredMark.parseFrom(bytes));
               } catch (InvalidProtocolBufferException e) {
-                removeMark(id);
+                commitMark(id, null);
               }
             });
     return marks;
-  }
-
-  void removeMark(String id) {
-    run(false, null, now -> now.marks().remove(id) == null);
   }
 
   /** Returns the placement for which all sending was planned; empty for a new store. */
@@ -692,9 +673,7 @@ public final class PageStore implements AutoCloseable {
   }
 
   private static int checksum(byte[] bytes) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes);
-    return (int) crc.getValue();
+    return Crcs.of(ByteBuffer.wrap(bytes));
   }
 
   @Override

@@ -282,7 +282,7 @@ public final class Quorum implements AutoCloseable {
         return now.roster();
       }
       if (scope.isExpired()) {
-        throw new IOException(lackOf(agreements(), now.roster().half()));
+        throw new IOException(lackOfVotes(true));
       }
       task.wake();
       clock.sleepUntil(clock.uptimeMicros() + TimeUnit.MICROSECONDS.convert(RETRY_PAUSE) / 4);
@@ -334,16 +334,11 @@ public final class Quorum implements AutoCloseable {
 
   /** Returns why this node has had no majority for long; null if it has one, or needs none. */
   public synchronized @Nullable String trouble() {
-    return clock.uptimeMicros() - contentAt < USUAL_LAPSE_MICROS
-        ? null
-        : lackOf(grants, tally.roster().majority());
+    return clock.uptimeMicros() - contentAt < USUAL_LAPSE_MICROS ? null : lackOfVotes(false);
   }
 
-  private synchronized Map<String, Long> agreements() {
-    return Map.copyOf(agreements);
-  }
-
-  private String lackOf(Map<String, Long> votes, int needed) {
+  private synchronized String lackOfVotes(boolean isForWriter) {
+    Map<String, Long> votes = isForWriter ? agreements : grants;
     if (!unreachableSeeds.isEmpty()) {
       return "this node has never reached " + unreachableSeeds + " of cluster.join";
     }
@@ -353,7 +348,7 @@ public final class Quorum implements AutoCloseable {
     return "this node has %d of the %d votes that it needs; %s"
         .formatted(
             all.size() - missing.size(),
-            needed,
+            isForWriter ? tally.roster().half() : tally.roster().majority(),
             missing.isEmpty()
                 ? "the other member is gone"
                 : "it has none from " + String.join(", ", missing));

@@ -76,7 +76,7 @@ final class Refresher implements AutoCloseable {
 
   /** How a page has been used since it was last checked. It is guarded by the refresher's lock. */
   private static final class Use {
-    private final Volume volume;
+    private volatile Volume volume;
     private final Shard range;
     private final int size;
     private final long listedAt;
@@ -148,8 +148,10 @@ final class Refresher implements AutoCloseable {
   private final MetadataCounters counters;
   private final PeriodicTask task = PeriodicTask.onVirtualThread("refresher", TICK, this::step);
   private final BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT);
+
+  /** The budgets, by the names and rates of their volumes. */
   private final Map<String, TokenBucket> budgets = new HashMap<>();
-  private final Map<String, Integer> rates = new ConcurrentHashMap<>();
+
   private final Cache<Folder, Boolean> singly =
       Caffeine.newBuilder()
           .maximumSize(MAX_PAGES_IN_USE)
@@ -239,6 +241,7 @@ final class Refresher implements AutoCloseable {
       use = next;
       follow(use);
     }
+    use.volume = volume; // It may have been opened anew, with another origin or rate.
     long dueAt = now + used.left() - lead(used.freshness());
     use.dueAt = Math.min(use.dueAt, dueAt);
     use.expiresAt = used.left() > 0 ? Math.min(use.expiresAt, now + used.left()) : use.expiresAt;
@@ -276,13 +279,10 @@ final class Refresher implements AutoCloseable {
   void step() throws InterruptedException {
     for (Check check : due()) {
       Volume volume = check.due().volume;
-      rates.put(volume.name(), volume.settings().checksPerSecond());
+      int rate = volume.settings().checksPerSecond();
       TokenBucket budget =
           budgets.computeIfAbsent(
-              volume.name(),
-              name ->
-                  new TokenBucket(
-                      () -> rates.getOrDefault(name, 1), Duration.ofSeconds(1), clock::nanoTime));
+              volume.name() + " " + rate, _ -> new TokenBucket(rate, rate, clock::nanoTime));
       if (volume.health().outage() == null && budget.tryTake(1) == 0) {
         begin(check);
         threads.submit(() -> run(check, budget));

@@ -124,10 +124,9 @@ public final class Resolver {
     Folder folder = new Folder(VolumeId.parse(request.getVolumeId()), request.getFolder());
     if (request.getNeed() == Need.STORED) {
       rules.marked().awaitRecorded(folder::equals);
-      Shard all = new Shard(folder, "", Folder.END);
+
       int maxNames = Math.clamp(request.getMaxNames(), 1, MetadataClient.LISTING_NAMES);
-      List<Page> stored = pages.readStored(all, request.getName(), Folder.END, maxNames);
-      return with(PageReply.newBuilder().setNow(clock.now()).build(), stored).build();
+      return pages.stored(folder, request.getName(), maxNames);
     }
     NavigableSet<String> splits = pages.placement().splitsOf(folder);
     if (splits.size() > Integer.toUnsignedLong(request.getSplits())) {
@@ -239,7 +238,7 @@ public final class Resolver {
 
     /** A mount would serve a rejected version from its own file cache. */
     private @Nullable String rejection(Known known) {
-      Version version = OriginLookups.version(volume, known.first().fact(name));
+      Version version = OriginLookups.version(volume.info(), known.first().fact(name));
       return version == null ? null : rules.volumes().rejection(version);
     }
 
@@ -285,7 +284,7 @@ public final class Resolver {
       rules.marked().awaitRecorded(folder::equals);
       // A mark that ends meanwhile has left its doubt in the pages before they are read.
       MarkedKeys.Marked marked = rules.marked().in(folder);
-      OwnedPages.Read read = pages.read(volume.info(), folder, position, end(), maxNames, mustAsk);
+      OwnedPages.Read read = pages.read(folder, position, end(), maxNames, mustAsk);
       List<Page> stored = read.pages();
       marked.names().stream()
           .filter(one -> stored.stream().anyMatch(page -> page.covers(one)))

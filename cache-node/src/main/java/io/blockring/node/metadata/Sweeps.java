@@ -19,7 +19,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.cluster.MemberClient;
+import io.blockring.node.metadata.MetadataCache.Members;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.SweepReply;
@@ -78,8 +78,7 @@ public final class Sweeps {
   private final VolumeTable volumes;
   private final OwnedPages pages;
   private final EvidenceClock clock;
-  private final MemberClient control;
-  private final OwnerCalls calls;
+  private final Members members;
   private final Semaphore free = new Semaphore(MAX_CONCURRENT);
 
   /** A reader of a few folders does not even cost a call to another member. */
@@ -93,17 +92,11 @@ public final class Sweeps {
           .executor(Runnable::run)
           .build();
 
-  Sweeps(
-      VolumeTable volumes,
-      OwnedPages pages,
-      EvidenceClock clock,
-      MemberClient control,
-      OwnerCalls calls) {
+  Sweeps(VolumeTable volumes, OwnedPages pages, EvidenceClock clock, Members members) {
     this.volumes = volumes;
     this.pages = pages;
     this.clock = clock;
-    this.control = control;
-    this.calls = calls;
+    this.members = members;
   }
 
   /**
@@ -133,6 +126,7 @@ public final class Sweeps {
             .setKeys(keys)
             .setFreshnessMicros(freshness)
             .build();
+    OwnerCalls calls = members.calls();
     Routes.Member owner =
         calls.candidates(shardAbove(folder)).stream()
             .filter(calls::mayAsk)
@@ -141,7 +135,7 @@ public final class Sweeps {
     try {
       return owner == null || owner.isSelf()
           ? answer(volume, request, scope)
-          : calls.to(owner, _ -> control.sweep(ControlAddress.of(owner), request, scope));
+          : calls.to(owner, _ -> members.control().sweep(ControlAddress.of(owner), request, scope));
     } catch (ControlException e) {
       return NOT_SWEPT; // This is also what a member of 0.3 answers.
     }

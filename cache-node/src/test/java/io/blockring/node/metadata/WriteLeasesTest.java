@@ -292,7 +292,7 @@ class WriteLeasesTest {
     Node first = caches.ownerOf(KEY);
     WriteMarks.Mark mark = begin(first, WAIT);
     Set<String> before = owners(first);
-    before.forEach(id -> first.cluster.setWeight(id, 0));
+    before.forEach(id -> first.cluster.edit(id, its -> its.setWeight(0).setWeightIsPinned(true)));
     Node last =
         caches.nodes.stream().filter(one -> !before.contains(one.id)).findAny().orElseThrow();
     caches.awaitRings(

@@ -104,7 +104,7 @@ public final class NodesHandler {
     if (fields.flag("auto", false)) {
       call.fields(Set.of("auto")); // This refuses a weight beside it.
       String node = member(call).id();
-      cluster.unpinWeight(node);
+      cluster.edit(node, its -> its.clearWeightIsPinned());
       return node(node);
     }
     int weight = fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
@@ -113,7 +113,7 @@ public final class NodesHandler {
     if (!isForced) {
       ring.requireRoom(members -> members.put(member.id(), RingHandler.weighing(member, weight)));
     }
-    cluster.setWeight(member.id(), weight);
+    cluster.edit(member.id(), its -> its.setWeight(weight).setWeightIsPinned(true));
     if (!isForced) {
       requireOwnerLeft(member);
     }
@@ -132,8 +132,8 @@ public final class NodesHandler {
   private NodeStatus setMaintenance(Call call) throws OperationException, InterruptedException {
     Duration length = call.fields(Set.of("forSeconds")).seconds("forSeconds", 0);
     String node = member(call).id();
-    cluster.setMaintenance(
-        node, length.isZero() ? 0 : System.currentTimeMillis() + length.toMillis());
+    long until = length.isZero() ? 0 : System.currentTimeMillis() + length.toMillis();
+    cluster.edit(node, its -> its.setMaintenanceUntilEpochMillis(until));
     return node(node);
   }
 
@@ -146,7 +146,7 @@ public final class NodesHandler {
     if (!isForced) {
       ring.requireRoom(members -> members.put(member.id(), RingHandler.weighing(member, 0)));
     }
-    cluster.setDraining(member.id(), true, rate);
+    cluster.edit(member.id(), its -> its.setDraining(true).setDrainRateBytes(rate));
     if (!isForced) {
       requireOwnerLeft(member);
     }
@@ -156,7 +156,7 @@ public final class NodesHandler {
   private HandoffProgress undrain(Call call) throws OperationException, InterruptedException {
     call.fields(Set.of());
     String node = member(call).id();
-    cluster.setDraining(node, false, 0);
+    cluster.edit(node, its -> its.setDraining(false).setDrainRateBytes(0));
     return handoff(node);
   }
 
@@ -185,14 +185,14 @@ public final class NodesHandler {
   private NodeStatus isolate(Call call) throws OperationException, InterruptedException {
     String because = call.fields(Set.of("because")).text("because", "");
     String node = member(call).id();
-    cluster.setIsolated(node, true, because);
+    cluster.edit(node, its -> its.setIsolated(true).setIsolatedBecause(because));
     return node(node);
   }
 
   private NodeStatus readmit(Call call) throws OperationException, InterruptedException {
     call.fields(Set.of());
     String node = member(call).id();
-    cluster.setIsolated(node, false, "");
+    cluster.edit(node, its -> its.setIsolated(false).setIsolatedBecause(""));
     return node(node);
   }
 

@@ -12,6 +12,7 @@ import io.blockring.store.BlockStore;
 import io.blockring.store.BlockStore.Reservation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,38 +87,27 @@ public record BlockCopier(BlockStore store, ByteBudget buffers) {
     if (block.length() > loan.buffer().capacity()) {
       return new Result(Outcome.REFUSED, "block " + block.key() + " is larger than any here");
     }
-    try (Reservation reserved = room.reserve()) {
-      if (reserved == null) {
-        return withoutRoom(block);
-      }
-      ByteBuffer bytes = loan.buffer().limit(block.length());
-      Answer answer = source.read(new ByteSink.IntoBuffer(bytes));
-      return answer instanceof Answer.Complete
-          ? write(block, bytes.flip(), reserved, room, maxWrites)
-          : new Result(Outcome.MISSING, answer.toString());
-    } catch (IOException e) {
-      throw new IllegalStateException("a buffer never refuses bytes", e);
-    }
-  }
-
-  private Result write(
-      Block block, ByteBuffer bytes, @Nullable Reservation first, Room room, int maxWrites)
-      throws InterruptedException {
-    Reservation next = first;
-    for (int writes = 1; next != null; writes++) {
-      try (Reservation reserved = next) {
+    ByteBuffer bytes = loan.buffer().limit(block.length());
+    for (int writes = 0; writes < maxWrites; writes++) {
+      TimeUnit.MILLISECONDS.sleep(writes == 0 ? 0 : PAUSE_MILLIS);
+      try (Reservation reserved = room.reserve()) {
+        if (reserved == null) {
+          return withoutRoom(block);
+        }
+        Answer answer =
+            writes == 0 ? source.read(new ByteSink.IntoBuffer(bytes)) : new Answer.Complete();
+        if (!(answer instanceof Answer.Complete)) {
+          return new Result(Outcome.MISSING, answer.toString());
+        }
         // This wait has no deadline, because the store uses the buffer until the write ends.
-        if (reserved.commit(bytes.duplicate()).join()) {
+        if (reserved.commit(bytes.duplicate().flip()).join()) {
           return new Result(Outcome.STORED, "");
         }
+      } catch (IOException e) {
+        throw new IllegalStateException("a buffer never refuses bytes", e);
       }
-      if (writes == maxWrites) {
-        return new Result(Outcome.REFUSED, "block " + block.key() + ": the store did not keep it");
-      }
-      Thread.sleep(PAUSE_MILLIS);
-      next = room.reserve();
     }
-    return withoutRoom(block);
+    return new Result(Outcome.REFUSED, "block " + block.key() + ": the store did not keep it");
   }
 
   private @Nullable Reservation reserveOwned(Block block, ReadScope scope)

@@ -19,14 +19,15 @@ import io.blockring.wire.v1.HandoffProgress;
 import io.blockring.wire.v1.HandoffProgress.Phase;
 import io.blockring.wire.v1.OfferedBlock;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.roaringbitmap.RoaringBitmap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -103,9 +104,8 @@ public final class Handoff implements AutoCloseable {
       new PeriodicTask(
           Thread.ofPlatform().name("handoff").daemon().factory(), this::pause, this::step);
 
-  // Only the task uses these five.
+  // Only the task uses these four.
   private @Nullable Situation known;
-  private Phase phase = Phase.IDLE;
   private Set<String> asked = Set.of();
   private int retries;
   private @Nullable Long retryAtNanos;
@@ -190,7 +190,8 @@ public final class Handoff implements AutoCloseable {
 
   private void step() throws InterruptedException {
     Situation now = Situation.of(view(), volumes);
-    if (!now.equals(known) || (phase == Phase.WAITING && !asked.equals(view().asked()))) {
+    if (!now.equals(known)
+        || (progress().getPhase() == Phase.WAITING && !asked.equals(view().asked()))) {
       retries = 0;
     } else if (retryAtNanos != null && System.nanoTime() - retryAtNanos >= 0) {
       retries++;
@@ -210,16 +211,14 @@ public final class Handoff implements AutoCloseable {
       account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
       ownCopies();
       known = now;
-      phase = Phase.IDLE;
       account = new Account(expectedBytes());
     }
-    if (isWork(now) && phase != Phase.SAFE_TO_STOP) {
-      phase = handOver(now);
-      account.enter(phase);
+    if (isWork(now) && progress().getPhase() != Phase.SAFE_TO_STOP) {
+      account.enter(handOver(now));
     }
     asked = view().asked();
     retryAtNanos =
-        switch (phase) {
+        switch (progress().getPhase()) {
           case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> null;
           case MOVING -> System.nanoTime();
           case WAITING ->
@@ -238,20 +237,11 @@ public final class Handoff implements AutoCloseable {
     if (store.statistics().copyBlocks() == 0) {
       return;
     }
-    List<Integer> replicas = volumes.replicaCounts();
     BlockWalk walk =
-        store.walk(
-            (first, last, isCopy) -> {
-              ClusterView view = view();
-              return isCopy
-                  && Targets.anySlot(
-                      view.ring(),
-                      first,
-                      last,
-                      replicas,
-                      (slot, count) ->
-                          Targets.owners(view.ring(), slot, count).contains(view.selfId()));
-            });
+        walk(
+            true,
+            (view, slot, count) ->
+                Targets.owners(view.ring(), slot, count).contains(view.selfId()));
     for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
       if (block.isCopy()
           && Targets.isOwnByRing(
@@ -259,6 +249,23 @@ public final class Handoff implements AutoCloseable {
         store.setCopy(block.key(), false);
       }
     }
+  }
+
+  interface SlotTest {
+    boolean holds(ClusterView view, int slot, int replicas);
+  }
+
+  /** Walks the local copies or the owned blocks that may pass a test, whatever their volumes. */
+  BlockWalk walk(boolean ofCopies, SlotTest test) {
+    Set<Integer> replicas = new HashSet<>(volumes.replicated().values());
+    replicas.add(1);
+    return store.walk(
+        (first, last, isCopy) -> {
+          ClusterView view = view();
+          return isCopy == ofCopies
+              && IntStream.rangeClosed(view.ring().slotOf(first), view.ring().slotOf(last))
+                  .anyMatch(slot -> replicas.stream().anyMatch(n -> test.holds(view, slot, n)));
+        });
   }
 
   private boolean isWork(Situation now) {
@@ -277,28 +284,26 @@ public final class Handoff implements AutoCloseable {
 
   private Phase handOver(Situation now) throws InterruptedException {
     // A node with empty disks has nothing to give, so it need not wait.
-    if (phase == Phase.IDLE && store.statistics().blocks() > 0) {
+    if (progress().getPhase() == Phase.IDLE && store.statistics().blocks() > 0) {
       TimeUnit.NANOSECONDS.sleep(limits.settling().toNanos());
       names.run();
     }
     Ring begun = view().ring();
-    HandoffWalk walk;
+    HandoffWalk.Result walk;
     boolean isLast;
     int walks = 0;
     do {
-      RoaringBitmap held = cluster.heldSlots();
-      walk = new HandoffWalk(this, held);
-      account.begin(walk);
-      walk.run();
+      long moved = progress().getMovedBytes();
+      walk = new HandoffWalk(this, account, cluster.heldSlots()).run();
       if (isClosed || !now.equals(Situation.of(view(), volumes))) {
         return Phase.MOVING;
       }
       // Readers with an old ring may have filled blocks behind the walk, so it is repeated. The
       // repeats are bounded, because full receivers evict one block for the next.
-      isLast = walk.movedBytes() == 0 || ++walks == MAX_WALKS;
-      if (isLast && walk.knowsAll()) {
-        settled = walk.leftBlocks() == 0 ? begun : settled;
-        cluster.handedOver(walk.withoutLeft(held), now.epoch());
+      isLast = progress().getMovedBytes() == moved || ++walks == MAX_WALKS;
+      if (isLast && walk.isWhole()) {
+        settled = progress().getLeftBlocks() == 0 ? begun : settled;
+        cluster.handedOver(walk.handedOver(), now.epoch());
       }
     } while (!isLast);
     HandoffProgress progress = account.progress();
@@ -309,7 +314,7 @@ public final class Handoff implements AutoCloseable {
         progress.getElapsedMillis(),
         progress.getLeftBlocks(),
         progress.getTrouble());
-    if (walk.isWorthRetrying() || (walk.leftBlocks() > 0 && !now.isDraining())) {
+    if (walk.isWorthRetrying() || (progress.getLeftBlocks() > 0 && !now.isDraining())) {
       return Phase.WAITING;
     }
     return now.isDraining() ? Phase.SAFE_TO_STOP : Phase.IDLE;
@@ -338,82 +343,61 @@ public final class Handoff implements AutoCloseable {
   }
 
   /** The progress of all walks since the last change. */
-  private static final class Account {
+  static final class Account {
     private final long estimate;
     private final long startNanos = System.nanoTime();
 
     @GuardedBy("this")
-    private Phase phase = Phase.IDLE;
+    private final HandoffProgress.Builder sums = HandoffProgress.newBuilder().setPhase(Phase.IDLE);
 
     @GuardedBy("this")
-    private long endNanos;
-
-    @GuardedBy("this")
-    private long doneBefore;
-
-    @GuardedBy("this")
-    private long movedBefore;
+    private long endNanos = startNanos;
 
     @GuardedBy("this")
     private int walks;
-
-    @GuardedBy("this")
-    private @Nullable HandoffWalk walk;
 
     Account(long estimate) {
       this.estimate = estimate;
     }
 
-    synchronized void begin(HandoffWalk next) {
-      HandoffWalk last = walk;
-      if (last != null) {
-        doneBefore = done(last);
-        movedBefore += last.movedBytes();
-      }
+    synchronized void beginWalk() {
       walks++;
-      walk = next;
-      phase = Phase.MOVING;
+      sums.setPhase(Phase.MOVING).clearLeftBytes().clearLeftBlocks().clearTrouble();
+    }
+
+    /** Later walks find the first one's blocks at their owners, so only their moves count. */
+    synchronized void addDone(long bytes, boolean isMoved) {
+      sums.setDoneBytes(sums.getDoneBytes() + (isMoved || walks == 1 ? bytes : 0));
+      sums.setMovedBytes(sums.getMovedBytes() + (isMoved ? bytes : 0));
+    }
+
+    synchronized void addLeft(long bytes) {
+      sums.setLeftBytes(sums.getLeftBytes() + bytes).setLeftBlocks(sums.getLeftBlocks() + 1);
+    }
+
+    synchronized void explain(String reason) {
+      sums.setTrouble(sums.getTrouble().isEmpty() ? reason : sums.getTrouble());
     }
 
     synchronized void enter(Phase next) {
-      phase = next;
+      sums.setPhase(next);
       endNanos = System.nanoTime();
     }
 
     synchronized HandoffProgress progress() {
-      HandoffWalk now = walk;
-      if (now == null) {
-        return HandoffProgress.newBuilder().setPhase(Phase.IDLE).build();
-      }
-      long done = done(now);
-      long known = done + now.leftBytes();
-      boolean isEstimated = walks == 1 && phase == Phase.MOVING;
-      long end = phase == Phase.MOVING ? System.nanoTime() : endNanos;
-      long expected = isEstimated ? Math.max(estimate, known) : known;
-      long moved = movedBefore + now.movedBytes();
-      long millis = TimeUnit.NANOSECONDS.toMillis(end - startNanos);
-      long rate = moved / Math.max(1, millis / 1000);
+      boolean isMoving = sums.getPhase() == Phase.MOVING;
+      long known = sums.getDoneBytes() + sums.getLeftBytes();
+      long expected = walks == 1 && isMoving ? Math.max(estimate, known) : known;
+      long millis = ((isMoving ? System.nanoTime() : endNanos) - startNanos) / 1_000_000;
       HandoffProgress.Builder progress =
-          HandoffProgress.newBuilder()
-              .setPhase(phase)
+          sums.clone()
               .setExpectedBytes(expected)
-              .setDoneBytes(done)
-              .setMovedBytes(moved)
-              .setLeftBytes(now.leftBytes())
-              .setLeftBlocks(now.leftBlocks())
               .setElapsedMillis(millis)
-              .setBytesPerSecond(rate)
-              .setTrouble(now.trouble());
-      if (phase == Phase.MOVING) {
+              .setBytesPerSecond(sums.getMovedBytes() / Math.max(1, millis / 1000));
+      if (isMoving) {
         Durations.millisLeft(millis, known, expected - known).ifPresent(progress::setEtaMillis);
       }
       return progress.build();
-    }
-
-    /** Later walks find the first one's blocks at their owners, so only their moves count. */
-    @GuardedBy("this")
-    private long done(HandoffWalk last) {
-      return walks == 1 ? last.doneBytes() : doneBefore + last.movedBytes();
     }
   }
 

@@ -5,6 +5,7 @@ import static io.blockring.client.cluster.ControlWire.key;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.node.cluster.membership.ClusterView;
@@ -20,9 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.roaringbitmap.RoaringBitmap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,15 +41,21 @@ final class HandoffWalk {
   private static final int MIN_CONCURRENT_OFFERS = 4;
   private static final int MAX_CONCURRENT_OFFERS = 32;
 
+  /**
+   * @param isWhole whether the walk has seen every block
+   * @param isWorthRetrying whether another walk may find a taker for what is left
+   * @param handedOver the held slots without those in which blocks were left behind
+   */
+  record Result(boolean isWhole, boolean isWorthRetrying, RoaringBitmap handedOver) {}
+
   private final Handoff handoff;
+  private final Handoff.Account account;
   private final RoaringBitmap held;
   private final long epoch;
   private final Map<String, Batch> batches = new HashMap<>();
 
-  /** This limit holds for all members together. */
-  private final int concurrentOffers;
-
-  private final Semaphore permits;
+  /** Its limit holds for all members together. */
+  private final BoundedThreads offers;
 
   /** Members whose offer failed. This walk does not ask them again. */
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
@@ -59,115 +63,52 @@ final class HandoffWalk {
   /**
    * For each block on offer, how many owners have yet to confirm it. A failure removes the block.
    */
-  private final Map<BlockKey, AtomicInteger> unconfirmed = new ConcurrentHashMap<>();
-
-  private final AtomicLong doneBytes = new AtomicLong();
-  private final AtomicLong movedBytes = new AtomicLong();
-  private final AtomicLong leftBytes = new AtomicLong();
-  private final AtomicLong leftBlocks = new AtomicLong();
+  private final Map<BlockKey, Integer> unconfirmed = new ConcurrentHashMap<>();
 
   /** The slots of the blocks that are left. */
   @GuardedBy("leftSlots")
   private final RoaringBitmap leftSlots = new RoaringBitmap();
 
-  private volatile boolean isWhole;
   private volatile boolean isAnyRetriable;
-  private volatile String trouble = "";
 
-  private static final class Batch {
-    private final Member target;
-    private final List<OfferedBlock> blocks = new ArrayList<>();
-    private long bytes;
-
-    Batch(Member target) {
-      this.target = target;
+  private record Batch(Member target, List<OfferedBlock> blocks) {
+    long bytes() {
+      return blocks.stream().mapToLong(OfferedBlock::getLength).sum();
     }
   }
 
   /**
    * @param held slots that this node may have blocks of and does not own
    */
-  HandoffWalk(Handoff handoff, RoaringBitmap held) {
+  HandoffWalk(Handoff handoff, Handoff.Account account, RoaringBitmap held) {
+    this.account = account;
     this.handoff = handoff;
     this.held = held;
     this.epoch = handoff.view().epoch();
-    this.concurrentOffers = concurrentOffers((long) handoff.bytesPerSecond());
-    this.permits = new Semaphore(concurrentOffers);
-  }
-
-  /** Returns how many offers must be under way to reach a rate. */
-  static int concurrentOffers(long bytesPerSecond) {
-    long needed = Math.ceilDiv(bytesPerSecond, OFFER_BYTES_PER_SECOND);
-    return Math.clamp(needed, MIN_CONCURRENT_OFFERS, MAX_CONCURRENT_OFFERS);
+    long needed = Math.ceilDiv((long) handoff.bytesPerSecond(), OFFER_BYTES_PER_SECOND);
+    this.offers =
+        new BoundedThreads(Math.clamp(needed, MIN_CONCURRENT_OFFERS, MAX_CONCURRENT_OFFERS));
   }
 
   /** Offers the blocks. Returns early when the walk is stopped. */
-  void run() throws InterruptedException {
-    List<Integer> replicas = handoff.volumes.replicaCounts();
-    BlockWalk blocks =
-        handoff.store.walk(
-            (first, last, isCopy) -> {
-              ClusterView view = handoff.view();
-              return !isCopy
-                  && Targets.anySlot(
-                      view.ring(),
-                      first,
-                      last,
-                      replicas,
-                      (slot, count) -> isDue(view, slot, count));
-            });
-    for (BlockWalk.KeptBlock block = blocks.next();
-        block != null && !handoff.isStopped();
-        block = blocks.next()) {
-      if (!block.isCopy()) {
-        offer(block);
+  Result run() throws InterruptedException {
+    account.beginWalk();
+    BlockWalk blocks = handoff.walk(false, this::isDue);
+    try (offers) {
+      for (var one = blocks.next(); one != null && !handoff.isStopped(); one = blocks.next()) {
+        if (!one.isCopy()) {
+          offer(one);
+        }
       }
+      for (Batch batch : batches.values()) {
+        send(batch);
+      }
+      offers.join();
     }
-    for (Batch batch : batches.values()) {
-      send(batch);
-    }
-    permits.acquire(concurrentOffers);
-    isWhole = blocks.hasReadAll();
-    if (!isWhole) {
-      explain("a disk cannot be read");
-    }
-  }
-
-  /** Whether the walk has seen every block. */
-  boolean knowsAll() {
-    return isWhole;
-  }
-
-  /** Returns the bytes that their owners have now, whether they moved or were there already. */
-  long doneBytes() {
-    return doneBytes.get();
-  }
-
-  long movedBytes() {
-    return movedBytes.get();
-  }
-
-  long leftBytes() {
-    return leftBytes.get();
-  }
-
-  long leftBlocks() {
-    return leftBlocks.get();
-  }
-
-  /** Whether another walk may find a taker for what is left. */
-  boolean isWorthRetrying() {
-    return isAnyRetriable || !isWhole;
-  }
-
-  String trouble() {
-    return trouble;
-  }
-
-  /** Returns these slots without those in which blocks were left behind. */
-  RoaringBitmap withoutLeft(RoaringBitmap slots) {
+    boolean isWhole = blocks.hasReadAll();
+    account.explain(isWhole ? "" : "a disk cannot be read");
     synchronized (leftSlots) {
-      return RoaringBitmap.andNot(slots, leftSlots);
+      return new Result(isWhole, isAnyRetriable || !isWhole, RoaringBitmap.andNot(held, leftSlots));
     }
   }
 
@@ -188,7 +129,7 @@ final class HandoffWalk {
     if (targets.isEmpty() ? others > 0 : targets.size() < others && !Targets.isLeaving(view)) {
       left(offered(block, false), true, "an owner of block " + block.key() + " is away");
     } else if (!targets.isEmpty()) {
-      unconfirmed.put(block.key(), new AtomicInteger(targets.size()));
+      unconfirmed.put(block.key(), targets.size());
     }
     for (Member target : targets) {
       // One pin in the cluster is enough.
@@ -224,36 +165,33 @@ final class HandoffWalk {
   }
 
   private void add(OfferedBlock block, Member target) throws InterruptedException {
-    Batch batch = batches.computeIfAbsent(target.id(), id -> new Batch(target));
+    Batch batch = batches.computeIfAbsent(target.id(), id -> new Batch(target, new ArrayList<>()));
     batch.blocks.add(block);
-    batch.bytes += block.getLength();
-    if (batch.blocks.size() == BATCH_BLOCKS || batch.bytes >= BATCH_BYTES) {
+
+    if (batch.blocks.size() == BATCH_BLOCKS || batch.bytes() >= BATCH_BYTES) {
       batches.remove(target.id());
       send(batch);
     }
   }
 
   private void send(Batch batch) throws InterruptedException {
-    permits.acquire();
-    handoff.throttle(batch.bytes);
-    Thread.ofVirtual()
-        .name("handoff-to-" + batch.target.id())
-        .start(
-            () -> {
-              long moved = 0;
-              try {
-                moved = settle(batch);
-              } catch (ControlException | RuntimeException e) {
-                if (e instanceof RuntimeException) {
-                  LOG.error("an offer to {} broke", batch.target.id(), e);
-                }
-                failing.add(batch.target.id());
-                batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
-              } finally {
-                handoff.rate.giveBack(batch.bytes - moved);
-                permits.release();
-              }
-            });
+
+    handoff.throttle(batch.bytes());
+    offers.submit(
+        () -> {
+          long moved = 0;
+          try {
+            moved = settle(batch);
+          } catch (ControlException | RuntimeException e) {
+            if (e instanceof RuntimeException) {
+              LOG.error("an offer to {} broke", batch.target.id(), e);
+            }
+            failing.add(batch.target.id());
+            batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
+          } finally {
+            handoff.rate.giveBack(batch.bytes() - moved);
+          }
+        });
   }
 
   /** Returns the bytes that moved. */
@@ -295,9 +233,8 @@ final class HandoffWalk {
   }
 
   private void confirmed(OfferedBlock block, Outcome outcome) {
-    doneBytes.addAndGet(block.getLength());
+    account.addDone(block.getLength(), outcome == Outcome.MOVED);
     if (outcome == Outcome.MOVED) {
-      movedBytes.addAndGet(block.getLength());
       handoff.counters.givenBlocks.increment();
       handoff.counters.givenBytes.add(block.getLength());
     } else {
@@ -307,9 +244,8 @@ final class HandoffWalk {
     if (block.getPinned() && volume != null) { // The pin has moved with the block.
       handoff.store.keep(BlockStore.KeepAction.UNPIN, key(block), volume.id());
     }
-    AtomicInteger owners = unconfirmed.get(key(block));
-    if (owners != null && owners.decrementAndGet() == 0) {
-      unconfirmed.remove(key(block));
+    unconfirmed.computeIfPresent(key(block), (_, owners) -> owners - 1);
+    if (unconfirmed.remove(key(block), 0)) {
       // A later ring may have an owner that lacks the block, so it then stays for the next walk.
       ClusterView view = handoff.view();
       int replicas = handoff.volumes.replicasOf(block.getVolume());
@@ -321,8 +257,7 @@ final class HandoffWalk {
 
   private void left(OfferedBlock block, boolean isRetriable, String reason) {
     unconfirmed.remove(key(block));
-    leftBlocks.incrementAndGet();
-    leftBytes.addAndGet(block.getLength());
+    account.addLeft(block.getLength());
     if (isRetriable) {
       isAnyRetriable = true;
       handoff.counters.failedBlocks.increment();
@@ -332,10 +267,6 @@ final class HandoffWalk {
     synchronized (leftSlots) {
       leftSlots.add(handoff.view().ring().slotOf(block.getPlacementHash()));
     }
-    explain(reason);
-  }
-
-  private void explain(String reason) {
-    trouble = trouble.isEmpty() ? reason : trouble;
+    account.explain(reason);
   }
 }

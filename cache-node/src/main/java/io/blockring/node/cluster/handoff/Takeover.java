@@ -145,11 +145,8 @@ public final class Takeover {
         return;
       }
       try {
-        for (OfferedBlock block : blocks) {
-          if (scope.isExpired()) {
-            return;
-          }
-          outcomes.add(take(block));
+        while (outcomes.size() < blocks.size() && !scope.isExpired()) {
+          outcomes.add(take(blocks.get(outcomes.size())));
         }
       } finally {
         permits.release();

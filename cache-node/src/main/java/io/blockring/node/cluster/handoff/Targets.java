@@ -7,11 +7,8 @@ import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides who should have a block. The sender and the receiver of an offer both use it. */
@@ -48,17 +45,6 @@ final class Targets {
         : ring.owners(slot, replicas).stream().map(RingMember::id).toList();
   }
 
-  /** Whether a test holds for any slot between two placement hashes, with any count of replicas. */
-  static boolean anySlot(
-      Ring ring,
-      long first,
-      long last,
-      List<Integer> replicas,
-      BiPredicate<Integer, Integer> test) {
-    return IntStream.rangeClosed(ring.slotOf(first), ring.slotOf(last))
-        .anyMatch(slot -> replicas.stream().anyMatch(count -> test.test(slot, count)));
-  }
-
   /** Whether this node drains, so that its blocks may soon be gone. */
   static boolean isLeaving(ClusterView view) {
     return view.self().map(Member::isDraining).orElse(false);
@@ -81,11 +67,6 @@ final class Targets {
     int replicasOf(long firstBytes) {
       VolumeInfo volume = of(firstBytes);
       return volume == null ? 1 : volume.replicas();
-    }
-
-    /** Returns every value that {@link #replicasOf} can give. */
-    List<Integer> replicaCounts() {
-      return Stream.concat(Stream.of(1), replicated().values().stream()).distinct().toList();
     }
 
     /** Returns the replica count of each volume that has more than one, by name. */

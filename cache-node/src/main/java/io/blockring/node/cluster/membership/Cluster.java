@@ -3,6 +3,7 @@ package io.blockring.node.cluster.membership;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.StateExchanger;
@@ -15,12 +16,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
@@ -47,7 +50,6 @@ public final class Cluster implements AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(250);
   private static final Duration CALM_TICK = Duration.ofSeconds(1);
   private static final Duration UPDATES_APART = Duration.ofMillis(20);
-  private static final Duration MERGES_APART = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   /** While more members than this have weight, operators cannot take all weight away by chance. */
@@ -58,7 +60,7 @@ public final class Cluster implements AutoCloseable {
   private final ClusterState clusterState;
   private final Membership membership;
   private final Supplier<Collection<ControlAddress>> seeds;
-  private final StateExchanger exchanger;
+  final StateExchanger exchanger;
   private final Probes probes;
   private final Presence presence;
   private final RingHistory rings;
@@ -67,12 +69,14 @@ public final class Cluster implements AutoCloseable {
   private final SlotBitsRecord slotBits;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
   private final Object updateLock = new Object();
-  private final AtomicLong mergedNanos;
+  private final TokenBucket merges;
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
   private final PeriodicTask updates =
       new PeriodicTask(
-              Thread.ofPlatform().daemon().name("cluster").factory(), this::pause, this::step)
+              Thread.ofPlatform().daemon().name("cluster").factory(),
+              this::pause,
+              () -> step(Thread.ofVirtual().name("member-probe")::start))
           .gatheringWakeUps(UPDATES_APART);
   private @Nullable LocalRecord ownRecord;
 
@@ -108,7 +112,7 @@ public final class Cluster implements AutoCloseable {
       LongSupplier wallMillis) {
     this.nanoTime = nanoTime;
     this.wallMillis = wallMillis;
-    this.mergedNanos = new AtomicLong(nanoTime.getAsLong() - MERGES_APART.toNanos());
+    this.merges = new TokenBucket(1, 1, nanoTime);
     this.nodeId = clusterState.nodeId();
     this.clusterState = clusterState;
     this.hasBlocks = hasBlocks;
@@ -173,29 +177,19 @@ public final class Cluster implements AutoCloseable {
    */
   Duration pause() {
     ClusterView now = view;
-    return probes.isIdle() && !now.hasNewRing() && now.bypasses().isEmpty() ? CALM_TICK : TICK;
+    return probes.isIdle() && now.previousRings().isEmpty() && now.bypasses().isEmpty()
+        ? CALM_TICK
+        : TICK;
   }
 
-  private void step() {
+  void step(Executor threads) {
     update();
-    probes.due().forEach(call -> Thread.ofVirtual().name("member-probe").start(() -> probe(call)));
+    probes.due().forEach(call -> threads.execute(() -> probe(call)));
   }
 
   private void probe(Probes.Call call) {
-    try {
-      exchanger.exchangeWith(List.of(call.address()));
-    } finally {
-      call.ended().run();
-    }
-  }
-
-  /** Does one step of the background threads, for tests with a clock of their own. */
-  void tick(boolean isExchanging) {
-    update();
-    if (isExchanging) {
-      exchanger.exchangeNow();
-    }
-    probes.due().forEach(this::probe);
+    exchanger.talkOnce(call.address());
+    call.ended().run();
   }
 
   /**
@@ -203,9 +197,7 @@ public final class Cluster implements AutoCloseable {
    * a second has an effect, so every request that sees another ring may call it.
    */
   public void mergeSoon() {
-    long now = nanoTime.getAsLong();
-    long last = mergedNanos.get();
-    if (now - last >= MERGES_APART.toNanos() && mergedNanos.compareAndSet(last, now)) {
+    if (merges.tryTake(1) == 0) {
       exchanger.poke();
     }
   }
@@ -309,45 +301,16 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Pins a member's weight; it survives restarts of that member.
+   * Writes an operator's decision into a member's record: its weight, drain, isolation or
+   * maintenance. The decision survives restarts of that member.
    *
-   * @param weight 0 to {@link RingMember#MAX_WEIGHT}
-   * @return false when there is no such member
+   * @return whether anything changed
+   * @throws IllegalArgumentException when a value is out of its range
    */
-  public boolean setWeight(String memberId, int weight) {
-    if (weight < 0 || weight > RingMember.MAX_WEIGHT) {
-      throw new IllegalArgumentException(
-          "weight " + weight + " is not between 0 and " + RingMember.MAX_WEIGHT);
-    }
-    return edit(memberId, member -> member.setWeight(weight).setWeightIsPinned(true));
-  }
-
-  /**
-   * Ends a pinned weight. The member itself then writes the weight of its disks again.
-   *
-   * @return false when there is no such member
-   */
-  public boolean unpinWeight(String memberId) {
-    return edit(memberId, MemberRecord.Builder::clearWeightIsPinned);
-  }
-
-  /**
-   * Lets a member be away until then without counting as gone; 0 ends it.
-   *
-   * @return false when there is no such member
-   */
-  public boolean setMaintenance(String memberId, long untilEpochMillis) {
-    return edit(memberId, member -> member.setMaintenanceUntilEpochMillis(untilEpochMillis));
-  }
-
-  /**
-   * Starts or ends a drain. A draining member owns nothing, so it gives its blocks away.
-   *
-   * @param rateBytes the bytes per second, or 0 for the rate of its settings
-   * @return false when there is no such member
-   */
-  public boolean setDraining(String memberId, boolean isDraining, long rateBytes) {
-    return edit(memberId, member -> member.setDraining(isDraining).setDrainRateBytes(rateBytes));
+  public boolean edit(String memberId, UnaryOperator<MemberRecord.Builder> change) {
+    boolean isChanged = records.edit(List.of(memberId), change);
+    update();
+    return isChanged;
   }
 
   /**
@@ -379,17 +342,6 @@ public final class Cluster implements AutoCloseable {
                     .setWeightIsPinned(before.isWeightPinned())
                     .clearDraining()
                     .clearDrainRateBytes());
-  }
-
-  /**
-   * Starts or ends an isolation. Nobody reads from an isolated member, but it keeps its slots and
-   * blocks.
-   *
-   * @param because the operator's reason; may be empty
-   * @return false when there is no such member
-   */
-  public boolean setIsolated(String memberId, boolean isIsolated, String because) {
-    return edit(memberId, member -> member.setIsolated(isIsolated).setIsolatedBecause(because));
   }
 
   /**
@@ -433,15 +385,6 @@ public final class Cluster implements AutoCloseable {
     update();
   }
 
-  private boolean edit(String memberId, UnaryOperator<MemberRecord.Builder> change) {
-    if (!records.living().containsKey(memberId)) {
-      return false;
-    }
-    records.edit(List.of(memberId), change);
-    update();
-    return true;
-  }
-
   /**
    * Removes a member's record, so that others own its slots. A node that runs under that id, now or
    * later, joins as a new member.
@@ -449,9 +392,7 @@ public final class Cluster implements AutoCloseable {
    * @return false when there is no such member
    */
   public boolean remove(String memberId) {
-    boolean isRemoved = records.remove(memberId, MemberRecords.OPERATOR);
-    update();
-    return isRemoved;
+    return edit(memberId, member -> member.setRemovedBecause(MemberRecords.OPERATOR));
   }
 
   /** Sends every node's reads of a volume straight to the bucket until then; 0 ends it. */
@@ -477,7 +418,7 @@ public final class Cluster implements AutoCloseable {
       slotBits.keepIfUsed(hasBlocks, wallMillis.getAsLong());
       publishHeldSlots();
       ClusterView next = snapshot(members);
-      if (!next.saysTheSameAs(view)) {
+      if (!next.equals(view)) {
         view = next;
         listeners.forEach(listener -> listener.accept(next));
       }
@@ -566,13 +507,15 @@ public final class Cluster implements AutoCloseable {
   }
 
   private ClusterView snapshot(List<Member> members) {
+    SequencedMap<String, Member> byId = new LinkedHashMap<>();
+    members.forEach(member -> byId.put(member.id(), member));
     return new ClusterView(
         nodeId,
         rings.ring(),
         rings.epoch(),
         rings.previous(),
         held.all(),
-        members,
+        byId,
         records.bypasses(wallMillis.getAsLong()));
   }
 

@@ -4,11 +4,11 @@ import io.blockring.client.read.Routes;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
@@ -16,57 +16,32 @@ import org.roaringbitmap.RoaringBitmap;
 /**
  * The cluster at one moment, as this node sees it: the ring that the members' records make, and who
  * is alive. It is immutable. A request takes one view and keeps it.
+ *
+ * @param epoch the number of this ring in this process. Other nodes count differently
+ * @param previousRings the rings that were replaced seconds ago
+ * @param heldSlots the slots that each member does not own but may have blocks of. They stay the
+ *     same object while nothing changes, so that views compare quickly. Do not change them
+ * @param bypasses the volumes whose reads bypass the cache, each with the time of day when that
+ *     ends
  */
-public final class ClusterView {
-  private final String selfId;
-  private final Ring ring;
-  private final long epoch;
-  private final List<Ring> previousRings;
-  private final Map<String, RoaringBitmap> held;
-  private final Map<String, Member> members;
-  private final Map<String, Long> bypasses;
-
-  ClusterView(
-      String selfId,
-      Ring ring,
-      long epoch,
-      List<Ring> previousRings,
-      Map<String, RoaringBitmap> held,
-      List<Member> members,
-      Map<String, Long> bypasses) {
-    this.selfId = selfId;
-    this.ring = ring;
-    this.epoch = epoch;
-    this.previousRings = List.copyOf(previousRings);
-    this.held = held;
-    this.members = new LinkedHashMap<>();
-    members.forEach(member -> this.members.put(member.id(), member));
-    this.bypasses = Map.copyOf(bypasses);
-  }
-
-  public Ring ring() {
-    return ring;
-  }
-
-  /** Returns the number of this ring in this process. Other nodes count differently. */
-  public long epoch() {
-    return epoch;
-  }
-
-  public String selfId() {
-    return selfId;
-  }
-
+public record ClusterView(
+    String selfId,
+    Ring ring,
+    long epoch,
+    List<Ring> previousRings,
+    Map<String, RoaringBitmap> heldSlots,
+    SequencedMap<String, Member> byId,
+    Map<String, Long> bypasses) {
   /** Returns all members that have a record, ordered by id. */
   public List<Member> members() {
-    return List.copyOf(members.values());
+    return List.copyOf(byId.values());
   }
 
   /** Returns this node's share of all weight, from 0 to 1. It is 1 while nobody has weight. */
   public double shareOfSelf() {
     long all = 0;
     long own = 0;
-    for (Member member : members.values()) {
+    for (Member member : byId.values()) {
       all += member.ringWeight();
       own += member.isSelf() ? member.ringWeight() : 0;
     }
@@ -74,7 +49,7 @@ public final class ClusterView {
   }
 
   public Optional<Member> member(String id) {
-    return Optional.ofNullable(members.get(id));
+    return Optional.ofNullable(byId.get(id));
   }
 
   /** Returns this node, unless it has no record. */
@@ -92,7 +67,7 @@ public final class ClusterView {
   public List<Member> candidates(long placementHash) {
     List<Member> alive = new ArrayList<>(Routes.MAX_CANDIDATES);
     for (RingMember next : ring.failoverWalk(ring.slotOf(placementHash))) {
-      Member member = members.get(next.id());
+      Member member = byId.get(next.id());
       if (member != null && member.isAsked()) {
         alive.add(member);
         if (alive.size() == Routes.MAX_CANDIDATES) {
@@ -113,7 +88,7 @@ public final class ClusterView {
     }
     Set<Member> candidates = new LinkedHashSet<>();
     for (RingMember owner : ring.owners(ring.slotOf(placementHash), replicas)) {
-      Member member = members.get(owner.id());
+      Member member = byId.get(owner.id());
       if (member != null && member.isAsked()) {
         candidates.add(member);
       }
@@ -130,14 +105,14 @@ public final class ClusterView {
 
   /** Whether bytes from a member stay in this node's zone. */
   boolean isNear(Member member) {
-    Member self = members.get(selfId);
+    Member self = byId.get(selfId);
     return self == null || self.zone().equals(member.zone());
   }
 
   /** Returns the first candidate, which fills this block or answers for this key now. */
   public Optional<Member> owner(long placementHash) {
     Optional<RingMember> first = ring.ownerOf(ring.slotOf(placementHash));
-    Member owner = first.isEmpty() ? null : members.get(first.get().id());
+    Member owner = first.isEmpty() ? null : byId.get(first.get().id());
     return owner != null && owner.isAsked()
         ? Optional.of(owner)
         : candidates(placementHash).stream().findFirst();
@@ -163,7 +138,7 @@ public final class ClusterView {
   public List<Member> previousOwners(long placementHash) {
     Set<Member> previousOwners = new LinkedHashSet<>();
     int slot = ring.slotOf(placementHash);
-    held.forEach(
+    heldSlots.forEach(
         (id, slots) -> {
           if (slots.contains(slot)) {
             addPreviousOwner(id, previousOwners);
@@ -176,42 +151,17 @@ public final class ClusterView {
   }
 
   private void addPreviousOwner(String id, Set<Member> previousOwners) {
-    Member member = members.get(id);
+    Member member = byId.get(id);
     if (member != null && member.isAsked() && !member.isSelf()) {
       previousOwners.add(member);
     }
   }
 
-  /** Returns the slots that each member does not own but may have blocks of. Do not change them. */
-  public Map<String, RoaringBitmap> heldSlots() {
-    return held;
-  }
-
-  /** Returns the volumes whose reads bypass the cache, each with the time of day when that ends. */
-  public Map<String, Long> bypasses() {
-    return bypasses;
-  }
-
   /** Returns the ids of the members that may be asked for blocks, including this node. */
   public Set<String> asked() {
-    return members.values().stream()
+    return byId.values().stream()
         .filter(Member::isAsked)
         .map(Member::id)
         .collect(Collectors.toUnmodifiableSet());
-  }
-
-  /** Whether two views say the same; rings and held slots are compared by identity. */
-  @SuppressWarnings("ReferenceEquality") // Comparing all slots would take too long.
-  boolean saysTheSameAs(ClusterView other) {
-    return ring == other.ring
-        && previousRings.equals(other.previousRings)
-        && held == other.held
-        && members.equals(other.members)
-        && bypasses.equals(other.bypasses);
-  }
-
-  /** Whether the ring was replaced seconds ago. */
-  boolean hasNewRing() {
-    return !previousRings.isEmpty();
   }
 }

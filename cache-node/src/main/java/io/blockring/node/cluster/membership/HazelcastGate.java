@@ -37,7 +37,7 @@ final class HazelcastGate implements MemberSocketInterceptor {
 
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
-  private final String nodeId;
+  final String nodeId;
   private final Supplier<Map<String, MemberAddress>> members;
   private final MemberClient control;
   private final @Nullable HazelcastTls tls;

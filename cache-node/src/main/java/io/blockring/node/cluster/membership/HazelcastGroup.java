@@ -78,36 +78,26 @@ public record HazelcastGroup(String cluster, String bindHost, String advertisedH
    */
   static HazelcastInstance start(
       Config config, MemberSocketInterceptor gate, UnaryOperator<ChannelInitializer> secure) {
+    // Hazelcast asks its node extension for the interceptor and the handlers of connections.
+    class GatedContext extends DefaultNodeContext {
+      @Override
+      public NodeExtension createNodeExtension(Node node) {
+        return new DefaultNodeExtension(node) {
+          @Override
+          public MemberSocketInterceptor getSocketInterceptor(EndpointQualifier endpoint) {
+            return gate;
+          }
+
+          @Override
+          public Function<EndpointQualifier, ChannelInitializer> createChannelInitializerFn(
+              ServerContext context) {
+            return super.createChannelInitializerFn(context).andThen(secure);
+          }
+        };
+      }
+    }
     return HazelcastInstanceFactory.newHazelcastInstance(
-        config, config.getInstanceName(), new GatedContext(gate, secure));
-  }
-
-  /** Hazelcast asks its node extension for the interceptor and the handlers of connections. */
-  private static final class GatedContext extends DefaultNodeContext {
-    private final MemberSocketInterceptor gate;
-
-    private final UnaryOperator<ChannelInitializer> secure;
-
-    GatedContext(MemberSocketInterceptor gate, UnaryOperator<ChannelInitializer> secure) {
-      this.gate = gate;
-      this.secure = secure;
-    }
-
-    @Override
-    public NodeExtension createNodeExtension(Node node) {
-      return new DefaultNodeExtension(node) {
-        @Override
-        public MemberSocketInterceptor getSocketInterceptor(EndpointQualifier endpoint) {
-          return gate;
-        }
-
-        @Override
-        public Function<EndpointQualifier, ChannelInitializer> createChannelInitializerFn(
-            ServerContext context) {
-          return super.createChannelInitializerFn(context).andThen(secure);
-        }
-      };
-    }
+        config, config.getInstanceName(), new GatedContext());
   }
 
   Config config(String nodeId, Supplier<List<InetSocketAddress>> others) {

@@ -4,11 +4,13 @@ import com.hazelcast.cluster.Member;
 import com.hazelcast.cluster.MembershipEvent;
 import com.hazelcast.cluster.MembershipListener;
 import com.hazelcast.core.HazelcastInstance;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.node.cluster.MemberClient;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -28,10 +30,9 @@ public final class HazelcastMembership implements Membership {
   private final MemberClient control;
   private volatile @Nullable HazelcastGate gate;
   private volatile Runnable onChange = () -> {};
-  private final Object lock = new Object();
-  private @Nullable HazelcastInstance instance;
-  private @Nullable Thread starter;
-  private boolean isClosed;
+  private final CompletableFuture<HazelcastInstance> instance = new CompletableFuture<>();
+  private final PeriodicTask starter =
+      PeriodicTask.onPlatformThread("hazelcast-start", LOOK_FOR_MEMBERS, this::join);
   private volatile Set<String> present = Set.of();
 
   /**
@@ -46,35 +47,17 @@ public final class HazelcastMembership implements Membership {
   @Override
   public void start(
       String nodeId, Supplier<Map<String, MemberAddress>> members, Runnable onChange) {
-    synchronized (lock) {
-      if (isClosed || starter != null) {
-        return;
-      }
-      HazelcastGate opened = new HazelcastGate(nodeId, members, control);
-      gate = opened;
-      this.onChange = onChange;
-      starter =
-          Thread.ofPlatform().name("hazelcast-start").daemon().start(() -> join(nodeId, opened));
-    }
+    gate = new HazelcastGate(nodeId, members, control);
+    this.onChange = onChange;
+    starter.start();
   }
 
-  private void join(String nodeId, HazelcastGate gate) {
+  private void join() throws InterruptedException {
+    HazelcastGate gate = Objects.requireNonNull(this.gate);
     try {
-      do {
-        Thread.sleep(LOOK_FOR_MEMBERS);
-      } while (gate.others().isEmpty());
-      while (!tryToJoin(nodeId, gate)) {
-        Thread.sleep(RETRY);
+      if (!gate.others().isEmpty()) {
+        adopt(HazelcastGroup.start(group.config(gate.nodeId, gate::others), gate, gate::secure));
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private boolean tryToJoin(String nodeId, HazelcastGate gate) {
-    try {
-      adopt(HazelcastGroup.start(group.config(nodeId, gate::others), gate, gate::secure));
-      return true;
     } catch (RuntimeException e) {
       LOG.warn(
           "Hazelcast could not start on {}:{} ({}): trying again in {} s; until then this node"
@@ -83,24 +66,17 @@ public final class HazelcastMembership implements Membership {
           group.port(),
           e.toString(),
           RETRY.toSeconds());
-      synchronized (lock) {
-        return isClosed; // Hazelcast may have swallowed the interrupt.
-      }
+      Thread.sleep(RETRY.minus(LOOK_FOR_MEMBERS));
     }
   }
 
   private void adopt(HazelcastInstance joined) {
-    synchronized (lock) {
-      if (isClosed) {
-        joined.getLifecycleService().terminate();
-        return;
-      }
-      instance = joined;
-    }
+    starter.stop();
     joined.getCluster().addMembershipListener(new Listener(() -> refresh(joined)));
     // A merge after a split replaces the members without an event for each.
     joined.getLifecycleService().addLifecycleListener(event -> refresh(joined));
     refresh(joined);
+    instance.complete(joined);
   }
 
   private void refresh(HazelcastInstance joined) {
@@ -130,17 +106,9 @@ public final class HazelcastMembership implements Membership {
   /** Ends without Hazelcast's graceful hand-over: there is nothing to hand over. */
   @Override
   public void close() {
-    HazelcastInstance running;
-    synchronized (lock) {
-      isClosed = true;
-      running = instance;
-      if (starter != null) {
-        starter.interrupt();
-      }
-    }
-    if (running != null) {
-      running.getLifecycleService().terminate();
-    }
+    starter.close();
+    // An instance that is still starting ends as soon as it has started.
+    instance.thenAccept(running -> running.getLifecycleService().terminate());
     present = Set.of();
   }
 

@@ -131,22 +131,6 @@ final class HeldRecords {
     return byMember;
   }
 
-  /** Returns no members when the file is missing or damaged. */
-  private List<RingMember> loadRing() {
-    if (!Files.exists(ringFile)) {
-      return List.of();
-    }
-    try {
-      return Topology.parseFrom(Files.readAllBytes(ringFile)).getMembersList().stream()
-          .map(member -> new RingMember(member.getId(), member.getWeight(), member.getZone()))
-          .toList();
-    } catch (IOException | IllegalArgumentException e) {
-      LOG.warn(
-          "{} cannot be used; what moved just before the start is not known here", ringFile, e);
-      return List.of();
-    }
-  }
-
   void saveRing(List<RingMember> members) {
     Topology.Builder ring = Topology.newBuilder();
     for (RingMember member : members) {
@@ -165,12 +149,20 @@ final class HeldRecords {
    * current ring, and others must still learn of the slots that moved.
    */
   Ring ringBefore(Ring now) {
-    List<RingMember> members = loadRing();
-    if (members.isEmpty()) {
-      saveRing(now.members());
+    try {
+      byte[] saved = Files.exists(ringFile) ? Files.readAllBytes(ringFile) : new byte[0];
+      List<RingMember> members =
+          Topology.parseFrom(saved).getMembersList().stream()
+              .map(member -> new RingMember(member.getId(), member.getWeight(), member.getZone()))
+              .toList();
+      if (!members.isEmpty()) {
+        return members.equals(now.members()) ? now : Ring.of(now.parameters(), members);
+      }
+    } catch (IOException | IllegalArgumentException e) {
+      LOG.warn(
+          "{} cannot be used; what moved just before the start is not known here", ringFile, e);
     }
-    return members.isEmpty() || members.equals(now.members())
-        ? now
-        : Ring.of(now.parameters(), members);
+    saveRing(now.members());
+    return now;
   }
 }

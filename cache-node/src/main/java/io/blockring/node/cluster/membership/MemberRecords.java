@@ -71,9 +71,12 @@ final class MemberRecords {
     return addresses;
   }
 
-  /** Changes the records of those members that exist, in one step. */
-  void edit(List<String> ids, UnaryOperator<MemberRecord.Builder> change) {
-    clusterState.editAll(
+  /**
+   * Changes the records of those members that exist, in one step. A record that gets a reason for
+   * its removal becomes a tombstone, which keeps the pinned weight for a member that was only gone.
+   */
+  boolean edit(List<String> ids, UnaryOperator<MemberRecord.Builder> change) {
+    return clusterState.editAll(
         ids.stream().map(MemberRecords::key).toList(),
         before -> {
           if (before == null || before.isTombstone()) {
@@ -83,21 +86,13 @@ final class MemberRecords {
           MemberRecord after = change.apply(member.toBuilder()).build();
           return after.equals(member)
               ? null
-              : new ClusterState.Content(false, after.toByteString());
+              : new ClusterState.Content(
+                  !after.getRemovedBecause().isEmpty(), after.toByteString());
         });
   }
 
-  /** Removes a member; its tombstone keeps the pinned weight for a member that was only gone. */
   boolean remove(String id, String reason) {
-    return clusterState.edit(
-        key(id),
-        before -> {
-          if (before == null || before.isTombstone()) {
-            return null;
-          }
-          MemberRecord last = parse(before).toBuilder().setRemovedBecause(reason).build();
-          return new ClusterState.Content(true, last.toByteString());
-        });
+    return edit(List.of(id), member -> member.setRemovedBecause(reason));
   }
 
   /** Returns the tombstones of the members that were gone, and that no operator has given up. */

@@ -53,10 +53,9 @@ final class Presence {
 
   private final long graceNanos;
   private final Map<String, State> states = new ConcurrentHashMap<>();
-  private final Map<String, Long> firstNanos = new HashMap<>();
 
-  /** When a member's hold ended without its return. */
-  private final Map<String, Long> releasedNanos = new HashMap<>();
+  /** When a member's record came, or when its hold ended without its return. */
+  private final Map<String, Long> graceFromNanos = new HashMap<>();
 
   /** The members of a mass loss that have not returned. */
   private final Set<String> lostTogether = new HashSet<>();
@@ -68,9 +67,9 @@ final class Presence {
   /** Decides about all these members, and forgets all others. */
   void update(Collection<Sighting> sightings, long nowNanos) {
     states.keySet().retainAll(sightings.stream().map(Sighting::id).collect(Collectors.toSet()));
-    firstNanos.keySet().retainAll(states.keySet());
-    releasedNanos.keySet().retainAll(states.keySet());
-    sightings.forEach(one -> firstNanos.putIfAbsent(one.id(), nowNanos));
+
+    graceFromNanos.keySet().retainAll(states.keySet());
+    sightings.forEach(one -> graceFromNanos.putIfAbsent(one.id(), nowNanos));
     followMassLoss(sightings, nowNanos);
     boolean isHolding =
         !lostTogether.isEmpty()
@@ -91,24 +90,17 @@ final class Presence {
       return Member.Liveness.ALIVE;
     }
     // A record that came back through a third member gets a whole grace, as does a released one.
-    long earliest = releasedNanos.getOrDefault(one.id(), firstNanos(one, nowNanos));
+    long earliest = graceFromNanos.getOrDefault(one.id(), nowNanos);
     boolean isOverdue = nowNanos - later(seenNanos(one, nowNanos), earliest) >= graceNanos;
     return isOverdue && !one.isExcused() ? Member.Liveness.GONE : Member.Liveness.AWAY;
   }
 
-  private long firstNanos(Sighting one, long nowNanos) {
-    return firstNanos.getOrDefault(one.id(), nowNanos);
-  }
-
   /** A member that was never heard counts as heard when its record came: others may see it. */
-  private long heardNanos(Sighting one, long nowNanos) {
-    return Objects.requireNonNullElse(one.heardNanos(), firstNanos(one, nowNanos));
-  }
-
   private long seenNanos(Sighting one, long nowNanos) {
     State was = states.get(one.id());
-    long heard = one.isPresent() ? nowNanos : heardNanos(one, nowNanos);
-    return was == null ? heard : later(was.seenNanos, heard);
+    long before = was == null ? nowNanos : was.seenNanos;
+    long heard = one.isPresent() ? nowNanos : Objects.requireNonNullElse(one.heardNanos(), before);
+    return was == null ? heard : later(before, heard);
   }
 
   private void followMassLoss(Collection<Sighting> sightings, long nowNanos) {
@@ -139,7 +131,7 @@ final class Presence {
     } else if (!isMassLoss(sightings, one -> lostTogether.contains(one.id()))) {
       sightings.stream()
           .filter(one -> lostTogether.contains(one.id()) && one.isAwaited())
-          .forEach(one -> releasedNanos.put(one.id(), nowNanos));
+          .forEach(one -> graceFromNanos.put(one.id(), nowNanos));
       lostTogether.clear();
     }
   }

@@ -111,15 +111,14 @@ public final class ClusterState implements AutoCloseable {
     @Nullable Content apply(@Nullable StateRecord before);
   }
 
-  private ClusterState(
-      StateFile file, String author, Collection<StateRecord> records, LongSupplier nanoTime) {
+  private ClusterState(Path path, String nodeId, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.warnings = new OncePerMinute(nanoTime);
     this.saves = new TokenBucket(SAVED_BYTES_PER_SECOND, 4L * SAVED_BYTES_PER_SECOND, nanoTime);
-    this.file = file;
-    this.author = author;
+    this.file = new StateFile(path);
+    this.author = nodeId + "~" + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     TreeMap<RecordKey, StateRecord> map = new TreeMap<>();
-    records.forEach(record -> map.put(record.key(), record));
+    file.load().forEach(record -> map.put(record.key(), record));
     this.contents = contentsOf(map);
   }
 
@@ -136,9 +135,7 @@ public final class ClusterState implements AutoCloseable {
    * @param nanoTime {@link System#nanoTime} outside of tests
    */
   public static ClusterState open(Path path, String nodeId, LongSupplier nanoTime) {
-    StateFile file = new StateFile(path);
-    String process = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
-    return new ClusterState(file, nodeId + "~" + process, file.load(), nanoTime);
+    return new ClusterState(path, nodeId, nanoTime);
   }
 
   /** Returns this node's id, the first part of {@link #author}. */

@@ -24,6 +24,7 @@ import org.roaringbitmap.RoaringBitmap;
 /** The checks that a record must pass before it is stored or passed on, wherever it comes from. */
 final class RecordRules {
   private static final int MAX_PORT = 65_535;
+  private static final int MAX_AUTHOR = 128;
   private static final int LAST_SLOT = (1 << 24) - 1;
 
   private RecordRules() {}
@@ -32,12 +33,14 @@ final class RecordRules {
    * @throws IllegalArgumentException with the record's key and what is wrong
    */
   static void check(StateRecord record) {
+    between("length of a record's author", record.author().length(), 1, MAX_AUTHOR);
     if ((record.key() + record.author()).chars().anyMatch(Character::isISOControl)) {
       throw new IllegalArgumentException("a record has a control character in its key or author");
     }
     try {
       // The limit grows with the clock, so every record that was accepted can be replaced.
       between("version", record.version(), 1, (1L << 61) + 1_000 * System.currentTimeMillis());
+      between("length of body", record.body().size(), 0, StateRecord.MAX_BODY);
       if (!record.isTombstone() || !record.body().isEmpty()) {
         checkBody(record.key().kind(), record.body());
       }

@@ -1,6 +1,7 @@
 package io.blockring.node.cluster.state;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.wire.v1.StateExchange;
 import java.io.IOException;
@@ -12,8 +13,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
@@ -47,11 +46,6 @@ public final class StateExchanger implements AutoCloseable {
   /** The time of the last exchange is kept for this many members, more than a cluster has. */
   private static final int MAX_HEARD = 10_000;
 
-  /** A busy host may need this long to build a ring. */
-  private static final long RINGS_SETTLE_NANOS = Duration.ofSeconds(30).toNanos();
-
-  private static final long NOT_AGAIN_NANOS = Duration.ofMinutes(10).toNanos();
-
   private final ClusterState clusterState;
   private final StateMessages messages;
   private final String nodeId;
@@ -63,8 +57,6 @@ public final class StateExchanger implements AutoCloseable {
   private final Map<ControlAddress, AtomicInteger> wantedTalks = new ConcurrentHashMap<>();
   private final Map<String, Long> heardNanos = new ConcurrentHashMap<>();
   private final Map<ControlAddress, Long> talkedNanos = new ConcurrentHashMap<>();
-  private final Map<String, Long> ringsDifferSinceNanos = new ConcurrentHashMap<>();
-  private final Supplier<String> ringFingerprint;
   private final LongAdder exchanges = new LongAdder();
   private final LongAdder failures = new LongAdder();
   private final PeriodicTask rounds;
@@ -88,8 +80,7 @@ public final class StateExchanger implements AutoCloseable {
       List<ControlAddress> alive, List<ControlAddress> away, List<ControlAddress> seeds) {}
 
   /**
-   * @param ringFingerprint identifies the ring that this node uses now; a lasting difference with a
-   *     peer whose cluster state is equal is logged
+   * @param ringFingerprint identifies the ring in use. Members of 0.3 warn if it is not theirs
    * @param peers is asked at every round
    * @param deadline the timeout of each call
    * @param nanoTime {@link System#nanoTime} outside of tests
@@ -105,7 +96,6 @@ public final class StateExchanger implements AutoCloseable {
     this.nanoTime = nanoTime;
     this.clusterState = clusterState;
     this.messages = new StateMessages(clusterState, cluster, ringFingerprint);
-    this.ringFingerprint = ringFingerprint;
     this.nodeId = clusterState.nodeId();
     this.schedule = new GossipRounds(nodeId, peers, nanoTime.getAsLong());
     this.courier = courier;
@@ -164,20 +154,12 @@ public final class StateExchanger implements AutoCloseable {
     return errors;
   }
 
-  /**
-   * Talks with one peer after the other, on the caller's thread: for tests with a clock of their
-   * own.
-   */
-  public void exchangeNow() {
-    schedule.want();
-    startRound(Runnable::run);
-  }
-
   /** Talks with these peers at the same time, and returns when each talk has ended or failed. */
   public void exchangeWith(Collection<ControlAddress> chosen) {
-    try (ExecutorService threads =
-        Executors.newFixedThreadPool(MAX_TALKS, Thread.ofVirtual().factory())) {
-      chosen.forEach(peer -> threads.execute(() -> talkOnce(peer)));
+    try {
+      BoundedThreads.forEach(MAX_TALKS, chosen, this::talkOnce);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
@@ -232,7 +214,7 @@ public final class StateExchanger implements AutoCloseable {
   }
 
   /** Starts the talks of a round on these threads, if a round is due. */
-  void startRound(Executor threads) {
+  public void startRound(Executor threads) {
     List<ControlAddress> called = schedule.begin(nanoTime.getAsLong());
     if (called.isEmpty()) {
       return;
@@ -258,7 +240,8 @@ public final class StateExchanger implements AutoCloseable {
     } while (!isClosed && !wanted.compareAndSet(served, 0));
   }
 
-  private void talkOnce(ControlAddress peer) {
+  /** Returns when a talk with a peer has ended or failed. */
+  public void talkOnce(ControlAddress peer) {
     try {
       talk(peer);
       exchanges.increment();
@@ -289,11 +272,8 @@ public final class StateExchanger implements AutoCloseable {
       StateExchange question =
           messages.question(last == null ? List.of() : clusterState.writtenSince(last, MAX_NEWS));
       StateExchange theirs = ask(peer, question);
-      if (theirs.getFromMember().equals(nodeId)) {
-        return;
-      }
-      if (theirs.getStateFingerprint().equals(question.getStateFingerprint())) {
-        compareRings(theirs);
+      if (theirs.getFromMember().equals(nodeId)
+          || theirs.getStateFingerprint().equals(question.getStateFingerprint())) {
         return;
       }
       String both = theirs.getStateFingerprint() + clusterState.fingerprint();
@@ -328,28 +308,6 @@ public final class StateExchanger implements AutoCloseable {
       return;
     }
     heardNanos.put(member, nanoTime.getAsLong());
-  }
-
-  /**
-   * Rings follow the cluster state with a little delay, so only a difference that lasts means
-   * something.
-   */
-  private void compareRings(StateExchange theirs) {
-    String own = ringFingerprint.get();
-    String member = theirs.getFromMember();
-    if (own.equals(theirs.getRingFingerprint())) {
-      ringsDifferSinceNanos.remove(member);
-      return;
-    }
-    long now = nanoTime.getAsLong();
-    Long since = ringsDifferSinceNanos.putIfAbsent(member, now);
-    if (since != null && now - since > RINGS_SETTLE_NANOS) {
-      ringsDifferSinceNanos.put(member, now + NOT_AGAIN_NANOS);
-      LOG.warn(
-          "node {} has an equal cluster state but another ring: its cluster.epsilonPpm or"
-              + " seed differ from this node's; both go on serving",
-          member);
-    }
   }
 
   /** Stops talking; a talk that runs ends by its deadline. */

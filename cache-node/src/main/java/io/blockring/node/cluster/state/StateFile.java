@@ -1,6 +1,6 @@
 package io.blockring.node.cluster.state;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.blockring.client.names.Crcs;
 import io.blockring.node.config.DurableFile;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.StateExchange;
@@ -11,9 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +35,8 @@ record StateFile(Path path) {
       if (Files.size(path) > ClusterState.MAX_BYTES) {
         throw new IOException(Files.size(path) + " bytes, limit " + ClusterState.MAX_BYTES);
       }
-      return parse(ByteBuffer.wrap(Files.readAllBytes(path)));
-    } catch (IOException | IllegalArgumentException e) {
+      return parse(Files.readAllBytes(path));
+    } catch (IOException e) {
       LOG.warn(
           "{} is damaged ({}): starting with an empty cluster state, peers will fill it; the file"
               + " is kept as .damaged",
@@ -47,21 +47,13 @@ record StateFile(Path path) {
     }
   }
 
-  private List<StateRecord> parse(ByteBuffer file) throws InvalidProtocolBufferException {
-    if (file.remaining() < HEADER || !file.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
-      throw new IllegalArgumentException("no header in " + file.capacity() + " bytes");
-    }
-    file.position(MAGIC.length);
-    int length = file.getInt();
-    int expected = file.getInt();
-    int found = checksum(file.slice());
-    if (length != file.remaining() || expected != found) {
-      throw new IllegalArgumentException(
-          "header says %d bytes with checksum %08x, found %d with %08x"
-              .formatted(length, expected, file.remaining(), found));
+  private List<StateRecord> parse(byte[] file) throws IOException {
+    byte[] content = Arrays.copyOfRange(file, Math.min(HEADER, file.length), file.length);
+    if (!Arrays.equals(withHeader(content), file)) {
+      throw new IOException("its header does not fit the " + content.length + " bytes behind it");
     }
     List<StateRecord> records = new ArrayList<>();
-    for (Record wire : StateExchange.parseFrom(file).getRecordsList()) {
+    for (Record wire : StateExchange.parseFrom(content).getRecordsList()) {
       try {
         records.add(StateRecord.ofWire(wire));
       } catch (IllegalArgumentException e) {
@@ -74,16 +66,13 @@ record StateFile(Path path) {
   void save(Collection<StateRecord> records) throws IOException {
     StateExchange.Builder all = StateExchange.newBuilder();
     records.forEach(record -> all.addRecords(record.toWire()));
-    byte[] content = all.build().toByteArray();
-    ByteBuffer file = ByteBuffer.allocate(HEADER + content.length);
-    file.put(MAGIC).putInt(content.length).putInt(checksum(ByteBuffer.wrap(content))).put(content);
-    DurableFile.replace(path, file.array());
+    DurableFile.replace(path, withHeader(all.build().toByteArray()));
   }
 
-  private static int checksum(ByteBuffer bytes) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes);
-    return (int) crc.getValue();
+  private static byte[] withHeader(byte[] content) {
+    ByteBuffer file = ByteBuffer.allocate(HEADER + content.length);
+    file.put(MAGIC).putInt(content.length).putInt(Crcs.of(ByteBuffer.wrap(content))).put(content);
+    return file.array();
   }
 
   private void renameDamaged() {

@@ -22,11 +22,6 @@ public record StateRecord(
   /** The largest body, in bytes. */
   public static final int MAX_BODY = 64 << 10;
 
-  /** Versions are bounded, because a record with the largest long could never be replaced. */
-  static final long MAX_VERSION = 1L << 62;
-
-  private static final int MAX_AUTHOR = 128;
-
   /**
    * An author never writes one version twice, so version and author decide; the rest only makes the
    * order total should that promise be broken.
@@ -36,21 +31,6 @@ public record StateRecord(
           .thenComparing(StateRecord::author)
           .thenComparing(StateRecord::isTombstone)
           .thenComparing(StateRecord::body, ByteString.unsignedLexicographicalComparator());
-
-  public StateRecord {
-    if (version < 1 || version > MAX_VERSION) {
-      throw new IllegalArgumentException(
-          "version of " + key + " is not between 1 and 2^62: " + version);
-    }
-    if (author.isEmpty() || author.length() > MAX_AUTHOR) {
-      throw new IllegalArgumentException(
-          "author of " + key + " has " + author.length() + " characters, not 1 to " + MAX_AUTHOR);
-    }
-    if (body.size() > MAX_BODY) {
-      throw new IllegalArgumentException(
-          "body of " + key + " has " + body.size() + " bytes, limit " + MAX_BODY);
-    }
-  }
 
   /**
    * Estimates how much heap this state takes. The stamp counts twice, so the digest of a full

@@ -276,7 +276,7 @@ class AdminAccessTest {
 
   @Test
   void a_key_with_paths_is_told_no_notes_and_no_inner_addresses() throws Exception {
-    node.cluster.setIsolated("gpu-03", true, "ticket 4711");
+    node.cluster.edit("gpu-03", its -> its.setIsolated(true).setIsolatedBecause("ticket 4711"));
     assertThat(as(READER, "GET", "/api/v1/nodes").body()).contains("ticket 4711", ".1:7071");
     assertThat(as(LIMITED, "GET", "/api/v1/nodes").body())
         .contains(".1:7070")

@@ -318,7 +318,11 @@ class OpenApiTest {
 
   private HttpResponse<String> askExample(String key, Operation operation) throws Exception {
     if (operation.template().endsWith("/remove")) {
-      node.cluster.setWeight("gpu-01", 1024); // An earlier example left it without weight.
+      node.cluster.edit(
+          "gpu-01",
+          its ->
+              its.setWeight(1024)
+                  .setWeightIsPinned(true)); // An earlier example left it without weight.
       node.awaitAbsence();
     }
     boolean needsBucket = operation.template().endsWith("/origin-probe");

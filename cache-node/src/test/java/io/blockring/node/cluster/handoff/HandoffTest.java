@@ -240,7 +240,7 @@ class HandoffTest {
             .orElseThrow();
     copy.putInto(leaving);
     leaving.store.setCopy(copy.version().block(0), true);
-    leaving.cluster.setDraining("a", true, 0);
+    leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving));
     assertThat(copy.isAt(other)).isFalse();
     assertThat(leaving.handoff.progress().getExpectedBytes()).isZero();
@@ -253,7 +253,7 @@ class HandoffTest {
     block.putInto(leaving);
     start(new HandoffNode.Plan("b", 10, 1L << 32, 0));
     HandoffNode willing = start(HandoffNode.Plan.of("c", 10));
-    leaving.cluster.setDraining("a", true, 0);
+    leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving));
     assertThat(block.isAt(willing)).isTrue();
     assertThat(block.isCopyAt(leaving)).isFalse();
@@ -275,7 +275,7 @@ class HandoffTest {
     for (Block block : pinned) {
       leaving.store.keep(KeepAction.PIN, block.version().block(0), block.version().name().volume());
     }
-    nodes.get(1).cluster.setDraining("a", true, 0);
+    nodes.get(1).cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving));
     awaitAllAtTheirOwners(blocks);
     assertThat(nodes.stream().skip(1).mapToLong(n -> n.store.statistics().pinnedBytes()).sum())
@@ -300,7 +300,7 @@ class HandoffTest {
     Block orphan = Block.of(removed, 1);
     orphan.putInto(leaving);
 
-    leaving.cluster.setDraining("a", true, 0);
+    leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving));
 
     assertThat(leaving.handoff.progress().getLeftBlocks()).isZero();
@@ -320,12 +320,13 @@ class HandoffTest {
           isAsked.set(true);
           throw new IllegalStateException("it died");
         };
-    leaving.cluster.setDraining("a", true, 0);
+    leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(isAsked::get);
     assertThat(isSafeToStop(leaving)).isFalse();
     dying.close();
     nodes.remove(dying);
-    leaving.cluster.setIsolated("b", true, "as good as away, without the wait");
+    leaving.cluster.edit(
+        "b", one -> one.setIsolated(true).setIsolatedBecause("as good as away, without the wait"));
     eventually(() -> isSafeToStop(leaving));
     for (Block block : its) {
       block.assertRightAt(other);
@@ -337,7 +338,7 @@ class HandoffTest {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     List<Block> blocks = fillOwners(12);
     HandoffNode full = start(new HandoffNode.Plan("b", 10, 1L << 32, 1));
-    leaving.cluster.setDraining("a", true, 0);
+    leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving));
     HandoffProgress progress = leaving.handoff.progress();
     assertThat(progress.getLeftBlocks()).isPositive();
@@ -355,7 +356,7 @@ class HandoffTest {
     HandoffNode leaving = start(slow);
     start(HandoffNode.Plan.of("b", 10));
     List<Block> blocks = fillOwners(60);
-    leaving.cluster.setDraining("a", true, 0);
+    leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> leaving.handoff.progress().getMovedBytes() > 0);
     leaving.close();
     nodes.remove(leaving);
@@ -369,10 +370,10 @@ class HandoffTest {
     HandoffNode first = start(HandoffNode.Plan.of("a", 10));
     start(HandoffNode.Plan.of("b", 10));
     List<Block> blocks = fillOwners(60);
-    first.cluster.setDraining("a", true, 1);
+    first.cluster.edit("a", one -> one.setDraining(true).setDrainRateBytes(1));
     eventually(() -> first.handoff.progress().getMovedBytes() > 0);
     assertThat(isSafeToStop(first)).isFalse();
-    first.cluster.setDraining("a", false, 0);
+    first.cluster.edit("a", one -> one.setDraining(false).setDrainRateBytes(0));
     eventually(() -> first.handoff.progress().getPhase() == Phase.IDLE);
     awaitNothingHeld();
     awaitAllAtTheirOwners(blocks);
@@ -383,11 +384,11 @@ class HandoffTest {
     HandoffNode first = start(new HandoffNode.Plan("a", 10, 8 << 20, Integer.MAX_VALUE));
     start(HandoffNode.Plan.of("b", 10));
     List<Block> blocks = fillOwners(60);
-    first.cluster.setDraining("a", true, 0);
+    first.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> first.handoff.progress().getMovedBytes() > 0);
-    first.cluster.setDraining("a", false, 0);
+    first.cluster.edit("a", one -> one.setDraining(false).setDrainRateBytes(0));
     start(HandoffNode.Plan.of("c", 20));
-    first.cluster.setWeight("b", 3);
+    first.cluster.edit("b", one -> one.setWeight(3).setWeightIsPinned(true));
     awaitAllAtTheirOwners(blocks);
     awaitNothingHeld();
     eventually(() -> isIdle(first));
@@ -456,7 +457,7 @@ class HandoffTest {
     start(HandoffNode.Plan.of("b", 10));
     start(HandoffNode.Plan.of("c", 10));
     Map<Block, List<HandoffNode>> kept = fillReplicas(16);
-    nodes.get(1).cluster.setDraining("a", true, 0);
+    nodes.get(1).cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving) && isOneRing());
     kept.forEach(
         (block, before) -> {
@@ -534,7 +535,7 @@ class HandoffTest {
                     .setReason("not yet")
                     .build()
                 : taking.apply(from, offered);
-    leaving.cluster.setDraining("a", true, 0);
+    leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving));
     assertThat(leaving.handoff.counters().failedBlocks.sum()).isPositive();
     awaitAllAtTheirOwners(blocks);

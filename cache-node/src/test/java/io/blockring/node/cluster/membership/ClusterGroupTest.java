@@ -78,7 +78,7 @@ class ClusterGroupTest {
     await(() -> nodes.stream().allMatch(n -> n.group().size() == 3));
     strangersStayOutside(new InetSocketAddress("127.0.0.1", ports.get(0)));
 
-    nodes.get(2).cluster().setWeight("n0", 40);
+    nodes.get(2).cluster().edit("n0", its -> its.setWeight(40).setWeightIsPinned(true));
     Duration weight =
         await(() -> nodes.stream().allMatch(n -> ringWeightOf(n, "n0") == 40) && agree());
     System.out.printf("weight on all nodes after %s%n", weight);

@@ -54,7 +54,8 @@ class ClusterRoutesTest {
         Stream.of("a", "b", "c")
             .map(id -> member(id, id.equals("a") ? Liveness.ALIVE : ofOthers))
             .toList();
-    ClusterView view = new ClusterView("a", RING, 1, List.of(), Map.of(), members, Map.of());
+    ClusterView view =
+        new ClusterView("a", RING, 1, List.of(), Map.of(), Views.byId(members), Map.of());
     return new ClusterRoutes(() -> view, () -> AFTER_START, now::get);
   }
 

@@ -49,7 +49,7 @@ class ClusterViewTest {
             1,
             List.of(),
             Map.of(),
-            List.of(alive("a"), alive("b"), alive("c"), alive("d")),
+            Views.byId(List.of(alive("a"), alive("b"), alive("c"), alive("d"))),
             Map.of());
     for (long hash = 0; hash < 200; hash++) {
       long placement = hash << 56;
@@ -76,7 +76,7 @@ class ClusterViewTest {
             1,
             List.of(),
             Map.of(),
-            List.of(rack),
+            Views.byId(List.of(rack)),
             Map.of());
     assertThat(view.candidates(1)).hasSize(Routes.MAX_CANDIDATES).doesNotHaveDuplicates();
   }
@@ -106,7 +106,7 @@ class ClusterViewTest {
 
   private static ClusterView view(
       List<Ring> previous, Map<String, RoaringBitmap> held, Member... members) {
-    return new ClusterView("a", RING, 1, previous, held, List.of(members), Map.of());
+    return new ClusterView("a", RING, 1, previous, held, Views.byId(List.of(members)), Map.of());
   }
 
   private static Ring ring(String... ids) {

@@ -30,8 +30,8 @@ class DisagreementTest {
     Member oldA = a.sees("a");
     Member oldB = b.sees("b");
 
-    a.cluster.setWeight("a", 0);
-    b.cluster.setDraining("b", true, 0);
+    a.cluster.edit("a", its -> its.setWeight(0).setWeightIsPinned(true));
+    b.cluster.edit("b", its -> its.setDraining(true));
     assertThat(a.cluster.undoIfNoOwnerIsLeft(oldA)).isTrue();
     assertThat(b.cluster.undoIfNoOwnerIsLeft(oldB)).isFalse();
 
@@ -47,11 +47,11 @@ class DisagreementTest {
     var a = two.add("a", 5);
     two.add("b", 7);
     two.pass(CONVERGED);
-    a.cluster.setWeight("b", 2);
+    a.cluster.edit("b", its -> its.setWeight(2).setWeightIsPinned(true));
     two.pass(CONVERGED);
     assertThat(a.sees("b").weight()).isEqualTo(2);
 
-    a.cluster.unpinWeight("b");
+    a.cluster.edit("b", its -> its.clearWeightIsPinned());
     two.pass(CONVERGED);
 
     assertThat(a.sees("b").weight()).isEqualTo(7);
@@ -98,7 +98,12 @@ class DisagreementTest {
         lost.restart();
       }
       if (second % 100 == 50) {
-        cluster.nodes.get(second / 100 % 5).cluster.setWeight("b", 100 + second);
+        int weight = 100 + second;
+        cluster
+            .nodes
+            .get(second / 100 % 5)
+            .cluster
+            .edit("b", its -> its.setWeight(weight).setWeightIsPinned(true));
       }
       cluster.pass(Duration.ofSeconds(1));
       cluster.running().forEach(node -> rings.add(node.ring()));
@@ -127,8 +132,12 @@ class DisagreementTest {
     cluster.pass(CONVERGED);
     SimulatedCluster.Node killed = cluster.nodes.getFirst();
     String before = killed.ring();
-    cluster.nodes.getLast().cluster.setWeight(killed.id, 20);
-    killed.cluster.tick(true);
+    cluster
+        .nodes
+        .getLast()
+        .cluster
+        .edit(killed.id, its -> its.setWeight(20).setWeightIsPinned(true));
+    SimulatedCluster.tick(killed.cluster, true);
     assertThat(killed.ring()).as("it has only the news").isEqualTo(before);
     killed.kill();
     killed.restart();
@@ -181,7 +190,7 @@ class DisagreementTest {
     SimulatedCluster cluster = five(5, Duration.ZERO);
     SimulatedCluster.Node lost = cluster.add("z", 1);
     cluster.pass(CONVERGED);
-    lost.cluster.setWeight("z", 20);
+    lost.cluster.edit("z", its -> its.setWeight(20).setWeightIsPinned(true));
     cluster.pass(CONVERGED);
     String ring = cluster.any().ring();
     lost.kill();
@@ -275,7 +284,7 @@ class DisagreementTest {
     cluster.nodes.subList(0, 4).forEach(node -> cluster.cut(deaf, node));
     cluster.pass(Duration.ofSeconds(10));
     assertThat(cluster.nodes.getFirst().sees("e").isAlive()).isFalse();
-    cluster.nodes.getFirst().cluster.setWeight("b", 7);
+    cluster.nodes.getFirst().cluster.edit("b", its -> its.setWeight(7).setWeightIsPinned(true));
     cluster.pass(CONVERGED);
     assertThat(deaf.members()).hasSize(5);
     cluster.healAll();
@@ -309,9 +318,10 @@ class DisagreementTest {
       String id = cluster.any().id;
       Cluster at = cluster.any().cluster;
       switch (random.nextInt(5)) {
-        case 0, 1 -> at.setWeight(id, random.nextInt(200));
-        case 2 -> at.setDraining(id, random.nextBoolean(), 0);
-        case 3 -> at.setIsolated(id, random.nextBoolean(), "seed");
+        case 0, 1 -> at.edit(id, its -> its.setWeight(random.nextInt(200)).setWeightIsPinned(true));
+        case 2 -> at.edit(id, its -> its.setDraining(random.nextBoolean()).setDrainRateBytes(0));
+        case 3 ->
+            at.edit(id, its -> its.setIsolated(random.nextBoolean()).setIsolatedBecause("seed"));
         default -> at.setBypass("models", Long.MAX_VALUE - random.nextInt(100));
       }
       cluster.pass(SimulatedCluster.STEP.multipliedBy(2 + random.nextInt(6)));

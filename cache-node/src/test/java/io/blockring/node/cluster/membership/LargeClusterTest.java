@@ -88,7 +88,7 @@ class LargeClusterTest {
   private void pass(int steps) {
     for (int step = 0; step < steps; step++) {
       nanos += Duration.ofMillis(250).toNanos();
-      cluster.tick(true);
+      SimulatedCluster.tick(cluster, true);
     }
   }
 
@@ -107,7 +107,7 @@ class LargeClusterTest {
     pass(4);
     called.clear();
     Member before = cluster.view().member("n7").orElseThrow();
-    cluster.setDraining("n7", true, 0);
+    cluster.edit("n7", its -> its.setDraining(true));
 
     assertThat(cluster.undoIfNoOwnerIsLeft(before)).isFalse();
     assertThat(called).isEmpty();

@@ -98,7 +98,7 @@ final class SimulatedCluster {
     private void tick() {
       boolean isDue = nanos - exchangedNanos >= EXCHANGE_INTERVAL.toNanos();
       boolean isExchanging = isDue || !clusterState.fingerprint().equals(exchangedState);
-      cluster.tick(isExchanging);
+      SimulatedCluster.tick(cluster, isExchanging);
       if (isExchanging) {
         exchangedNanos = nanos;
         exchangedState = clusterState.fingerprint();
@@ -201,7 +201,9 @@ final class SimulatedCluster {
   }
 
   void announceMaintenance(String id, Duration length) {
-    any().cluster.setMaintenance(id, epochMillis() + length.toMillis());
+    any()
+        .cluster
+        .edit(id, its -> its.setMaintenanceUntilEpochMillis(epochMillis() + length.toMillis()));
   }
 
   List<Node> running() {
@@ -233,5 +235,14 @@ final class SimulatedCluster {
               member.liveness()));
     }
     return seen;
+  }
+
+  /** Does one step of a member's background threads. */
+  static void tick(Cluster cluster, boolean isExchanging) {
+    cluster.step(Runnable::run);
+    if (isExchanging) {
+      cluster.exchanger.poke();
+      cluster.exchanger.startRound(Runnable::run);
+    }
   }
 }

@@ -4,8 +4,10 @@ import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.ring.RingParameters;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 
 /** Makes views for the tests of other packages. */
 public final class Views {
@@ -25,6 +27,12 @@ public final class Views {
         Ring.of(
             new RingParameters(12, 20_000, 0),
             members.stream().map(member -> new RingMember(member.id(), 1, "")).toList());
-    return new ClusterView("n0", ring, 1, List.of(), Map.of(), members, Map.of());
+    return new ClusterView("n0", ring, 1, List.of(), Map.of(), byId(members), Map.of());
+  }
+
+  static SequencedMap<String, Member> byId(List<Member> members) {
+    SequencedMap<String, Member> byId = new LinkedHashMap<>();
+    members.forEach(member -> byId.put(member.id(), member));
+    return byId;
   }
 }

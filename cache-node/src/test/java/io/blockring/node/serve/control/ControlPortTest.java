@@ -362,7 +362,7 @@ class ControlPortTest {
             .build();
     assertThat(client.topology(address, known, DEADLINE)).isSameAs(known);
 
-    cluster.setIsolated("gpu-01", true, "");
+    cluster.edit("gpu-01", its -> its.setIsolated(true).setIsolatedBecause(""));
     assertThat(client.topology(address, known, DEADLINE).getMembers(0).getIsolated()).isTrue();
   }
 
