@@ -164,7 +164,7 @@ class OwnerCallsTest {
     client.open(VOLUME, "key", Namespace.Intent.READ, ReadScope.forReader(20_000));
   }
 
-  private static Routes routes(List<Routes.Member> line) {
+  static Routes routes(List<Routes.Member> line) {
     return new Routes() {
       @Override
       public List<Member> candidates(long placementHash, int replicas) {

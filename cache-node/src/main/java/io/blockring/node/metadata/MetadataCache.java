@@ -1,10 +1,10 @@
 package io.blockring.node.metadata;
 
-import io.blockring.client.metadata.Folder;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.metadata.Span;

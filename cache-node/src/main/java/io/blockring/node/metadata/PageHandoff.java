@@ -109,14 +109,12 @@ final class PageHandoff implements AutoCloseable {
         || !before.view().ring().fingerprint().equals(now.view().ring().fingerprint())) {
       store.planSending(null, page -> newOwners(page, before, now));
     } else {
-      now.splits()
-          .forEach(
-              (folder, splits) ->
-                  splits.stream()
-                      .filter(split -> !before.splitsOf(folder).contains(split))
-                      .map(split -> now.shardOf(folder, Folder.justAfter(split)))
-                      .forEach(
-                          shard -> store.planSending(shard, page -> newOwners(page, before, now))));
+      for (Folder folder : now.splits().keySet()) {
+        now.splitsOf(folder).stream()
+            .filter(split -> !before.splitsOf(folder).contains(split))
+            .map(split -> now.shardOf(folder, Folder.justAfter(split)))
+            .forEach(shard -> store.planSending(shard, page -> newOwners(page, before, now)));
+      }
     }
     planned = now;
     store.notePlacement(fingerprint);

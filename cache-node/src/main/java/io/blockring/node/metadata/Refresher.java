@@ -340,7 +340,7 @@ final class Refresher implements AutoCloseable {
     uses.forEach(
         (folder, ofFolder) ->
             neighbours
-                .computeIfAbsent(above(folder), _ -> new ArrayList<>())
+                .computeIfAbsent(folder.isRoot() ? folder : folder.parent(), _ -> new ArrayList<>())
                 .addAll(ofFolder.values()));
     for (List<Use> near : neighbours.values()) {
       List<Use> busy = near.stream().filter(Use::isBusy).toList();
@@ -351,10 +351,6 @@ final class Refresher implements AutoCloseable {
         busy.forEach(use -> use.isInDataSet |= use.listedAt == 0);
       }
     }
-  }
-
-  private static Folder above(Folder folder) {
-    return folder.isRoot() ? folder : folder.parent();
   }
 
   private static void addRun(List<Use> run, List<Check> checks) {

@@ -100,9 +100,7 @@ public final class Handoff implements AutoCloseable {
   private final Cluster cluster;
   private final PeriodicTask.Step names;
   private final Limits limits;
-  private final PeriodicTask task =
-      new PeriodicTask(
-          Thread.ofPlatform().name("handoff").daemon().factory(), this::pause, this::step);
+  private final PeriodicTask task;
 
   // Only the task uses these four.
   private @Nullable Situation known;
@@ -137,6 +135,8 @@ public final class Handoff implements AutoCloseable {
     this.offers = offers;
     this.names = names;
     this.limits = limits;
+    // A change of the volumes does not wake the task, so it looks once in each pause of a retry.
+    this.task = PeriodicTask.onPlatformThread("handoff", limits.retry(), this::step);
     this.rate = new TokenBucket(this::bytesPerSecond, CREDIT, System::nanoTime);
   }
 
@@ -198,15 +198,7 @@ public final class Handoff implements AutoCloseable {
     } else {
       return;
     }
-    try {
-      follow(now);
-    } catch (RuntimeException e) {
-      retryAtNanos = System.nanoTime() + limits.retry().toNanos();
-      throw e;
-    }
-  }
-
-  private void follow(Situation now) throws InterruptedException {
+    retryAtNanos = System.nanoTime() + limits.retry().toNanos(); // This holds if the step fails.
     if (!now.equals(known)) {
       account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
       ownCopies();
@@ -217,19 +209,13 @@ public final class Handoff implements AutoCloseable {
       account.enter(handOver(now));
     }
     asked = view().asked();
-    retryAtNanos =
-        switch (progress().getPhase()) {
-          case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> null;
-          case MOVING -> System.nanoTime();
-          case WAITING ->
+    switch (progress().getPhase()) {
+      case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> retryAtNanos = null;
+      case MOVING -> task.wake(); // The situation has changed during the walk.
+      case WAITING ->
+          retryAtNanos =
               System.nanoTime() + (limits.retry().toNanos() << Math.min(retries, MAX_DOUBLINGS));
-        };
-  }
-
-  /** A change of the volumes does not wake the task, so no pause is longer than one retry. */
-  private Duration pause() {
-    long left = retryAtNanos == null ? Long.MAX_VALUE : retryAtNanos - System.nanoTime();
-    return Duration.ofNanos(Math.min(left, limits.retry().toNanos()));
+    }
   }
 
   /** Runs before the handoff, which offers these blocks to their other owners. */

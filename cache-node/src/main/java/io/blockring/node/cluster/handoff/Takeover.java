@@ -21,7 +21,6 @@ import io.blockring.wire.v1.BlockOfferReply.Outcome;
 import io.blockring.wire.v1.OfferedBlock;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -117,36 +116,31 @@ public final class Takeover {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    return offer.answer(blocks.size());
+    while (offer.reply.getOutcomesCount() < blocks.size()) {
+      offer.reply.addOutcomes(offer.no(Outcome.FAILED, "no time was left for it"));
+    }
+    return offer.reply.build();
   }
 
   /** One offer while it is worked on. */
   private final class Offer {
     private final Routes.Member previousOwner;
     private final ReadScope scope = ReadScope.of(TrafficClass.REPAIR, timeout);
-    private final List<Outcome> outcomes = new ArrayList<>();
-    private String reason = "";
+    private final BlockOfferReply.Builder reply = BlockOfferReply.newBuilder();
 
     Offer(Routes.Member previousOwner) {
       this.previousOwner = previousOwner;
     }
 
-    BlockOfferReply answer(int blocks) {
-      while (outcomes.size() < blocks) {
-        outcomes.add(no(Outcome.FAILED, "no time was left for it"));
-      }
-      return BlockOfferReply.newBuilder().addAllOutcomes(outcomes).setReason(reason).build();
-    }
-
     void take(List<OfferedBlock> blocks) throws InterruptedException {
       long wait = scope.remainingMillis() / WAITING_PART;
       if (!permits.tryAcquire(wait, TimeUnit.MILLISECONDS)) {
-        reason = "%d other offers were worked on for %d ms".formatted(MAX_CONCURRENT, wait);
+        reply.setReason("%d other offers were worked on for %d ms".formatted(MAX_CONCURRENT, wait));
         return;
       }
       try {
-        while (outcomes.size() < blocks.size() && !scope.isExpired()) {
-          outcomes.add(take(blocks.get(outcomes.size())));
+        while (reply.getOutcomesCount() < blocks.size() && !scope.isExpired()) {
+          reply.addOutcomes(take(blocks.get(reply.getOutcomesCount())));
         }
       } finally {
         permits.release();
@@ -210,7 +204,7 @@ public final class Takeover {
     }
 
     private Outcome no(Outcome outcome, String why) {
-      reason = reason.isEmpty() ? why : reason;
+      reply.setReason(reply.getReason().isEmpty() ? why : reply.getReason());
       return outcome;
     }
   }

@@ -4,6 +4,7 @@ import io.blockring.client.read.Routes;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +68,9 @@ public record ClusterView(
   public List<Member> candidates(long placementHash) {
     List<Member> alive = new ArrayList<>(Routes.MAX_CANDIDATES);
     for (RingMember next : ring.failoverWalk(ring.slotOf(placementHash))) {
-      Member member = byId.get(next.id());
-      if (member != null && member.isAsked()) {
-        alive.add(member);
-        if (alive.size() == Routes.MAX_CANDIDATES) {
-          break;
-        }
+      addIfAsked(next.id(), alive);
+      if (alive.size() == Routes.MAX_CANDIDATES) {
+        break;
       }
     }
     return alive;
@@ -88,10 +86,7 @@ public record ClusterView(
     }
     Set<Member> candidates = new LinkedHashSet<>();
     for (RingMember owner : ring.owners(ring.slotOf(placementHash), replicas)) {
-      Member member = byId.get(owner.id());
-      if (member != null && member.isAsked()) {
-        candidates.add(member);
-      }
+      addIfAsked(owner.id(), candidates);
     }
     candidates.addAll(candidates(placementHash));
     return candidates.stream().limit(Routes.MAX_CANDIDATES).toList();
@@ -141,19 +136,20 @@ public record ClusterView(
     heldSlots.forEach(
         (id, slots) -> {
           if (slots.contains(slot)) {
-            addPreviousOwner(id, previousOwners);
+            addIfAsked(id, previousOwners);
           }
         });
     for (Ring previous : previousRings) {
-      previous.ownerOf(slot).ifPresent(owner -> addPreviousOwner(owner.id(), previousOwners));
+      previous.ownerOf(slot).ifPresent(owner -> addIfAsked(owner.id(), previousOwners));
     }
+    previousOwners.removeIf(Member::isSelf);
     return List.copyOf(previousOwners);
   }
 
-  private void addPreviousOwner(String id, Set<Member> previousOwners) {
+  private void addIfAsked(String id, Collection<Member> asked) {
     Member member = byId.get(id);
-    if (member != null && member.isAsked() && !member.isSelf()) {
-      previousOwners.add(member);
+    if (member != null && member.isAsked()) {
+      asked.add(member);
     }
   }
 

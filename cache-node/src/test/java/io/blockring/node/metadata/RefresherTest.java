@@ -1,0 +1,177 @@
+package io.blockring.node.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.read.ReadException;
+import io.blockring.node.config.DeclaredVolume;
+import io.blockring.node.metadata.TestedCaches.Node;
+import io.blockring.node.volumes.Volume;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When names in use are checked, to the second. The freshness is 30 s. */
+@Timeout(120)
+@SuppressWarnings("NullAway.Init") // Each test starts its own caches.
+class RefresherTest {
+  @TempDir private Path folder;
+  private TestedCaches caches;
+  private Node node;
+
+  private void start(int nodes, String... settings) throws Exception {
+    caches = new TestedCaches(folder, settings).add(nodes);
+    node = caches.nodes.getFirst();
+  }
+
+  @AfterEach
+  void stop() {
+    caches.close();
+  }
+
+  private List<String> load(int folders, int files) throws Exception {
+    start(1);
+    caches.bucket.listsTreesCheaply = false;
+    List<String> keys =
+        IntStream.range(0, folders * files)
+            .mapToObj(i -> "d/%02d/%04d".formatted(i / files, i))
+            .toList();
+    keys.forEach(key -> caches.bucket.objects.put(key, 1));
+    caches.load("");
+    return keys;
+  }
+
+  private void use(List<String> keys) throws ReadException {
+    for (String key : keys) {
+      caches.client(0).endLeases();
+      caches.client(0).find(caches.volume, key, TestedCaches.scope());
+    }
+  }
+
+  /** Returns the second and the numbers of HEADs and LISTs, for each second with requests. */
+  private List<String> checksUntil(int last) throws InterruptedException {
+    List<String> checks = new ArrayList<>();
+    caches.bucket.requests();
+    while (caches.now().toSeconds() < last) {
+      caches.pass(Duration.ofSeconds(1));
+      long before = caches.counters.checks.sum();
+      caches.refresh();
+      List<Integer> requests = caches.bucket.requests();
+      assertThat(caches.counters.checks.sum() - before)
+          .isEqualTo(requests.get(1) + requests.get(2));
+      if (requests.get(1) + requests.get(2) > 0) {
+        checks.add(
+            "%d s: %d+%d".formatted(caches.now().toSeconds(), requests.get(1), requests.get(2)));
+      }
+    }
+    return checks;
+  }
+
+  @Test
+  void two_names_get_a_head_each_and_a_use_just_after_a_check_counts_for_nothing()
+      throws Exception {
+    List<String> keys = load(2, 10);
+    checksUntil(5);
+    use(keys.subList(10, 20));
+    checksUntil(7);
+    use(keys.subList(0, 2));
+    assertThat(checksUntil(120)).containsExactly("24 s: 2+0");
+  }
+
+  @Test
+  void three_names_earn_a_listing_and_two_more_without_any_use() throws Exception {
+    List<String> keys = load(1, 10);
+    checksUntil(7);
+    use(keys.subList(0, 3));
+    assertThat(checksUntil(150)).containsExactly("24 s: 0+1", "48 s: 0+1", "72 s: 0+1");
+  }
+
+  @Test
+  void an_early_use_keeps_planned_listings_going() throws Exception {
+    List<String> keys = load(1, 10);
+    checksUntil(7);
+    use(keys);
+    checksUntil(49);
+    use(keys);
+    assertThat(checksUntil(180)).containsExactly("72 s: 0+1", "96 s: 0+1", "120 s: 0+1");
+  }
+
+  @Test
+  void one_listing_checks_1000_consecutive_names_and_a_grown_range_gets_a_second()
+      throws Exception {
+    List<String> keys = load(1, 2_000);
+    checksUntil(7);
+    use(IntStream.range(0, 100).mapToObj(i -> keys.get(20 * i)).toList());
+    assertThat(checksUntil(30)).containsExactly("24 s: 0+2");
+    IntStream.range(0, 2_000).forEach(i -> caches.bucket.objects.put(keys.getLast() + "-" + i, 1));
+    assertThat(checksUntil(50)).containsExactly("48 s: 0+3");
+  }
+
+  @Test
+  void beside_twelve_busy_folders_one_name_earns_a_listing() throws Exception {
+    List<String> keys = load(14, 3);
+    checksUntil(7);
+    use(keys.subList(0, 37));
+    assertThat(checksUntil(40)).containsExactly("24 s: 0+13");
+    use(keys.subList(39, 40));
+    assertThat(checksUntil(45))
+        .as("they were busy in the last period")
+        .containsExactly("41 s: 0+1");
+  }
+
+  @Test
+  void a_listing_or_an_absence_in_use_is_checked_once_unless_another_has_listed_meanwhile()
+      throws Exception {
+    load(3, 3);
+    checksUntil(7);
+    caches.names(0, "d/00/", "/");
+    use(List.of("d/01/absent", "d/02/absent"));
+    caches.load("d/02/");
+    assertThat(checksUntil(90)).containsExactly("24 s: 0+2");
+  }
+
+  @Test
+  void a_look_up_counts_for_the_folder_that_it_finds() throws Exception {
+    load(2, 1);
+    checksUntil(7);
+    caches.client(0).findKnown(caches.volume, "d/00", TestedCaches.scope());
+    assertThat(checksUntil(31)).containsExactly("24 s: 0+1");
+    use(List.of("d/00/"));
+    assertThat(caches.bucket.requests()).containsOnly(0);
+    use(List.of("d/01/"));
+    assertThat(caches.bucket.requests()).containsExactly(0, 0, 1);
+  }
+
+  @Test
+  void uses_that_lie_a_freshness_apart_do_not_add_up() throws Exception {
+    List<String> keys = load(2, 10);
+    checksUntil(40);
+    use(List.of(keys.get(0), keys.get(1), keys.get(10), keys.get(11)));
+    checksUntil(69);
+    use(keys.subList(2, 3));
+    assertThat(checksUntil(72)).containsExactly("70 s: 0+1");
+    use(keys.subList(12, 13));
+    assertThat(checksUntil(80)).isEmpty();
+  }
+
+  @Test
+  void a_lower_budget_also_holds_for_the_pages_that_are_in_use_already() throws Exception {
+    List<String> keys = load(3, 3);
+    checksUntil(7);
+    use(keys);
+    checksUntil(31);
+    var lower =
+        DeclaredVolume.read("data", Map.of("origin.url", "s3://bucket", "checksPerSecond", "1"));
+    node.volumes.put(new Volume(caches.volume, lower, caches.bucket, null, node.health));
+    use(keys);
+
+    assertThat(checksUntil(60)).containsExactly("48 s: 0+1", "49 s: 0+1", "50 s: 0+1");
+    assertThat(caches.counters.overBudget()).isEmpty();
+  }
+}
