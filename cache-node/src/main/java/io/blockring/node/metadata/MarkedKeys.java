@@ -324,7 +324,9 @@ public final class MarkedKeys {
         mark.getOutcome() == Outcome.WRITTEN
             ? keys.stream().flatMap(key -> foldersMadeBy(key, names).stream()).toList()
             : List.of();
-    pages.keep(Evidence.ofNames(facts.keySet().stream(), Name::folder, facts::get));
+    pages.keep(
+        Evidence.ofNames(
+            facts.entrySet().stream(), one -> one.getKey().folder(), Map.Entry::getValue));
     pages.offer(newFolders);
     if (mark.getOutcome() == Outcome.DELETED) {
       names.stream()

@@ -219,7 +219,9 @@ public final class MetadataCache implements AutoCloseable {
   public void keep(Map<ObjectName, Fact> keys) {
     pages.offer(
         Evidence.ofNames(
-            keys.keySet().stream(), name -> Folder.ofKey(name.volume(), name.key()), keys::get));
+            keys.entrySet().stream(),
+            one -> Folder.ofKey(one.getKey().volume(), one.getKey().key()),
+            Map.Entry::getValue));
   }
 
   @Override
