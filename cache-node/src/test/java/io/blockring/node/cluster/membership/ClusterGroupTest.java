@@ -149,12 +149,9 @@ class ClusterGroupTest {
           @Override
           public void init(Properties properties) {}
         };
-    // It stops when the gate has closed a connection, because each further one takes 3 s.
     Config config =
         new HazelcastGroup("test", "127.0.0.1", "127.0.0.1", freePorts(1).getFirst())
-            .config(
-                "evil",
-                () -> tries.stream().anyMatch(Socket::isClosed) ? List.of() : List.of(target));
+            .config("evil", () -> List.of(target));
     config.setProperty("hazelcast.max.join.seconds", "1");
     // On a busy machine the intruder may give up before its first connection.
     await(
