@@ -42,6 +42,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** One process and its copies, with a scripted owner and a clock that only the test moves. */
 @Timeout(60)
+@SuppressWarnings("NullAway") // An unexpected null fails its test.
 class MetadataClientTest {
   private static final VolumeInfo VOLUME =
       new VolumeInfo("data", PagesTest.VOLUME, 1 << 20, 1, Duration.ofSeconds(30));

@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The rules for facts and pages, which owners and copies share. Version n has the size n. */
+@SuppressWarnings("NullAway") // An unexpected null fails its test.
 class PagesTest {
   static final VolumeId VOLUME = VolumeId.of("s3://data", "", 1 << 20, "auto");
   static final Folder FOLDER = new Folder(VOLUME, "d/");

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What owners answer beside opens, and what they give each other. */
 @Timeout(120)
-@SuppressWarnings("NullAway.Init") // Each test starts its own caches.
+@SuppressWarnings("NullAway") // An unexpected null fails its test.
 class OwnersTest {
   @TempDir private Path folder;
   private TestedCaches caches;
