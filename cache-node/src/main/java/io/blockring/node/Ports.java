@@ -13,17 +13,15 @@ import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.serve.blocks.BlockPort;
-import io.blockring.node.serve.blocks.BlockPortSettings;
-import io.blockring.node.serve.control.AuditService;
 import io.blockring.node.serve.control.BlockService;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.ControlService;
-import io.blockring.node.serve.control.DoctorService;
-import io.blockring.node.serve.control.MountService;
 import io.blockring.node.serve.control.NamesService;
-import io.blockring.node.serve.control.WriteEndService;
+import io.blockring.node.serve.control.Service;
 import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.HttpPort;
 import io.blockring.node.serve.http.LibraryLogs;
+import io.blockring.node.serve.http.PortSettings;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.serve.hub.HubEndpoint;
 import io.blockring.node.serve.hub.Repositories;
@@ -31,6 +29,14 @@ import io.blockring.node.serve.s3.Buckets;
 import io.blockring.node.serve.s3.S3Endpoint;
 import io.blockring.node.serve.s3.S3Settings;
 import io.blockring.node.write.WriteService;
+import io.blockring.wire.v1.AuditGrpc;
+import io.blockring.wire.v1.DoctorGrpc;
+import io.blockring.wire.v1.MountReport;
+import io.blockring.wire.v1.MountReportReply;
+import io.blockring.wire.v1.MountsGrpc;
+import io.blockring.wire.v1.SentParts;
+import io.blockring.wire.v1.WriteEndReply;
+import io.blockring.wire.v1.WritesGrpc;
 import io.grpc.BindableService;
 import java.io.IOException;
 import java.time.Duration;
@@ -70,7 +76,8 @@ final class Ports {
     int controlPort = openControl();
     int blockPort = openBlocks();
     S3Endpoint s3 = node.closing(s3());
-    int s3Port = openS3(s3);
+    EdgeMeters.bindS3(node.metrics, s3.counters());
+    int s3Port = listen(s3, "S3", "ports.s3", settings.ports().s3());
     HubEndpoint hub = openHub();
     int adminPort = openAdmin(admin.routes(isReady::get));
     node.closing((AutoCloseable) () -> drainReaders(s3, hub, isReady));
@@ -92,6 +99,7 @@ final class Ports {
             admin.stats::stats,
             node.warmups::checkGate);
     NamesService names = new NamesService(node.volumes, node.metadata);
+    var checks = admin.checks();
     BindableService[] services = {
       control,
       names,
@@ -103,10 +111,16 @@ final class Ports {
           node.memory,
           node.takeover(),
           node.background),
-      new MountService(admin::take),
-      new WriteEndService(node.writes.uploads(), node.pendingBlocks),
-      new AuditService(node.audit::search),
-      new DoctorService(admin.checks()::examine)
+      new Service(MountsGrpc.SERVICE_NAME).on(MountsGrpc.getReportMethod(), this::report),
+      new Service(WritesGrpc.SERVICE_NAME)
+          .on(
+              WritesGrpc.getTakePartsMethod(),
+              name -> SentParts.newBuilder().addAllParts(node.writes.uploads().take(name)).build())
+          .on(
+              WritesGrpc.getEndWriteMethod(),
+              end -> WriteEndReply.newBuilder().setBlocks(node.pendingBlocks.end(end)).build()),
+      new Service(AuditGrpc.SERVICE_NAME).on(AuditGrpc.getSearchMethod(), node.audit::search),
+      new Service(DoctorGrpc.SERVICE_NAME).on(DoctorGrpc.getExamineMethod(), _ -> checks.examine())
     };
 
     ControlServer.Limits limits = ControlServer.Limits.of(settings.limits().connections());
@@ -122,9 +136,25 @@ final class Ports {
     return server.start();
   }
 
+  private MountReportReply report(MountReport report) {
+    admin.take(Service.caller(), report);
+    return MountReportReply.getDefaultInstance();
+  }
+
+  private int listen(HttpPort port, String name, String setting, int number) throws StartException {
+    admin.watch(port.connectionLimit(), port.pools());
+    health.watch(name, port.eventLoops());
+    admin.sampler.watch(port::traces);
+    try {
+      return port.listen(host, number);
+    } catch (IOException e) {
+      throw StartException.port(name + " port", setting, host, number, e);
+    }
+  }
+
   private int openBlocks() throws StartException {
-    BlockPortSettings limits =
-        BlockPortSettings.sizedFor(
+    PortSettings limits =
+        PortSettings.ofBlocks(
             threads(Pool.BLOCK_LOOPS), settings.limits().connections(), hostNames());
 
     BlockPort port =
@@ -138,17 +168,10 @@ final class Ports {
                     ::write,
                 () -> node.cluster.view().ring().fingerprint(),
                 _ -> node.cluster.mergeSoon()));
-    admin.watch(port.connectionLimit(), port.pools());
-    health.watch("block", port.eventLoops());
-    admin.sampler.watch(port::traces);
     PeerMeters.bindPort(node.metrics, port.counters());
-    try {
-      int number = port.bind(host, settings.ports().blocks());
-      port.bindLocal(LocalSocket.ofHost(), new PeerAddress(settings.advertisedHost(), number));
-      return number;
-    } catch (IOException e) {
-      throw StartException.port("block port", "ports.blocks", host, settings.ports().blocks(), e);
-    }
+    int number = listen(port, "block", "ports.blocks", settings.ports().blocks());
+    port.bindLocal(LocalSocket.ofHost(), new PeerAddress(settings.advertisedHost(), number));
+    return number;
   }
 
   private S3Endpoint s3() {
@@ -158,24 +181,14 @@ final class Ports {
             settings.security().insecure(),
             settings.s3().domain(),
             settings.s3().region(),
-            hostNames().withDomain(settings.s3().domain()),
             node.cluster::hasMark,
-            S3Settings.Limits.of(settings.limits()));
+            objectPort(hostNames().withDomain(settings.s3().domain())));
     return new S3Endpoint(
         s3, node.security.tls(), node.namespace, Buckets.of(node.volumes), node.writes);
   }
 
-  private int openS3(S3Endpoint endpoint) throws StartException {
-    EdgeMeters.bindS3(node.metrics, endpoint.counters());
-    admin.watch(endpoint.connectionLimit(), endpoint.pools());
-    try {
-      int port = endpoint.listen(host, settings.ports().s3());
-      health.watch("S3", endpoint.eventLoops());
-      admin.sampler.watch(endpoint::traces);
-      return port;
-    } catch (IOException e) {
-      throw StartException.port("S3 endpoint", "ports.s3", host, settings.ports().s3(), e);
-    }
+  private PortSettings objectPort(HostNames names) {
+    return PortSettings.ofObjects(threads(Pool.S3_LOOPS), settings.limits().s3Connections(), names);
   }
 
   /** Returns null when this node cannot have a volume of a Hub. */
@@ -186,27 +199,19 @@ final class Ports {
     HubEndpoint endpoint =
         node.closing(
             new HubEndpoint(
-                S3Settings.Limits.of(settings.limits()),
+                objectPort(hostNames()),
                 node.security.tls(),
-                hostNames(),
                 node.cluster::hasMark,
                 node.repositories,
                 node.namespace,
                 admin.hub));
-    admin.watch(endpoint.connectionLimit(), endpoint.pools());
-    try {
-      int port = endpoint.listen(host, settings.ports().hub());
-      health.watch("Hub", endpoint.eventLoops());
-      admin.sampler.watch(endpoint::traces);
-      log.info(
-          "the Hub endpoint is up: HF_ENDPOINT={}://{}:{}",
-          node.security.scheme(),
-          settings.advertisedHost(),
-          port);
-      return endpoint;
-    } catch (IOException e) {
-      throw StartException.port("Hub endpoint", "ports.hub", host, settings.ports().hub(), e);
-    }
+    int port = listen(endpoint, "Hub", "ports.hub", settings.ports().hub());
+    log.info(
+        "the Hub endpoint is up: HF_ENDPOINT={}://{}:{}",
+        node.security.scheme(),
+        settings.advertisedHost(),
+        port);
+    return endpoint;
   }
 
   private int openAdmin(List<Route> routes) throws StartException {

@@ -16,7 +16,7 @@ import io.blockring.node.config.LimitSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.Certificates;
 import io.blockring.node.serve.http.FailedLogins;
-import io.blockring.node.serve.s3.S3Settings;
+import io.blockring.node.serve.http.TestSettings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -148,7 +148,7 @@ class PortAttacksTest {
             admin,
             AdminLimits.MAX_CONNECTIONS,
             s3,
-            S3Settings.Limits.of(1).maxConnections(),
+            TestSettings.OBJECTS.maxConnections(),
             blocks,
             CONNECTIONS,
             control,

@@ -31,9 +31,11 @@ public final class WireText {
    * @throws IllegalArgumentException on a broken escape or bytes that are not UTF-8
    */
   public static String unescape(String text) {
-    if (text.indexOf('%') < 0) {
-      return text;
-    }
+    return text.indexOf('%') < 0 ? text : unescapeBytes(text);
+  }
+
+  /** Like {@link #unescape}, for a text in which each character beyond ASCII is one raw byte. */
+  public static String unescapeBytes(String text) {
     ByteBuffer bytes = ByteBuffer.allocate(text.length());
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

@@ -28,7 +28,7 @@ import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.serve.blocks.BlockPort;
-import io.blockring.node.serve.blocks.BlockPortSettings;
+import io.blockring.node.serve.http.TestSettings;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
@@ -100,7 +100,7 @@ class LocalCopiesTest {
         .isTrue();
     port =
         new BlockPort(
-            BlockPortSettings.defaults(),
+            TestSettings.BLOCKS,
             new PeerAdmission.Everyone(),
             new NodeBlocks(
                 ownersStore,
@@ -115,7 +115,7 @@ class LocalCopiesTest {
     parts.push(port);
     parts.push(peers);
     Routes.Member owner =
-        new Routes.Member("owner", "127.0.0.1", port.bind("127.0.0.1", 0), 1, false, true);
+        new Routes.Member("owner", "127.0.0.1", port.listen("127.0.0.1", 0), 1, false, true);
     store = store("reader");
     tiers = new BlockTiers(new FixedRoutes(owner, SELF), peers, volumes, store, budget);
     fills = fills(budget, store, tiers);

@@ -38,7 +38,7 @@ public record Element(String name, String text, List<Element> children) {
       XMLStreamReader xml = factory.createXMLStreamReader(new StringReader(text));
       xml.nextTag();
       return read(xml, 0);
-    } catch (XMLStreamException e) {
+    } catch (XMLStreamException | IllegalArgumentException e) {
       return NONE;
     }
   }

@@ -3,8 +3,8 @@ package io.blockring.node.admin.metrics;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.read.Outcomes;
 import io.blockring.node.read.Outcomes.Outcome;
+import io.blockring.node.serve.http.PortCounters;
 import io.blockring.node.serve.s3.S3Code;
-import io.blockring.node.serve.s3.S3Counters;
 import io.blockring.node.write.WriteProgress;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -13,13 +13,13 @@ import java.util.function.LongSupplier;
 public final class EdgeMeters {
   private EdgeMeters() {}
 
-  public static void bindS3(Metrics metrics, S3Counters counters) {
+  public static void bindS3(Metrics metrics, PortCounters counters) {
     metrics.counter(NodeMeter.S3_REQUESTS, counters.requests::sum);
     for (S3Code code : S3Code.values()) {
       metrics.counter(
-          NodeMeter.S3_ERRORS, () -> counters.errors(code), code.text(), "" + code.status());
+          NodeMeter.S3_ERRORS, counters.errors(code)::sum, code.text(), "" + code.status());
     }
-    metrics.gauge(NodeMeter.S3_CONNECTIONS, counters.connections::get);
+    metrics.gauge(NodeMeter.S3_CONNECTIONS, counters.openConnections::sum);
     metrics.gauge(NodeMeter.S3_IN_FLIGHT, counters.active::sum);
 
     metrics.counter(NodeMeter.S3_SHED, counters.shedRequests::sum, "request");

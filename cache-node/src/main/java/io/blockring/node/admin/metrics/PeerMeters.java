@@ -4,7 +4,7 @@ import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerCounters;
 import io.blockring.node.read.LocalCopies;
 import io.blockring.node.read.ReplicaCopies;
-import io.blockring.node.serve.blocks.BlockPortCounters;
+import io.blockring.node.serve.http.PortCounters;
 
 /** Shows the blocks that this node reads from its peers, and those that it sends to them. */
 public final class PeerMeters {
@@ -44,12 +44,14 @@ public final class PeerMeters {
     metrics.counter(NodeMeter.LOCAL_COPIES_SKIPPED, copies::skipped);
   }
 
-  public static void bindPort(Metrics metrics, BlockPortCounters counters) {
+  public static void bindPort(Metrics metrics, PortCounters counters) {
     metrics.gauge(NodeMeter.BLOCK_PORT_QUEUED, counters.queued::sum);
     metrics.counter(NodeMeter.BLOCK_PORT_BYTES, counters.bytes::sum);
     metrics.gauge(NodeMeter.BLOCK_PORT_CONNECTIONS, counters.openConnections::sum);
-    metrics.gauge(NodeMeter.BLOCK_PORT_IN_FLIGHT, counters.inFlight::sum);
-    metrics.counter(NodeMeter.BLOCK_PORT_SHED, counters.shed::sum);
-    metrics.counter(NodeMeter.BLOCK_PORT_BROKEN_OFF, counters.brokenOff::sum);
+    metrics.gauge(NodeMeter.BLOCK_PORT_IN_FLIGHT, counters.active::sum);
+    metrics.counter(
+        NodeMeter.BLOCK_PORT_SHED,
+        () -> counters.shedConnections.sum() + counters.shedRequests.sum());
+    metrics.counter(NodeMeter.BLOCK_PORT_BROKEN_OFF, counters.resets::sum);
   }
 }

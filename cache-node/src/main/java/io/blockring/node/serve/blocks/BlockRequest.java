@@ -9,43 +9,44 @@ import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.client.peer.Refusal;
-import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.serve.http.ByteRange;
+import io.blockring.node.serve.http.RefusedException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A request for a part of a block, as its head says.
- *
- * @param named the version
- * @param further the indexes of the other blocks of a hint
- * @param range as the header has it, null for the whole block
- * @param ring the fingerprint of the reader's ring, empty when it names none
- * @param member the id of the node that asks, escaped; null for a client
- * @param isSuspect bytes of this block failed their checksums at the reader
- * @param frameBytes the most data bytes in a frame of the reply
- * @param isLast the reader wants no further reply on this connection
- */
-record BlockRequest(
-    boolean isHead,
-    NamedVersion named,
-    int blockIndex,
-    List<Integer> further,
-    Kind kind,
-    boolean isVerified,
-    @Nullable String range,
-    ReadScope scope,
-    String ring,
-    @Nullable String member,
-    boolean isSuspect,
-    int frameBytes,
-    boolean isLast) {
+/** A request for a part of a block, as its head says. */
+final class BlockRequest {
   /** The deadline of a request that names none. */
   private static final long DEFAULT_DEADLINE_MILLIS = 30_000;
+
+  final boolean isHead;
+  final NamedVersion named;
+  final Kind kind;
+  final boolean isVerified;
+  final ReadScope scope;
+  private final int blockIndex;
+
+  /** The indexes of the other blocks of a hint. */
+  private final List<Integer> further;
+
+  /** As the header has it; null for the whole block. */
+  final @Nullable String range;
+
+  /** The fingerprint of the reader's ring; empty when it names none. */
+  final String ring;
+
+  /** The id of the node that asks, escaped; null for a client. */
+  final @Nullable String member;
+
+  /** Whether bytes of this block failed their checksums at the reader. */
+  final boolean isSuspect;
+
+  /** The most data bytes in a frame of the reply. */
+  final int frameBytes;
 
   @Override
   public String toString() {
@@ -56,75 +57,41 @@ record BlockRequest(
   /**
    * @param previous what the connection's last request named, null for the first
    */
-  static BlockRequest parse(HttpHead head, @Nullable NamedVersion previous, Permits.Holder holder)
-      throws RefusedException {
-    try {
-      return parseFields(head, previous, holder);
-    } catch (MalformedHeadException | IllegalArgumentException e) {
-      throw malformed(String.valueOf(e.getMessage()));
-    }
-  }
-
-  private static BlockRequest parseFields(
-      HttpHead head, @Nullable NamedVersion previous, Permits.Holder holder)
+  BlockRequest(HttpHead head, @Nullable NamedVersion previous, Permits.Holder holder)
       throws RefusedException, MalformedHeadException {
     HttpHead.RequestLine line = head.requestLine();
     requireFraming(head, line.version());
     String target = line.target();
-    NamedBlock block =
-        target.startsWith(BlockWire.HELD_PATH) ? held(target, head) : block(target, head, previous);
-    Kind kind = block.named().isHeld() ? Kind.PEEK : kind(head);
-    return new BlockRequest(
-        isHead(line.method()),
-        block.named(),
-        block.index(),
-        isHead(line.method()) ? further(head) : List.of(),
-        kind,
-        isVerified(head),
-        head.value("range"),
-        scope(head).heldBy(holder),
-        token(head, BlockWire.RING),
-        member(head),
-        "1".equals(head.value(BlockWire.SUSPECT)),
-        "1".equals(head.value(BlockWire.LARGE_FRAMES))
-            ? BlockWire.LARGE_FRAME_BYTES
-            : BlockWire.FRAME_BYTES,
-        head.asksToClose());
-  }
-
-  private record NamedBlock(NamedVersion named, int index) {}
-
-  private static NamedBlock block(String target, HttpHead head, @Nullable NamedVersion previous)
-      throws RefusedException, MalformedHeadException {
-    int volumeEnd = target.indexOf('/', BlockWire.PATH.length());
-    int indexEnd = target.indexOf('/', volumeEnd + 1);
-    if (!target.startsWith(BlockWire.PATH)
-        || volumeEnd < 0
-        || indexEnd < 0
-        || indexEnd == target.length() - 1) {
-      throw new RefusedException(
-          Refusal.UNKNOWN_PATH, "the path is not " + BlockWire.PATH + "<volume>/<block>/<key>");
+    boolean isHeld = target.startsWith(BlockWire.HELD_PATH);
+    String path = isHeld ? BlockWire.HELD_PATH : BlockWire.PATH;
+    int idEnd = target.indexOf('/', path.length());
+    int indexEnd = isHeld ? target.length() : target.indexOf('/', idEnd + 1);
+    if (!target.startsWith(path) || idEnd < 0 || indexEnd < 0 || indexEnd == target.length() - 1) {
+      String rest = isHeld ? "<digest>/<block>" : "<volume>/<block>/<key>";
+      throw new RefusedException(Refusal.UNKNOWN_PATH, "the path is not " + path + rest);
     }
-    NamedVersion named =
-        NamedVersion.of(
-            previous,
-            target.substring(BlockWire.PATH.length(), volumeEnd),
-            target.substring(indexEnd + 1),
-            identity(head.value(BlockWire.IDENTITY)),
-            size(head));
-    return new NamedBlock(named, blockIndex(target.substring(volumeEnd + 1, indexEnd)));
-  }
-
-  private static NamedBlock held(String target, HttpHead head)
-      throws RefusedException, MalformedHeadException {
-    int digestEnd = target.indexOf('/', BlockWire.HELD_PATH.length());
-    if (digestEnd < 0) {
-      throw new RefusedException(
-          Refusal.UNKNOWN_PATH, "the path is not " + BlockWire.HELD_PATH + "<digest>/<block>");
+    String id = target.substring(path.length(), idEnd);
+    blockIndex = blockIndex(target.substring(idEnd + 1, indexEnd));
+    try {
+      named =
+          isHeld
+              ? NamedVersion.held(id, blockIndex, size(head))
+              : NamedVersion.of(
+                  previous, id, target.substring(indexEnd + 1), identity(head), size(head));
+      scope = scope(head).heldBy(holder);
+    } catch (IllegalArgumentException e) {
+      throw malformed(String.valueOf(e.getMessage()));
     }
-    int index = blockIndex(target.substring(digestEnd + 1));
-    String digest = target.substring(BlockWire.HELD_PATH.length(), digestEnd);
-    return new NamedBlock(NamedVersion.held(digest, index, size(head)), index);
+    kind = isHeld ? Kind.PEEK : kind(head);
+    isHead = isHead(line.method());
+    further = isHead ? further(head) : List.of();
+    isVerified = isVerified(head);
+    range = head.value("range");
+    ring = token(head, BlockWire.RING);
+    member = member(head);
+    isSuspect = "1".equals(head.value(BlockWire.SUSPECT));
+    boolean isLarge = "1".equals(head.value(BlockWire.LARGE_FRAMES));
+    frameBytes = isLarge ? BlockWire.LARGE_FRAME_BYTES : BlockWire.FRAME_BYTES;
   }
 
   /** Whether the role reader may send this request. All other requests need the role member. */
@@ -232,7 +199,8 @@ record BlockRequest(
     return Integer.parseInt(digits);
   }
 
-  private static String identity(@Nullable String escaped) throws MalformedHeadException {
+  private static String identity(HttpHead head) throws MalformedHeadException {
+    String escaped = head.value(BlockWire.IDENTITY);
     if (escaped == null) {
       throw new MalformedHeadException("no " + BlockWire.IDENTITY);
     }
@@ -305,21 +273,5 @@ record BlockRequest(
 
   private static RefusedException malformed(String message) {
     return new RefusedException(Refusal.MALFORMED, message);
-  }
-
-  /** A request that is answered with a refusal. It is frequent, so it has no stack trace. */
-  static final class RefusedException extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    private final transient Trouble trouble;
-
-    RefusedException(Refusal refusal, String message) {
-      super(message, null, false, false);
-      this.trouble = new Trouble(refusal, message);
-    }
-
-    Trouble trouble() {
-      return trouble;
-    }
   }
 }

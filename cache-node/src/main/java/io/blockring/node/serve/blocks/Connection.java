@@ -4,6 +4,7 @@ import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenGate;
 import io.blockring.client.credentials.TokenHandshake;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.LocalSocket;
@@ -13,13 +14,14 @@ import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.PeerAdmission;
-import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
 import io.blockring.node.serve.http.BlockTransfer;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpPort;
+import io.blockring.node.serve.http.RefusedException;
 import io.blockring.node.write.WriteService;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
@@ -29,8 +31,10 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.time.Duration;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -42,18 +46,17 @@ final class Connection extends HttpConnection {
   /** DSCP CS1 in an IP header's traffic class. */
   static final int BACKGROUND = 0x20;
 
+  static final long KEEP_ALIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(BlockWire.KEEP_ALIVE_MILLIS);
   private static final int HEAD_READ_BYTES = 4096;
 
   /** The completion of 10,000 parts fits into this. */
   private static final int MAX_WRITE_REQUEST_BYTES = 2 << 20;
 
-  private final PortContext port;
+  private final BlockPort port;
   private final long loginExpiresNanos =
       System.nanoTime() + PeerAdmission.MAX_CONNECTION_AGE.toNanos();
   private @Nullable Role role;
   private String credential = ApiKey.ANYONE.name();
-  private @Nullable PortExchange exchange;
-  private @Nullable WriteExchange write;
   private @Nullable NamedVersion named;
 
   /** The room of a write, while the socket is read straight into it. */
@@ -62,18 +65,16 @@ final class Connection extends HttpConnection {
   private boolean isMarked;
   private boolean takesWholePieces;
 
-  Connection(PortContext port, DuplexChannel channel) {
-    super(channel, port.settings().ofConnection(), port.connections());
+  Connection(BlockPort port, DuplexChannel channel) {
+    super(port, channel);
     this.port = port;
     channel.config().setRecvByteBufAllocator(new Reads());
-    port.counters().openConnections.increment();
-    port.counters().connections.increment();
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     boolean isLocal = !(channel() instanceof SocketChannel);
-    if (port.admission() instanceof PeerAdmission.ByToken(TokenGate gate)) {
+    if (port.admission instanceof PeerAdmission.ByToken(TokenGate gate)) {
       TokenHandshake handshake = handshake(gate);
       context
           .pipeline()
@@ -111,32 +112,6 @@ final class Connection extends HttpConnection {
     }
   }
 
-  @Override
-  protected void onClosed() {
-    port.counters().openConnections.decrement();
-    if (exchange != null) {
-      exchange.abandon();
-    } else if (write != null) {
-      write.abandon();
-    }
-  }
-
-  @Override
-  protected void onTick(long nowNanos, boolean isStalled) {
-    if (exchange != null) {
-      exchange.tick(nowNanos, isStalled);
-    } else if (isStalled) {
-      reset();
-    }
-  }
-
-  @Override
-  public void channelWritabilityChanged(ChannelHandlerContext context) {
-    if (exchange != null && channel().isWritable()) {
-      exchange.writable();
-    }
-  }
-
   /**
    * Whether the reader has left. A process that stood still for seconds finds the requests of that
    * time before it hears that nobody waits for their replies any more.
@@ -146,47 +121,28 @@ final class Connection extends HttpConnection {
         && socket.tcpInfo().state() != ESTABLISHED;
   }
 
-  /** Whether the reply to this request is the connection's last. */
-  boolean isClosingAfter(BlockRequest request) {
-    return isDraining() || !isAdmitted() || request.isLast();
-  }
-
-  /** The last byte of a reply has been handed to the kernel. */
-  void exchangeEnded(boolean isLast) {
-    exchange = null;
-    write = null;
-    replied(isLast);
-  }
-
   @Override
-  protected void onRequest(byte[] bytes) throws HttpHead.MalformedHeadException {
-    try {
-      HttpHead head = HttpHead.parse(bytes, bytes.length);
-      Role caller = requireRole();
-      requireKnownHost(head);
-      if (head.startLine().equals(BlockWire.WRITE_LINE)) {
-        beginWrite(head, caller);
-        return;
-      }
-
-      BlockRequest request =
-          BlockRequest.parse(head, named, new Permits.Holder(credential, address()));
-      if (caller != Role.MEMBER && !request.isForReaders()) {
-        throw new RefusedException(
-            Refusal.FORBIDDEN, request + " needs the role member, not reader");
-      }
-      named = request.named();
-      mark(request.scope().trafficClass());
-      exchange = new PortExchange(this, port, request);
-      if (admit(caller, credential)) {
-        exchange.start();
-      } else {
-        exchange.refuse(
-            new Trouble(Refusal.BUSY, port.connections().refusal(), Duration.ofSeconds(1), null));
-      }
-    } catch (RefusedException e) {
-      refuse(e.trouble());
+  protected void onRequest(byte[] bytes) throws HttpHead.MalformedHeadException, RefusedException {
+    HttpHead head = HttpHead.parse(bytes, bytes.length);
+    Role caller = requireRole();
+    if (!isAdmitted() && port.admission instanceof PeerAdmission.Everyone) {
+      requireKnownHost(head); // Once is enough: a browser uses a connection for one host.
     }
+    if (head.startLine().equals(BlockWire.WRITE_LINE)) {
+      beginWrite(head, caller);
+      return;
+    }
+    BlockRequest request = new BlockRequest(head, named, new Permits.Holder(credential, address()));
+    if (caller != Role.MEMBER && !request.isForReaders()) {
+      throw new RefusedException(Refusal.FORBIDDEN, request + " needs the role member, not reader");
+    }
+    if (head.asksToClose()) {
+      closeAfterReply();
+    }
+    admit(caller, credential);
+    named = request.named;
+    mark(request.scope.trafficClass());
+    begin(new PortExchange(this, port, request)).start();
   }
 
   private void beginWrite(HttpHead head, Role caller)
@@ -198,22 +154,20 @@ final class Connection extends HttpConnection {
           Refusal.MALFORMED,
           "%s is %d, and must be 1 to %d".formatted(BlockWire.SIZE, size, MAX_WRITE_REQUEST_BYTES));
     }
-    if (!admit(caller, credential)) {
-      throw new RefusedException(Refusal.BUSY, port.connections().refusal());
-    }
+    admit(caller, credential);
     String token = Objects.requireNonNullElse(head.value(BlockWire.WRITE_TOKEN), "");
-    write =
+    begin(
         new WriteExchange(
             this,
-            port.writes(),
-            new WriteService.Caller(token, caller == Role.MEMBER, address(), (int) size));
+            port.writes,
+            new WriteService.Caller(token, caller == Role.MEMBER, address(), (int) size)));
   }
 
   @Override
   @SuppressWarnings("ReferenceEquality") // Only the very buffer has its bytes in their place.
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf bytes = (ByteBuf) message;
-    if (write == null) {
+    if (!(exchange() instanceof WriteExchange write)) {
       super.channelRead(context, bytes);
       return;
     }
@@ -230,6 +184,10 @@ final class Connection extends HttpConnection {
     bytes.release();
   }
 
+  private ByteBuffer room() {
+    return exchange() instanceof WriteExchange write ? write.room() : WriteExchange.NO_ROOM;
+  }
+
   /** Reads heads into small buffers. The plain bytes of a write go straight to their place. */
   private final class Reads extends DefaultMaxMessagesRecvByteBufAllocator {
     @Override
@@ -237,18 +195,15 @@ final class Connection extends HttpConnection {
       return new MaxMessageHandle() {
         @Override
         public int guess() {
-          return HEAD_READ_BYTES
-              + (write == null
-                  ? 0
-                  : Math.min(write.room().remaining(), BlockWire.LARGE_FRAME_BYTES));
+          return HEAD_READ_BYTES + Math.min(room().remaining(), BlockWire.LARGE_FRAME_BYTES);
         }
 
         @Override
         public ByteBuf allocate(ByteBufAllocator allocator) {
-          if (write == null || isEncrypted() || !write.room().isDirect()) {
+          if (isEncrypted() || !room().isDirect()) {
             return super.allocate(allocator);
           }
-          lent = Unpooled.wrappedBuffer(write.room().slice()).clear();
+          lent = Unpooled.wrappedBuffer(room().slice()).clear();
           return lent;
         }
       };
@@ -263,7 +218,8 @@ final class Connection extends HttpConnection {
     if (isWanted != takesWholePieces && channel().isActive()) {
       takesWholePieces = isWanted;
       HttpPort.boundUnsent(
-          channel(), isWanted ? 2 * BlockTransfer.LARGE_CHUNK_BYTES : BlockPort.SEND_BUFFER_BYTES);
+          channel(),
+          isWanted ? 2 * BlockTransfer.LARGE_CHUNK_BYTES : port.settings.sendBufferBytes());
     }
   }
 
@@ -277,7 +233,7 @@ final class Connection extends HttpConnection {
 
   /** Runs first, so that a stranger learns nothing, not even that its request is malformed. */
   private Role requireRole() throws RefusedException {
-    if (port.admission() instanceof PeerAdmission.Everyone) {
+    if (port.admission instanceof PeerAdmission.Everyone) {
       return Role.MEMBER;
     }
     if (role == null && isEncrypted()) {
@@ -289,38 +245,83 @@ final class Connection extends HttpConnection {
       throw new RefusedException(Refusal.UNAUTHORISED, "this port needs a token of its cluster");
     }
     if (System.nanoTime() - loginExpiresNanos > 0) {
-      drain();
+      closeAfterReply();
     }
     return role;
   }
 
-  /** Checks the first request only: a browser uses a connection for one host. */
-  private void requireKnownHost(HttpHead head)
-      throws RefusedException, HttpHead.MalformedHeadException {
-    if (!isAdmitted() && port.admission() instanceof PeerAdmission.Everyone) {
-      String refusal = port.settings().hostNames().refusal(head.value("host"));
-      if (refusal != null) {
-        throw new RefusedException(Refusal.BAD_HOST, refusal);
-      }
+  @Override
+  protected void onBadHead(RefusedException reason) {
+    refuse(reason.trouble(), "", null, false);
+  }
+
+  /**
+   * Sends a whole refusal.
+   *
+   * @param trace empty when the request did not get that far
+   * @param range null when the request did not get that far
+   */
+  void refuse(Trouble trouble, String trace, @Nullable BlockRange range, boolean isHead) {
+    Refusal refusal = trouble.refusal();
+    byte[] reason = (trouble.message() + "\n").getBytes(StandardCharsets.UTF_8);
+    int length = Math.min(reason.length, BlockWire.MAX_REASON_BYTES);
+    StringBuilder head = newHead(refusal.status());
+    field(head, "content-length").append(length);
+    field(head, "content-type").append("text/plain; charset=utf-8");
+    field(head, BlockWire.REASON).append(refusal.label());
+    if (trouble.origin() != null) {
+      field(head, BlockWire.ORIGIN).append(trouble.origin().name());
+    }
+    long retryMillis = trouble.retryAfter().toMillis();
+    if (retryMillis > 0 || refusal == Refusal.BUSY) {
+      field(head, "retry-after").append(Math.max(1, (retryMillis + 999) / 1000));
+      field(head, BlockWire.RETRY_AFTER).append(retryMillis);
+    }
+    if (refusal == Refusal.METHOD) {
+      field(head, "allow").append("GET, HEAD");
+    }
+    if (range != null) {
+      field(head, BlockWire.BLOCK).append(range.key());
+    }
+    if (refusal != Refusal.UNAUTHORISED) {
+      identify(head, trace);
+    }
+    endWith(encode(head, length).writeBytes(reason, 0, isHead ? 0 : length));
+  }
+
+  /** Adds the request's trace and this node's ring to a head, as far as they are known. */
+  void identify(StringBuilder head, String trace) {
+    if (!trace.isEmpty()) {
+      field(head, BlockWire.TRACE).append(trace);
+    }
+    String ring = port.ring.get();
+    if (!ring.isEmpty()) {
+      field(head, BlockWire.RING).append(ring);
     }
   }
 
-  /** Refuses a bad head and ends the connection, because the start of the next is in doubt. */
-  private void refuse(Trouble trouble) {
-    ByteBuf reply = buffer(2 * ReplyHeads.HEAD_BYTES);
-    String ring = trouble.refusal() == Refusal.UNAUTHORISED ? "" : port.ring().get();
-    ReplyHeads.refusal(reply, trouble, "", null, ring, false, true);
-    write(reply, true, _ -> replied(true));
+  /** Sends the last bytes of a reply. */
+  void endWith(ByteBuf bytes) {
+    write(
+        bytes,
+        true,
+        isWritten -> {
+          if (isWritten) {
+            replied();
+          }
+        });
   }
 
-  @Override
-  protected void onBadHead(BadHead kind, String message) {
-    Refusal refusal =
-        switch (kind) {
-          case MALFORMED -> Refusal.MALFORMED;
-          case TOO_LARGE -> Refusal.HEAD_TOO_LARGE;
-          case TOO_SLOW -> Refusal.HEAD_TIMEOUT;
-        };
-    refuse(new Trouble(refusal, message));
+  /** Returns a 102 reply. Its field is left out when the value is null. */
+  ByteBuf interim(String name, @Nullable String value) {
+    StringBuilder head = value == null ? newHead(102) : field(newHead(102), name).append(value);
+    return ByteBufUtil.writeAscii(channel().alloc(), head.append("\r\n\r\n"));
+  }
+
+  /** Runs a step at the pace of keep-alives, until it is cancelled. */
+  Future<?> keepAlives(Runnable step, long firstNanos) {
+    return channel()
+        .eventLoop()
+        .scheduleWithFixedDelay(step, firstNanos, KEEP_ALIVE_NANOS, TimeUnit.NANOSECONDS);
   }
 }

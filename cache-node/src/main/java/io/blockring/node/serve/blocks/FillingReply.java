@@ -11,7 +11,6 @@ import io.blockring.node.serve.http.BlockTransfer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * reader that lags behind the end of the fill must ask again: it reads on from the extent.
  */
 final class FillingReply extends Reply {
-  private static final long KEEP_ALIVE_NANOS =
-      TimeUnit.MILLISECONDS.toNanos(BlockWire.KEEP_ALIVE_MILLIS);
 
   private final Filling filling;
   private final AtomicBoolean isPumpDue = new AtomicBoolean();
@@ -31,7 +28,6 @@ final class FillingReply extends Reply {
   private int writesUnderWay;
   private int sent;
   private int heartbeatsLeft;
-  private boolean isHeadSent;
   private long movedNanos;
   private boolean hasYielded;
   private boolean isPumping;
@@ -44,7 +40,7 @@ final class FillingReply extends Reply {
 
   @Override
   void start() {
-    if (request.isVerified()) {
+    if (request.isVerified) {
       filling.leaveToExtent();
     }
     filling.onProgress(this::progressed);
@@ -85,7 +81,7 @@ final class FillingReply extends Reply {
     // The outcome is read first: once there is one, no more bytes become available.
     Answer outcome = filling.outcome();
     int available = available();
-    if (!isHeadSent && !begin(available, outcome)) {
+    if (!exchange.isHeadSent && !begin(available, outcome)) {
       return;
     }
     sendPieces(available);
@@ -110,7 +106,6 @@ final class FillingReply extends Reply {
     if (outcome == null) {
       exchange.waits();
     } else {
-      abandon();
       exchange.refuse(troubleOf(outcome));
     }
     return false;
@@ -130,23 +125,20 @@ final class FillingReply extends Reply {
   private int nextPiece(int available) {
     int there = Math.min(BlockTransfer.LARGE_CHUNK_BYTES, available - sent);
     boolean isFirst = sent == 0 && there < BlockWire.FRAME_BYTES;
-    return isFirst || sent + there == range.length() || !request.isVerified()
+    return isFirst || sent + there == range.length() || !request.isVerified
         ? there
         : there - there % BlockWire.FRAME_BYTES;
   }
 
   private void sendHead(int available) {
-    isHeadSent = true;
     if (available < range.length()) {
       // From here on keep-alives are empty frames, and the deadline breaks off.
       exchange.waits();
       heartbeatsLeft =
-          request.isVerified() ? BlockWire.heartbeats(request.scope().remainingMillis()) : 0;
+          request.isVerified ? BlockWire.heartbeats(request.scope.remainingMillis()) : 0;
     }
-    ByteBuf head = connection.buffer(ReplyHeads.HEAD_BYTES);
-    ReplyHeads.data(head, this, filling.tier(), BlockWire.FILLING, heartbeatsLeft);
-    exchange.headLeaves();
-    connection.writeHead(head);
+    connection.writeHead(head(filling.tier(), BlockWire.FILLING, heartbeatsLeft, 0));
+    exchange.isHeadSent = true;
   }
 
   private void sendPieces(int available) {
@@ -169,16 +161,16 @@ final class FillingReply extends Reply {
 
   /** Returns false when the fill has released its buffer, because this reader is too slow. */
   private boolean sendPiece(int most) {
-    Loaded lent = filling.lend(range.offset() + sent, most, request.scope().holder());
+    Loaded lent = filling.lend(range.offset() + sent, most, request.scope.holder());
     Loaded piece = lent != null ? lent : copy(Math.min(most, BlockTransfer.SMALL_CHUNK_BYTES));
     if (piece == null) {
       return false;
     }
     int length = piece.bytes().remaining();
-    for (int at = 0; at < length; at += request.frameBytes()) {
-      int count = Math.min(request.frameBytes(), length - at);
+    for (int at = 0; at < length; at += request.frameBytes) {
+      int count = Math.min(request.frameBytes, length - at);
       ByteBuffer frame = piece.bytes().slice(at, count);
-      if (request.isVerified()) {
+      if (request.isVerified) {
         connection.writeHead(
             frameHead(count, filling.checksums().ofRange(range.offset() + sent, frame)));
         heartbeatsLeft -= BlockWire.framesOver(range.length() - sent, count);
@@ -227,15 +219,18 @@ final class FillingReply extends Reply {
    */
   @Override
   void keepAlive() {
-    boolean isQuiet = System.nanoTime() - movedNanos > KEEP_ALIVE_NANOS / 2 && writesUnderWay == 0;
-    if (!isHeadSent || isClosing || !isQuiet || heartbeatsLeft == 0) {
+    exchange.sendInterim("", null);
+    boolean isQuiet =
+        System.nanoTime() - movedNanos > Connection.KEEP_ALIVE_NANOS / 2 && writesUnderWay == 0;
+    if (!exchange.isHeadSent || isClosing || !isQuiet || heartbeatsLeft == 0) {
       return;
     }
     port.counters().keepAlives.increment();
     int there = Math.min(BlockWire.FRAME_BYTES, available() - sent);
     if (there == 0) {
       heartbeatsLeft--;
-      write(frameHead(0, 0), () -> {});
+      writesUnderWay++;
+      connection.write(frameHead(0, 0), true, _ -> writesUnderWay--);
     } else if (sendPiece(there)) {
       connection.channel().flush();
     } else {
@@ -247,7 +242,7 @@ final class FillingReply extends Reply {
   private void finish() {
     abandon();
     int padding = heartbeatsLeft * BlockWire.FRAME_HEAD_BYTES;
-    write(connection.buffer(Math.max(1, padding)).writeZero(padding), exchange::end);
+    connection.endWith(connection.buffer(Math.max(1, padding)).writeZero(padding));
   }
 
   /**
@@ -268,27 +263,16 @@ final class FillingReply extends Reply {
             - 1;
     byte[] payload = trouble.toFrame((int) Math.min(left, BlockWire.MAX_REASON_BYTES));
     abandon();
-    if (!request.isVerified()) {
+    if (!request.isVerified) {
       exchange.reset();
       return;
     }
     CRC32C crc = new CRC32C();
     crc.update(payload);
     ByteBuf frame = frameHead(BlockWire.TROUBLE_FLAG | payload.length, (int) crc.getValue());
-    write(frame.writeBytes(payload), exchange::endBrokenOff);
-  }
-
-  private void write(ByteBuf bytes, Runnable whenWritten) {
-    writesUnderWay++;
-    connection.write(
-        bytes,
-        true,
-        isWritten -> {
-          writesUnderWay--;
-          if (isWritten) {
-            whenWritten.run();
-          }
-        });
+    port.counters().resets.increment();
+    connection.closeAfterReply();
+    connection.endWith(frame.writeBytes(payload));
   }
 
   @Override

@@ -8,7 +8,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.WireText;
-import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
+import io.blockring.node.serve.http.RefusedException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 

@@ -25,7 +25,6 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
   private boolean isReleased;
   private boolean isAbandoned;
   private boolean isTransferring;
-  private boolean isHeadSent;
   private int sent;
 
   ResidentReply(PortExchange exchange, BlockRange range, BlockLease lease, TierName tier) {
@@ -36,15 +35,13 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
 
   @Override
   void start() {
-    if (request.isHead()) {
-      ByteBuf head = connection.buffer(ReplyHeads.HEAD_BYTES);
-      ReplyHeads.data(head, this, tier, BlockWire.RESIDENT, 0);
-      headLeaves();
-      connection.write(head, true, this::ended);
+    if (request.isHead) {
+      exchange.isHeadSent = true;
+      connection.endWith(head(tier, BlockWire.RESIDENT, 0, 0));
     } else if (needsTurn()) {
       // The disk is read afterwards, so that a crowd in the queue holds no buffers.
-      ticket = port.queue().new Ticket(connection, this::transfer);
-      ticket.enter(request.scope());
+      ticket = port.queue.new Ticket(connection, request.scope.holder(), this::transfer);
+      ticket.enter(request.scope);
       if (ticket.isWaiting()) {
         connection.trace().queued();
         exchange.waits();
@@ -63,18 +60,18 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
     return range.length() > BlockTransfer.SMALL_CHUNK_BYTES
         && range.version().size() >= BlockTransfer.LARGE_CHUNK_BYTES
         && range.length() >= range.blockLength() / 2
-        && request.kind() != BlockWire.Kind.PEEK
-        && request.scope().trafficClass().isForReader();
+        && request.kind != BlockWire.Kind.PEEK
+        && request.scope.trafficClass().isForReader();
   }
 
   /** A reader judges this node as slow when it waits for the disk, but not in the queue. */
   @Override
-  byte[] keepAliveHead() {
+  void keepAlive() {
     if (isTransferring) {
-      return ReplyHeads.LOADING;
+      exchange.sendInterim(BlockWire.FORM, BlockWire.RESIDENT);
+    } else {
+      exchange.sendInterim(BlockWire.COPY, port.queue.memberWithCopy(range.key()));
     }
-    String member = port.queue().memberWithCopy(range.key());
-    return member == null ? ReplyHeads.PROCESSING : ReplyHeads.copyAt(member);
   }
 
   private void transfer() {
@@ -82,9 +79,9 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
     BlockTransfer transfer = new BlockTransfer(connection, lease, range, isVerifiedHere(), this);
     boolean isSmall = range.length() <= BlockTransfer.COPY_BYTES;
     if (isSmall) {
-      port.queue().smallRangeCame(exchange.startedNanos());
+      port.queue.smallRangeCame(exchange.startedNanos);
     }
-    boolean needsDisk = request.isSuspect() || !(isSmall || isAtHand());
+    boolean needsDisk = request.isSuspect || !(isSmall || isAtHand());
     isTransferring = true;
     if (needsDisk) {
       transfer.startFromDisk();
@@ -95,12 +92,12 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
 
   /** A reader that verifies the bytes itself spares us that, until it says that they were wrong. */
   private boolean isVerifiedHere() {
-    return !request.isVerified() || request.isSuspect();
+    return !request.isVerified || request.isSuspect;
   }
 
   /** Behind the head, a slow disk can have no keep-alives, and wrong bytes cannot become a miss. */
   private boolean isAtHand() {
-    return (request.isVerified() || range.length() <= BlockTransfer.SMALL_CHUNK_BYTES)
+    return (request.isVerified || range.length() <= BlockTransfer.SMALL_CHUNK_BYTES)
         ? lease.isInPageCache(range.offset(), range.length())
         : lease.isVerified(range.offset(), range.length());
   }
@@ -111,7 +108,7 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
       ticket.loads();
     }
     exchange.waits();
-    return port.service().load(lease, offset, length, isVerifiedHere(), request.scope());
+    return port.service.load(lease, offset, length, isVerifiedHere(), request.scope);
   }
 
   @Override
@@ -119,16 +116,15 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
     if (isAbandoned) {
       return false;
     }
-    int cells = request.isVerified() ? Blocks.cells(range.length()) : 0;
-    ByteBuf head = connection.buffer(ReplyHeads.HEAD_BYTES + Integer.BYTES * cells);
+    int cells = request.isVerified ? Blocks.cells(range.length()) : 0;
+    ByteBuf head = head(tier, BlockWire.RESIDENT, 0, Integer.BYTES * cells);
     try {
-      ReplyHeads.data(head, this, tier, BlockWire.RESIDENT, 0);
       if (cells > 0) {
         ByteBuffer checksums = head.nioBuffer(head.writerIndex(), Integer.BYTES * cells);
         lease.checksums(range.offset() / Blocks.CELL_BYTES, cells, checksums);
         head.writerIndex(head.writerIndex() + Integer.BYTES * cells);
       }
-      headLeaves();
+      exchange.isHeadSent = true;
       connection.writeHead(head.retain());
       return true;
     } finally {
@@ -136,14 +132,9 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
     }
   }
 
-  private void headLeaves() {
-    isHeadSent = true;
-    exchange.headLeaves();
-  }
-
   @Override
   public int nextChunkBytes() {
-    int bytes = port.queue().chunkBytes(System.nanoTime());
+    int bytes = port.queue.chunkBytes(System.nanoTime());
     if (ticket != null) {
       ticket.sends(bytes);
     }
@@ -154,8 +145,8 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
   public void sent(int chunk) {
     sent += chunk;
     exchange.sent(tier, chunk);
-    if (ticket != null && sent == range.blockLength() && request.member() != null) {
-      port.queue().copied(range.key(), request.member());
+    if (ticket != null && sent == range.blockLength() && request.member != null) {
+      port.queue.copied(range.key(), request.member);
     }
   }
 
@@ -167,8 +158,8 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
       return;
     }
     if (isWhole) {
-      exchange.end();
-    } else if (isHeadSent) {
+      connection.replied();
+    } else if (exchange.isHeadSent) {
       exchange.reset();
     } else {
       exchange.missed(range); // A block that is unreadable or wrong is a miss.

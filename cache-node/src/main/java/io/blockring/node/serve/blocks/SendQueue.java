@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * 0028. Safe for many threads.
  */
 final class SendQueue {
-  private static final int MIN_CONCURRENT = 16;
-  private static final int CONCURRENT_PER_LOOP = 4;
 
   /** A reply waits this many permit timeouts at most, however many slow readers are ahead of it. */
   private static final int LONGEST_WAIT = 20;
@@ -50,10 +48,9 @@ final class SendQueue {
           .<BlockKey, List<String>>build()
           .asMap();
 
-  SendQueue(int eventLoops, Duration permitTimeout, LongAdder queued) {
-    this.sending =
-        new Permits("block-sends", Math.max(MIN_CONCURRENT, CONCURRENT_PER_LOOP * eventLoops));
-    this.timeoutNanos = permitTimeout.toNanos();
+  SendQueue(Permits sending, Duration longestWait, LongAdder queued) {
+    this.sending = sending;
+    this.timeoutNanos = longestWait.toNanos() / LONGEST_WAIT;
     this.queued = queued;
   }
 
@@ -95,29 +92,25 @@ final class SendQueue {
         : members.get(ThreadLocalRandom.current().nextInt(members.size()));
   }
 
-  Permits pool() {
-    return sending;
-  }
-
   /** One reply's place in the queue, then its permit. Used on its connection's event loop. */
   final class Ticket {
     private final Connection connection;
     private final Runnable send;
-    private Permits.@Nullable Permit permit;
+    private final Permits.Permit permit;
     private @Nullable Future<?> timer;
     private boolean isWaiting = true;
     private long dueNanos;
 
-    Ticket(Connection connection, Runnable send) {
+    Ticket(Connection connection, Permits.Holder holder, Runnable send) {
+      this.permit = sending.request(holder, 1);
       this.connection = connection;
       this.send = send;
     }
 
     /** Sends now, or later. A reply keeps at least half of its time for sending. */
     void enter(ReadScope scope) {
-      Permits.Permit turn = sending.request(scope.holder(), 1);
-      permit = turn;
-      if (!turn.isWaiting()) {
+
+      if (!permit.isWaiting()) {
         start();
         return;
       }
@@ -125,7 +118,7 @@ final class SendQueue {
       long half = (scope.deadlineNanos() - System.nanoTime()) / 2;
       timer =
           connection.later(this::startWithoutPermit, Math.min(half, LONGEST_WAIT * timeoutNanos));
-      turn.afterWait(
+      permit.afterWait(
           () -> {
             queued.decrement();
             connection.onLoop(this::start);
@@ -150,13 +143,7 @@ final class SendQueue {
 
     void close() {
       stopWaiting();
-      release();
-    }
-
-    private void release() {
-      if (permit != null) {
-        permit.close();
-      }
+      permit.close();
     }
 
     private void startWithoutPermit() {
@@ -186,7 +173,7 @@ final class SendQueue {
       if (left > 0) {
         timer = connection.later(this::releaseIfStalled, Math.min(left, timeoutNanos));
       } else {
-        release();
+        permit.close();
       }
     }
   }

@@ -1,12 +1,17 @@
 package io.blockring.node.serve.blocks;
 
+import static io.blockring.node.serve.http.HttpConnection.field;
+import static io.blockring.node.serve.http.HttpConnection.newHead;
+
 import io.blockring.client.peer.BlockWire;
+import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.write.WriteProgress;
 import io.blockring.node.write.WriteService;
 import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  * for bytes when it has room for them. Only the event loop touches that room meanwhile, and all
  * fields.
  */
-final class WriteExchange {
+final class WriteExchange implements HttpConnection.Exchange {
   /**
    * A caller has this long for each step of its bytes, and a write to end after its caller has
    * left.
@@ -24,7 +29,7 @@ final class WriteExchange {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private static final int STEP_BYTES = 256 << 10;
-  private static final ByteBuffer NO_ROOM = ByteBuffer.allocate(0);
+  static final ByteBuffer NO_ROOM = ByteBuffer.allocate(0);
 
   private final Connection connection;
   private final WriteProgress progress = new WriteProgress();
@@ -37,15 +42,7 @@ final class WriteExchange {
 
   WriteExchange(Connection connection, ServedWrites service, WriteService.Caller caller) {
     this.connection = connection;
-    this.keepAlives =
-        connection
-            .channel()
-            .eventLoop()
-            .scheduleWithFixedDelay(
-                this::keepAlive,
-                BlockWire.KEEP_ALIVE_MILLIS,
-                BlockWire.KEEP_ALIVE_MILLIS,
-                TimeUnit.MILLISECONDS);
+    this.keepAlives = connection.keepAlives(this::keepAlive, Connection.KEEP_ALIVE_NANOS);
     // A short request is asked for at once, which spares it two changes of thread.
     boolean isShort = caller.requestBytes() <= WriteService.SHORT_REQUEST_BYTES;
     this.request = ByteBuffer.allocate(isShort ? caller.requestBytes() : 0);
@@ -108,17 +105,22 @@ final class WriteExchange {
     isFilled.complete(isWhole);
   }
 
-  private void keepAlive() {
-    if (room.hasRemaining() && System.nanoTime() - askedNanos > TIMEOUT.toNanos()) {
+  @Override
+  public void tick(long nowNanos, boolean isStalled) {
+    if (room.hasRemaining() && nowNanos - askedNanos > TIMEOUT.toNanos()) {
       connection.reset();
-    } else if (connection.channel().isWritable()) {
+    }
+  }
+
+  private void keepAlive() {
+    if (connection.channel().isWritable()) {
       send(progress.keepAlive());
     }
   }
 
   private void send(WriteReply interim) {
     connection.write(
-        ReplyHeads.ofWrite(connection, interim, false),
+        connection.interim(BlockWire.WRITE_REPLY, encoded(interim)),
         true,
         isSent -> {
           if (!isSent) {
@@ -129,16 +131,24 @@ final class WriteExchange {
 
   private void end(WriteReply reply) {
     keepAlives.cancel(false);
-    boolean isLast = connection.isDraining();
-    connection.write(
-        ReplyHeads.ofWrite(connection, reply, isLast), true, _ -> connection.exchangeEnded(isLast));
+    StringBuilder head = field(newHead(204), BlockWire.WRITE_REPLY).append(encoded(reply));
+    connection.endWith(connection.encode(head, 0));
   }
 
-  /** The caller has left. The write gets some time to end its mark. */
-  void abandon() {
-    keepAlives.cancel(false);
-    giveRoomBack(false);
-    CompletableFuture.delayedExecutor(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
-        .execute(worker::interrupt);
+  private static String encoded(WriteReply reply) {
+    int length = Math.min(reply.getMessage().length(), 2 * BlockWire.MAX_REASON_BYTES);
+    WriteReply cut = reply.toBuilder().setMessage(reply.getMessage().substring(0, length)).build();
+    return Base64.getEncoder().encodeToString(cut.toByteArray());
+  }
+
+  /** A write whose caller has left gets some time to end its mark. */
+  @Override
+  public void ended(boolean isGone) {
+    if (isGone) {
+      keepAlives.cancel(false);
+      giveRoomBack(false);
+      CompletableFuture.delayedExecutor(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+          .execute(worker::interrupt);
+    }
   }
 }

@@ -23,8 +23,6 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.BlockStore;
 import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockStore.KeepCounts;
-import io.blockring.wire.v1.BlockOffer;
-import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.FillRequest;
 import io.blockring.wire.v1.FillResult;
@@ -38,6 +36,7 @@ import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.RoomReply;
 import io.blockring.wire.v1.RoomRequest;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.Arrays;
 import java.util.Collections;
@@ -65,7 +64,7 @@ import org.slf4j.LoggerFactory;
  * Lets members, and this node itself, ask which blocks this node stores, have it fill, pin or drop
  * blocks, and offer it blocks. Block bytes never come this way.
  */
-public final class BlockService extends BlocksGrpc.BlocksImplBase {
+public final class BlockService extends Service {
   private static final Logger LOG = LoggerFactory.getLogger(BlockService.class);
   private static final int CONCURRENT_FILLS = 8;
   private static final long BUSY_PAUSE_MILLIS = 100;
@@ -82,7 +81,6 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
   private final BlockStore store;
   private final Fills fills;
   private final MemoryTier memory;
-  private final Takeover takeover;
   private final ThreadFactory background;
 
   /** Limits the fills of warm-ups over all calls, because readers' fills need buffers too. */
@@ -100,50 +98,43 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
       MemoryTier memory,
       Takeover takeover,
       ThreadFactory background) {
+    super(BlocksGrpc.SERVICE_NAME);
     this.volumes = volumes;
     this.metadata = metadata;
     this.store = store;
     this.fills = fills;
     this.memory = memory;
-    this.takeover = takeover;
     this.background = background;
     this.warmUps = new Semaphore(fills.forOthersThanReaders(), true);
+    on(
+        BlocksGrpc.getOfferBlocksMethod(),
+        offer -> takeover.take(offer.getFromMember(), offer.getBlocksList()));
+    on(BlocksGrpc.getGetRoomMethod(), this::getRoom);
+    on(BlocksGrpc.getGetResidencyMethod(), this::getResidency);
+    on(BlocksGrpc.getGetHeldObjectsMethod(), this::getHeldObjects);
+    on(BlocksGrpc.getKeepBlocksMethod(), this::keepBlocks);
+    on(BlocksGrpc.getPurgeVersionsMethod(), this::purgeVersions);
+    on(BlocksGrpc.getFillObjectsMethod(), this::fillObjects);
+    methods.addMethod(BlocksGrpc.getFillMethod(), ServerCalls.asyncServerStreamingCall(this::fill));
   }
 
-  @Override
-  public void offerBlocks(BlockOffer request, StreamObserver<BlockOfferReply> reply) {
-    ControlService.answer(
-        reply, () -> takeover.take(request.getFromMember(), request.getBlocksList()));
+  private RoomReply getRoom(RoomRequest request) {
+    Set<VolumeId> volumes =
+        request.getVolumeIdsList().stream().map(VolumeId::parse).collect(Collectors.toSet());
+    return RoomReply.newBuilder()
+        .setBytes(store.roomFor(volumes, request.getPin()))
+        .setFillBytes((long) fills.forOthersThanReaders() * Blocks.DEFAULT_BLOCK_BYTES)
+        .build();
   }
 
-  @Override
-  public void getRoom(RoomRequest request, StreamObserver<RoomReply> reply) {
-    ControlService.answer(
-        reply,
-        () -> {
-          Set<VolumeId> volumes =
-              request.getVolumeIdsList().stream().map(VolumeId::parse).collect(Collectors.toSet());
-          return RoomReply.newBuilder()
-              .setBytes(store.roomFor(volumes, request.getPin()))
-              .setFillBytes((long) fills.forOthersThanReaders() * Blocks.DEFAULT_BLOCK_BYTES)
-              .build();
-        });
-  }
-
-  @Override
-  public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
-    ControlService.answer(
-        reply,
-        () -> {
-          Version version = version(request.getVersion());
-          RoaringBitmap blocks = residency(version);
-          int[] pinned =
-              blocks.stream().filter(block -> store.isPinned(version.block(block))).toArray();
-          return ResidencyReply.newBuilder()
-              .setBlocks(ControlWire.wire(blocks))
-              .setPinned(ControlWire.wire(RoaringBitmap.bitmapOf(pinned)))
-              .build();
-        });
+  private ResidencyReply getResidency(ResidencyRequest request) {
+    Version version = version(request.getVersion());
+    RoaringBitmap blocks = residency(version);
+    int[] pinned = blocks.stream().filter(block -> store.isPinned(version.block(block))).toArray();
+    return ResidencyReply.newBuilder()
+        .setBlocks(ControlWire.wire(blocks))
+        .setPinned(ControlWire.wire(RoaringBitmap.bitmapOf(pinned)))
+        .build();
   }
 
   private List<Version> versions(ObjectList list) {
@@ -193,40 +184,31 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
     return blocks;
   }
 
-  @Override
-  public void getHeldObjects(ObjectList request, StreamObserver<HeldObjects> reply) {
-    ControlService.answer(
-        reply,
-        () -> {
-          List<Version> versions = versions(request);
-          RoaringBitmap held = new RoaringBitmap();
-          for (int i = 0; i < versions.size(); i++) {
-            Version version = versions.get(i);
-            if (version.blockCount() == 1 && isOwned(version.block(0))) {
-              held.add(i);
-            }
-          }
-          return HeldObjects.newBuilder().setIndexes(ControlWire.wire(held)).build();
-        });
+  private HeldObjects getHeldObjects(ObjectList request) {
+    List<Version> versions = versions(request);
+    RoaringBitmap held = new RoaringBitmap();
+    for (int i = 0; i < versions.size(); i++) {
+      Version version = versions.get(i);
+      if (version.blockCount() == 1 && isOwned(version.block(0))) {
+        held.add(i);
+      }
+    }
+    return HeldObjects.newBuilder().setIndexes(ControlWire.wire(held)).build();
   }
 
-  @Override
-  public void keepBlocks(KeepBlocksRequest request, StreamObserver<KeepBlocksReply> reply) {
-    ControlService.answer(
-        reply,
-        () ->
-            message(
-                switch (request.getAction()) {
-                  case PIN -> keep(KeepAction.PIN, request);
-                  case UNPIN -> keep(KeepAction.UNPIN, request);
-                  case EVICT -> keep(KeepAction.EVICT, request);
-                  case UNPIN_ALL -> store.unpinAll();
-                  case NONE, UNRECOGNIZED ->
-                      throw new IllegalArgumentException(
-                          "action "
-                              + request.getActionValue()
-                              + " is none of PIN, UNPIN, EVICT, UNPIN_ALL");
-                }));
+  private KeepBlocksReply keepBlocks(KeepBlocksRequest request) {
+    return message(
+        switch (request.getAction()) {
+          case PIN -> keep(KeepAction.PIN, request);
+          case UNPIN -> keep(KeepAction.UNPIN, request);
+          case EVICT -> keep(KeepAction.EVICT, request);
+          case UNPIN_ALL -> store.unpinAll();
+          case NONE, UNRECOGNIZED ->
+              throw new IllegalArgumentException(
+                  "action "
+                      + request.getActionValue()
+                      + " is none of PIN, UNPIN, EVICT, UNPIN_ALL");
+        });
   }
 
   private KeepCounts keep(KeepAction action, KeepBlocksRequest request) {
@@ -252,28 +234,22 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
         .build();
   }
 
-  @Override
-  public void purgeVersions(ObjectList request, StreamObserver<KeepBlocksReply> reply) {
-    ControlService.answer(
-        reply,
-        () -> {
-          KeepCounts sum = KeepCounts.NONE;
-          for (Version version : versions(request)) {
+  private KeepBlocksReply purgeVersions(ObjectList request) {
+    KeepCounts sum = KeepCounts.NONE;
+    for (Version version : versions(request)) {
 
-            for (int block = 0; block < version.blockCount(); block++) {
-              if (store.contains(version.block(block))) {
-                store.drop(version.block(block), BlockStore.DropReason.ASKED);
-                sum = sum.plus(new KeepCounts(1, version.blockLength(block), 0, 0, ""));
-              }
-            }
-            memory.forget(version.digest());
-          }
-          return message(sum);
-        });
+      for (int block = 0; block < version.blockCount(); block++) {
+        if (store.contains(version.block(block))) {
+          store.drop(version.block(block), BlockStore.DropReason.ASKED);
+          sum = sum.plus(new KeepCounts(1, version.blockLength(block), 0, 0, ""));
+        }
+      }
+      memory.forget(version.digest());
+    }
+    return message(sum);
   }
 
-  @Override
-  public void fill(FillRequest request, StreamObserver<FillResult> reply) {
+  private void fill(FillRequest request, StreamObserver<FillResult> reply) {
     try {
       Version version = version(request.getVersion());
       ReadScope scope = ControlService.scope(request.getTraceId(), request.getTrafficClass(), 0);
@@ -301,13 +277,8 @@ public final class BlockService extends BlocksGrpc.BlocksImplBase {
       }
       reply.onCompleted();
     } catch (RuntimeException e) {
-      reply.onError(ControlService.status(e));
+      reply.onError(status(e));
     }
-  }
-
-  @Override
-  public void fillObjects(ObjectList request, StreamObserver<FilledObjects> reply) {
-    ControlService.answer(reply, () -> fillObjects(request));
   }
 
   private FilledObjects fillObjects(ObjectList request) {

@@ -79,7 +79,7 @@ final class CallCheck implements ServerInterceptor {
           NamesGrpc.getAskOriginMethod().getFullMethodName());
 
   /** The callers of these methods give up on a node that sends no keep-alives. */
-  private static final Map<String, Message> KEEP_ALIVES =
+  static final Map<String, Message> KEEP_ALIVES =
       Map.of(
           NamesGrpc.getGetPagesMethod().getFullMethodName(),
           PageReply.newBuilder().setIsWorking(true).build(),

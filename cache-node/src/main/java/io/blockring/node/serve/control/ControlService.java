@@ -26,9 +26,6 @@ import io.blockring.wire.v1.TopologyRequest;
 import io.blockring.wire.v1.Warmup;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.StreamObserver;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -36,16 +33,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Tells clients, members and this node itself who is in the cluster. It asks no other node. An
- * {@link IllegalArgumentException} means that the caller's request is wrong; its message is sent.
- */
-public final class ControlService extends ControlGrpc.ControlImplBase {
+/** Tells clients, members and this node itself who is in the cluster. It asks no other node. */
+public final class ControlService extends Service {
   private static final Logger LOG = LoggerFactory.getLogger(ControlService.class);
   private static final OncePerMinute VERSION_WARNINGS = new OncePerMinute(System::nanoTime);
 
@@ -58,8 +51,6 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
   private final String clusterName;
   private final Cluster cluster;
   private final VolumeTable volumes;
-  private final Function<StatsRequest, Stats> stats;
-  private final Function<GateRequest, Warmup> gates;
   private volatile @Nullable Built built;
 
   /** A topology with what it was built from. It does not keep the rings of an old view alive. */
@@ -75,16 +66,15 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
       VolumeTable volumes,
       Function<StatsRequest, Stats> stats,
       Function<GateRequest, Warmup> gates) {
+    super(ControlGrpc.SERVICE_NAME);
     this.clusterName = clusterName;
     this.cluster = cluster;
     this.volumes = volumes;
-    this.stats = stats;
-    this.gates = gates;
-  }
-
-  @Override
-  public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
-    answer(reply, () -> topology(request));
+    on(ControlGrpc.getGetTopologyMethod(), this::topology);
+    on(ControlGrpc.getExchangeStateMethod(), request -> exchange(cluster, request));
+    on(ControlGrpc.getAdmitConnectionMethod(), request -> admit(cluster, request));
+    on(ControlGrpc.getGetStatsMethod(), stats::apply);
+    on(ControlGrpc.getCheckGateMethod(), gates::apply);
   }
 
   private Topology topology(TopologyRequest request) {
@@ -141,11 +131,6 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         .build();
   }
 
-  @Override
-  public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
-    answer(reply, () -> exchange(cluster, request));
-  }
-
   static StateExchange exchange(Cluster cluster, StateExchange request) {
     checkVersion("the node", request.getWireVersion());
     return cluster.answer(request).toBuilder().setWireVersion(WireVersion.CURRENT).build();
@@ -164,49 +149,11 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     }
   }
 
-  @Override
-  public void admitConnection(AdmitRequest request, StreamObserver<AdmitReply> reply) {
-    answer(reply, () -> admit(cluster, request));
-  }
-
   static AdmitReply admit(Cluster cluster, AdmitRequest request) {
     if (!cluster.admit(request.getChallenge())) {
       throw new IllegalArgumentException("no connection waits with this challenge");
     }
     return AdmitReply.getDefaultInstance();
-  }
-
-  @Override
-  public void getStats(StatsRequest request, StreamObserver<Stats> reply) {
-    answer(reply, () -> stats.apply(request));
-  }
-
-  @Override
-  public void checkGate(GateRequest request, StreamObserver<Warmup> reply) {
-    answer(reply, () -> gates.apply(request));
-  }
-
-  static <T> void answer(StreamObserver<T> reply, Supplier<T> call) {
-    T answer;
-    try {
-      answer = call.get();
-    } catch (RuntimeException e) {
-      reply.onError(status(e));
-      return;
-    }
-    reply.onNext(answer);
-    reply.onCompleted();
-  }
-
-  static StatusRuntimeException status(RuntimeException e) {
-    if (e instanceof StatusRuntimeException status) {
-      return status;
-    }
-    if (e instanceof IllegalArgumentException || e instanceof IndexOutOfBoundsException) {
-      return Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException();
-    }
-    LOG.error("a control call failed", e);
-    return Status.INTERNAL.withDescription("see this node's log: " + e).asRuntimeException();
   }
 
   /**

@@ -15,7 +15,6 @@ import io.blockring.node.serve.http.SendState;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Registry;
-import io.blockring.wire.v1.FenceReply;
 import io.blockring.wire.v1.FirstReply;
 import io.blockring.wire.v1.FirstRequest;
 import io.blockring.wire.v1.ListReply;
@@ -27,28 +26,18 @@ import io.blockring.wire.v1.OriginQuestion;
 import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
-import io.blockring.wire.v1.RevocationRequest;
-import io.blockring.wire.v1.Revoked;
 import io.blockring.wire.v1.SweepReply;
 import io.blockring.wire.v1.SweepRequest;
-import io.blockring.wire.v1.VoteReply;
-import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.WriteMark;
 import io.blockring.wire.v1.WriteMarkReply;
-import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Lets clients and members use this node's part of the metadata cache. An {@link
- * IllegalArgumentException} means that the caller's request is wrong; its message is sent.
- */
-public final class NamesService extends NamesGrpc.NamesImplBase {
+/** Lets clients and members use this node's part of the metadata cache. */
+public final class NamesService extends Service {
 
   private static final int MAX_KEYS = 10_000;
   private static final int MAX_KEY_CHARACTERS = 4096;
@@ -61,40 +50,43 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
   private final Set<ReadTrace> traces = ConcurrentHashMap.newKeySet();
 
   public NamesService(VolumeTable volumes, MetadataCache metadata) {
+    super(NamesGrpc.SERVICE_NAME);
     this.volumes = volumes;
     this.metadata = metadata;
+    on(NamesGrpc.getGetPagesMethod(), this::pages);
+    on(NamesGrpc.getListMethod(), this::list);
+    on(NamesGrpc.getOfferPagesMethod(), this::offerPages);
+    on(NamesGrpc.getFetchFirstMethod(), this::fetchFirst);
+    on(NamesGrpc.getSweepMethod(), this::sweep);
+    on(NamesGrpc.getAskOriginMethod(), this::askOrigin);
+    on(NamesGrpc.getMarkWriteMethod(), this::markWrite);
+    on(NamesGrpc.getGetVoteMethod(), metadata.quorum::vote);
+    on(NamesGrpc.getFenceMethod(), metadata.quorum::withhold);
+    on(NamesGrpc.getAwaitRevocationsMethod(), metadata.leases::await);
   }
 
-  @Override
-  public void getPages(PageRequest request, StreamObserver<PageReply> reply) {
-    InetAddress reader = request.getFromMember() ? null : CallCheck.CALLER.get();
-    boolean isReader = CallCheck.IS_READER.get();
-    answerWithKeepAlives(
-        reply,
-        () -> {
-          if (isReader) {
-            Stream.concat(Stream.of(request), request.getRenewalsList().stream())
-                .forEach(one -> requireOpen(one.getVolumeId(), one.getNeed()));
-          }
-          return pages(request, reader);
-        });
+  private void requireAllowed(PageRequest request) {
+    requireOpen(request.getVolumeId(), request.getNeed());
+    Stream.of(request.getFolder(), request.getName(), request.getPrefix())
+        .forEach(NamesService::checked);
   }
 
   /** Only members may read the restricted view of a volume, and the stored pages with the notes. */
   private void requireOpen(String volumeId, PageRequest.Need need) {
-    if (need == PageRequest.Need.STORED
-        || (!volumeId.isEmpty() && volumes.isRestricted(VolumeId.parse(volumeId)))) {
+    if (CallCheck.IS_READER.get()
+        && (need == PageRequest.Need.STORED
+            || (!volumeId.isEmpty() && volumes.isRestricted(VolumeId.parse(volumeId))))) {
       throw new IllegalArgumentException("this question needs the role member, not reader");
     }
   }
 
-  private PageReply pages(PageRequest request, @Nullable InetAddress reader) {
+  private PageReply pages(PageRequest request) {
+    InetAddress reader = request.getFromMember() ? null : CallCheck.CALLER.get();
     ReadScope scope =
         ControlService.scope(
             request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis());
-    Stream.concat(Stream.of(request), request.getRenewalsList().stream())
-        .flatMap(one -> Stream.of(one.getFolder(), one.getName(), one.getPrefix()))
-        .forEach(NamesService::checked);
+    requireAllowed(request);
+    request.getRenewalsList().forEach(this::requireAllowed);
     String subject = request.getName().isEmpty() ? request.getFolder() : request.getName();
     ReadTrace trace = null;
     if (reader != null && !subject.isEmpty()) {
@@ -122,19 +114,12 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
     return List.copyOf(traces);
   }
 
-  @Override
-  public void list(ListRequest request, StreamObserver<ListReply> reply) {
-    ControlService.answer(reply, () -> list(request));
-  }
-
   private ListReply list(ListRequest request) {
     int maxKeys = request.getMaxKeys();
     if (maxKeys < 1 || maxKeys > MAX_KEYS) {
       throw new IllegalArgumentException("max_keys " + maxKeys + " is not 1 to " + MAX_KEYS);
     }
-    if (CallCheck.IS_READER.get()) {
-      requireOpen(request.getVolumeId(), PageRequest.Need.LISTING);
-    }
+    requireOpen(request.getVolumeId(), PageRequest.Need.LISTING);
     Volume volume = volumes.of(request.getVolumeName(), VolumeId.parse(request.getVolumeId()));
     Listings.Query query =
         new Listings.Query(
@@ -156,38 +141,22 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
     }
   }
 
-  @Override
-  public void offerPages(PageOffer request, StreamObserver<OfferReply> reply) {
-    answerWithKeepAlives(
-        reply, () -> OfferReply.newBuilder().setChanges(metadata.pages.take(request)).build());
+  private OfferReply offerPages(PageOffer request) {
+    return OfferReply.newBuilder().setChanges(metadata.pages.take(request)).build();
   }
 
-  @Override
-  public void fetchFirst(FirstRequest request, StreamObserver<FirstReply> reply) {
-    answerWithKeepAlives(
-        reply,
-        () ->
-            metadata.firstBlocks.answer(
-                volumes.of("", VolumeId.parse(request.getVolumeId())),
-                checked(request.getKey()),
-                request.hasListed() ? ControlWire.version(request.getListed()) : null,
-                ControlService.scope(
-                    request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis())));
+  private FirstReply fetchFirst(FirstRequest request) {
+    return metadata.firstBlocks.answer(
+        volumes.of("", VolumeId.parse(request.getVolumeId())),
+        checked(request.getKey()),
+        request.hasListed() ? ControlWire.version(request.getListed()) : null,
+        ControlService.scope(
+            request.getTraceId(), request.getTrafficClass(), request.getDeadlineMillis()));
   }
 
-  @Override
-  public void sweep(SweepRequest request, StreamObserver<SweepReply> reply) {
-    answerWithKeepAlives(
-        reply,
-        () -> {
-          checked(request.getFolder());
-          return metadata.sweeps.answer(request);
-        });
-  }
-
-  @Override
-  public void askOrigin(OriginQuestion request, StreamObserver<OriginAnswer> reply) {
-    answerWithKeepAlives(reply, () -> askOrigin(request));
+  private SweepReply sweep(SweepRequest request) {
+    checked(request.getFolder());
+    return metadata.sweeps.answer(request);
   }
 
   /** The origin gives up a little before the caller does, so that the caller learns why. */
@@ -199,26 +168,6 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
     ReadScope scope = ControlService.scope("", "", request.getDeadlineMillis() / 10 * 9);
     byte[] answer = registry.answer(request.getQuestion().toByteArray(), scope.deadlineNanos());
     return OriginAnswer.newBuilder().setAnswer(ByteString.copyFrom(answer)).build();
-  }
-
-  @Override
-  public void markWrite(WriteMark request, StreamObserver<WriteMarkReply> reply) {
-    answerWithKeepAlives(reply, () -> markWrite(request));
-  }
-
-  @Override
-  public void getVote(VoteRequest request, StreamObserver<VoteReply> reply) {
-    ControlService.answer(reply, () -> metadata.quorum.vote(request));
-  }
-
-  @Override
-  public void fence(VoteRequest request, StreamObserver<FenceReply> reply) {
-    ControlService.answer(reply, () -> metadata.quorum.withhold(request));
-  }
-
-  @Override
-  public void awaitRevocations(RevocationRequest request, StreamObserver<Revoked> reply) {
-    ControlService.answer(reply, () -> metadata.leases.await(request));
   }
 
   /** The volume may be unknown here: a declared volume reaches the members one after the other. */
@@ -241,9 +190,5 @@ public final class NamesService extends NamesGrpc.NamesImplBase {
           "a name has at most " + MAX_KEY_CHARACTERS + " characters, not " + name.length());
     }
     return name;
-  }
-
-  private static <T> void answerWithKeepAlives(StreamObserver<T> reply, Callable<T> work) {
-    ControlService.answer(reply, () -> OpenCall.withKeepAlives(work));
   }
 }

@@ -2,6 +2,7 @@ package io.blockring.node.serve.control;
 
 import com.google.protobuf.Message;
 import io.blockring.client.flow.Permits;
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -113,21 +114,17 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
    * Does a handler's work on a thread of its own, which a caller that leaves does not interrupt. It
    * returns only after the work, so that the call keeps its permit.
    */
-  static <T> T withKeepAlives(Callable<T> work) {
-    FutureTask<T> answer = new FutureTask<>(work);
+  static <T> T withKeepAlives(Callable<T> work) throws Exception {
+    // The work knows who calls, but is not cancelled with the call.
+    FutureTask<T> answer = new FutureTask<>(Context.current().fork().wrap(work));
     Thread.ofVirtual().name("names").start(answer);
     while (true) {
       try {
         return answer.get(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
         CURRENT.get().sendKeepAlive();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new IllegalStateException("interrupted", e);
       } catch (ExecutionException e) {
-        throw e.getCause() instanceof RuntimeException broken
-            ? broken
-            : new IllegalStateException(e.getCause());
+        throw e.getCause() instanceof Exception failure ? failure : e;
       }
     }
   }

@@ -1,9 +1,12 @@
 package io.blockring.node.serve.http;
 
 import io.blockring.client.credentials.Role;
+import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
+import io.blockring.client.peer.Refusal;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -13,9 +16,12 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.SocketChannel;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import java.io.InputStream;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
@@ -27,10 +33,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of the S3 port or the block port. It cuts the input into requests, has them
- * answered one after the other, and writes the replies. It holds at most a head and one read behind
- * the head; a client that sends more is not read from meanwhile. Use it on its event loop only,
- * except where a method says otherwise.
+ * One connection of an {@link HttpPort}. It cuts the input into requests, has them answered one
+ * after the other, and writes the replies. It holds at most a head and one read behind the head; a
+ * client that sends more is not read from meanwhile. Use it on its event loop only, except where a
+ * method says otherwise.
  */
 public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   /** How long a closing side waits for the other side's end, so that its last reply is not lost. */
@@ -42,53 +48,54 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   /** A client that moves too few bytes for this long may lose its permits to others. */
   private static final long SLOW_NANOS = 2_000_000_000;
 
-  /**
-   * The limits of a client.
-   *
-   * @param idle between two requests
-   * @param head from a head's first byte to its last
-   * @param stall without a byte of a reply taken, or of a body sent
-   */
-  public record Limits(int maxHeadBytes, Duration idle, Duration head, Duration stall) {}
+  /** The answer to the current request. It is called on the event loop. */
+  public interface Exchange {
+    /**
+     * Called about once a second.
+     *
+     * @param isStalled whether the client has taken no byte for too long: the connection is reset
+     *     next
+     */
+    void tick(long nowNanos, boolean isStalled);
 
-  /** Why a head is refused. */
-  public enum BadHead {
-    MALFORMED,
-    TOO_LARGE,
-    TOO_SLOW
+    /** The connection takes bytes again. */
+    default void writable() {}
+
+    /** Called once: after the last byte of the reply, or when the connection is gone. */
+    void ended(boolean isGone);
   }
 
   private final DuplexChannel channel;
   private final String address;
-  private final Limits limits;
-  private final ConnectionLimit connections;
+  private final HttpPort port;
+  private final PortSettings limits;
   private final boolean isEncrypted;
   private final ReadTrace trace;
   private byte[] pending = new byte[1024];
   private int pendingBytes;
   private int scannedBytes;
+  private @Nullable Exchange exchange;
   private @Nullable RequestBody body;
   private @Nullable Future<?> tick;
   private long quietSinceNanos;
-  private long bodyMovedNanos;
   private boolean isReplying;
   private boolean isServing;
   private boolean isLingering;
   private boolean isHeadWaiting;
   private boolean hasWritten;
   private long lastProgress;
-  private volatile boolean isAdmitted;
+  private boolean isAdmitted;
   private volatile boolean isDraining;
 
-  protected HttpConnection(DuplexChannel channel, Limits limits, ConnectionLimit connections) {
+  protected HttpConnection(HttpPort port, DuplexChannel channel) {
     this.channel = channel;
     InetAddress client =
         channel instanceof SocketChannel tcp
             ? tcp.remoteAddress().getAddress()
             : channel.parent().attr(HttpPort.OWN_ADDRESS).get().getAddress();
     this.address = client.getHostAddress();
-    this.limits = limits;
-    this.connections = connections;
+    this.port = port;
+    this.limits = port.settings;
     // A Unix socket has TLS only for its handshake.
     this.isEncrypted =
         channel instanceof SocketChannel && channel.pipeline().get(SslHandler.class) != null;
@@ -96,25 +103,43 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** Begins to answer a request. The answer ends with {@link #replied} or {@link #reset}. */
-  protected abstract void onRequest(byte[] head) throws MalformedHeadException;
+  protected abstract void onRequest(byte[] head) throws MalformedHeadException, RefusedException;
 
-  /** Like {@link #onRequest}. The reply must be the last: the next request's start is in doubt. */
-  protected abstract void onBadHead(BadHead kind, String message);
+  /** Like {@link #onRequest}, for a head that was refused. This reply is the last. */
+  protected abstract void onBadHead(RefusedException reason);
 
-  /**
-   * Called about once a second during a reply.
-   *
-   * @param isStalled whether the client has taken no byte for too long: reset it
-   */
-  protected abstract void onTick(long nowNanos, boolean isStalled);
+  /** Makes this exchange the current one, until it has ended. */
+  protected final <E extends Exchange> E begin(E next) {
+    exchange = next;
+    return next;
+  }
 
-  /** Called once, when the connection is gone. */
-  protected abstract void onClosed();
+  protected final @Nullable Exchange exchange() {
+    return exchange;
+  }
+
+  private void endExchange(boolean isGone) {
+    trace.ended();
+    Exchange last = exchange;
+    exchange = null;
+    if (last != null) {
+      last.ended(isGone);
+    }
+  }
+
+  @Override
+  public final void channelWritabilityChanged(ChannelHandlerContext context) {
+    if (exchange != null && channel.isWritable()) {
+      exchange.writable();
+    }
+  }
 
   @Override
   public final void channelActive(ChannelHandlerContext context) {
     quietSinceNanos = System.nanoTime();
-    Duration shortest = Collections.min(List.of(limits.idle, limits.head, limits.stall));
+    Duration shortest =
+        Collections.min(
+            List.of(limits.idleTimeout(), limits.headTimeout(), limits.stallDeadline()));
     long nanos = Math.clamp(shortest.toNanos() / 4, 10_000_000, 1_000_000_000);
     tick =
         channel.eventLoop().scheduleWithFixedDelay(this::tick, nanos, nanos, TimeUnit.NANOSECONDS);
@@ -128,8 +153,9 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     if (body != null) {
       body.fail("the client closed its connection");
     }
-    trace.ended();
-    onClosed();
+    isLingering = true; // A reply that ends later must not start a request that waits behind it.
+    port.counters().openConnections.decrement();
+    endExchange(true);
   }
 
   @Override
@@ -180,30 +206,68 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     return isEncrypted;
   }
 
-  /** See {@link ConnectionLimit#admit}. Any thread may call this. */
-  public final boolean admit(Role role, String credential) {
-    if (!isAdmitted) {
-      isAdmitted = connections.admit(channel, role, credential);
+  /** See {@link ConnectionLimit#admit}. */
+  public final void admit(Role role, String credential) throws RefusedException {
+    if (!isAdmitted && !port.connectionLimit().admit(channel, role, credential)) {
+      throw new RefusedException(Refusal.BUSY, port.connectionLimit().refusal());
     }
-    return isAdmitted;
+    isAdmitted = true;
+  }
+
+  /** See {@link HostNames}. */
+  public final void requireKnownHost(HttpHead head) throws RefusedException {
+    String refusal = limits.hostNames().refusal(head.joined("host"));
+    if (refusal != null) {
+      throw new RefusedException(Refusal.BAD_HOST, refusal);
+    }
   }
 
   protected final boolean isAdmitted() {
     return isAdmitted;
   }
 
-  /** Whether the connection ends after the current reply. Any thread may call this. */
-  public final boolean isDraining() {
-    return isDraining;
+  /** Makes the current reply the last one. Any thread may call this. */
+  public final void closeAfterReply() {
+    isDraining = true;
   }
 
-  /** Returns the body that follows the current request's head, or null when there is none. */
-  protected final @Nullable RequestBody openBody(HttpHead head) throws MalformedHeadException {
-    body = RequestBody.of(head, this, limits.stall);
-    if (body != null) {
-      bodyMovedNanos = System.nanoTime();
+  /** Begins the text of a reply's head. */
+  public static StringBuilder newHead(int status) {
+    String phrase = HttpResponseStatus.valueOf(status).reasonPhrase();
+    return new StringBuilder(640).append("HTTP/1.1 ").append(status).append(' ').append(phrase);
+  }
+
+  /** Ends the previous line of a head, and starts a field. */
+  public static StringBuilder field(StringBuilder head, String name) {
+    return head.append("\r\n").append(name).append(": ");
+  }
+
+  /**
+   * Ends a head, which says whether its reply is the last. The request's thread may call this too.
+   *
+   * @param spareBytes the room that the caller needs behind the head
+   */
+  public final ByteBuf encode(StringBuilder head, int spareBytes) {
+    if (!port.keepsConnections || (body != null && !body.isComplete())) {
+      closeAfterReply();
     }
-    return body;
+    head.append(isDraining ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n");
+    // One call writes the head, because each call on a direct buffer has a cost.
+    byte[] bytes = head.toString().getBytes(StandardCharsets.ISO_8859_1);
+    // The pool would set up a cache for each virtual thread.
+    return spareBytes == 0 && Thread.currentThread().isVirtual()
+        ? Unpooled.wrappedBuffer(bytes)
+        : buffer(bytes.length + spareBytes).writeBytes(bytes);
+  }
+
+  /** Expects the body that this head announces, if any. */
+  final void openBody(HttpHead head) throws MalformedHeadException {
+    body = RequestBody.of(head, this, limits.stallDeadline());
+  }
+
+  /** See {@link RequestBody}. The connection is kept only if the body is read to its end. */
+  public final InputStream requestBody() {
+    return body == null ? InputStream.nullInputStream() : body;
   }
 
   /** Allocates a direct buffer from the connection's pool. */
@@ -259,11 +323,11 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   /** The last byte of a reply has been handed to the kernel. */
-  public final void replied(boolean isLast) {
-    trace.ended();
+  public final void replied() {
+    endExchange(false);
     isReplying = false;
     quietSinceNanos = System.nanoTime();
-    if (isLast || isDraining) {
+    if (isDraining) {
       // A close with unread input would be a reset, and could cost the client its reply.
       isLingering = true;
       pendingBytes = 0;
@@ -317,7 +381,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   /**
    * Ends the connection after the current reply, or now if there is none. Any thread may call this.
    */
-  protected final void drain() {
+  final void drain() {
     isDraining = true;
     onLoop(() -> closeIf(!isReplying && !isLingering));
   }
@@ -345,7 +409,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
       if (body != null) {
         consume(body.offer(pending, pendingBytes));
       }
-      channel.config().setAutoRead(pendingBytes <= limits.maxHeadBytes);
+      channel.config().setAutoRead(pendingBytes <= BlockWire.MAX_HEAD_BYTES);
     } finally {
       isServing = false;
     }
@@ -355,8 +419,8 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   private boolean serveOne() {
     try {
       int end = HttpHead.end(pending, scannedBytes, pendingBytes);
-      if ((end < 0 ? pendingBytes : end) > limits.maxHeadBytes) {
-        refuse(BadHead.TOO_LARGE, "a head has at most " + limits.maxHeadBytes + " bytes");
+      if ((end < 0 ? pendingBytes : end) > BlockWire.MAX_HEAD_BYTES) {
+        refuse(Refusal.HEAD_TOO_LARGE, "a head has at most " + BlockWire.MAX_HEAD_BYTES + " bytes");
       } else if (end < 0) {
         scannedBytes = pendingBytes;
         return false;
@@ -367,14 +431,17 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
         onRequest(head);
       }
     } catch (MalformedHeadException e) {
-      refuse(BadHead.MALFORMED, String.valueOf(e.getMessage()));
+      refuse(Refusal.MALFORMED, String.valueOf(e.getMessage()));
+    } catch (RefusedException e) {
+      refuse(e.refusal, String.valueOf(e.getMessage()));
     }
     return true;
   }
 
-  private void refuse(BadHead kind, String message) {
+  private void refuse(Refusal kind, String message) {
     isReplying = true;
-    onBadHead(kind, message);
+    closeAfterReply(); // The next request's start is in doubt.
+    onBadHead(new RefusedException(kind, message));
   }
 
   private void consume(int bytes) {
@@ -388,25 +455,31 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     if (isReplying && isMoving()) {
       quietSinceNanos = now;
     }
-    if (body != null && body.isMoving()) {
-      bodyMovedNanos = now;
-    }
+
     long quiet = now - quietSinceNanos;
     if (isReplying) {
-      onTick(now, quiet > limits.stall.toNanos());
+      boolean isStalled = quiet > limits.stallDeadline().toNanos();
+      if (exchange != null) {
+        exchange.tick(now, isStalled);
+      }
+      if (isStalled) {
+        reset();
+      }
     } else if (isLingering) {
       closeIf(quiet > (body == null ? LINGER_NANOS : DISCARD_NANOS));
     } else if (pendingBytes == 0) {
-      closeIf(quiet > limits.idle.toNanos());
-    } else if (quiet > limits.head.toNanos()) {
-      refuse(BadHead.TOO_SLOW, "a head must be whole within " + limits.head.toMillis() + " ms");
+      closeIf(quiet > limits.idleTimeout().toNanos());
+    } else if (quiet > limits.headTimeout().toNanos()) {
+      refuse(
+          Refusal.HEAD_TIMEOUT,
+          "a head must be whole within " + limits.headTimeout().toMillis() + " ms");
     }
   }
 
-  /** Whether the current reply has waited for its client for 2 s. Call it in {@link #onTick}. */
-  protected final boolean isSlow(long nowNanos) {
+  /** Whether the current reply has waited for its client for 2 s. Call it in a tick. */
+  final boolean isSlow(long nowNanos) {
     return nowNanos - quietSinceNanos > SLOW_NANOS
-        || (body != null && nowNanos - bodyMovedNanos > SLOW_NANOS);
+        || (body != null && body.waitedNanos(nowNanos) > SLOW_NANOS);
   }
 
   /** Whether the client took a byte since the last tick, or no byte waits for the client. */

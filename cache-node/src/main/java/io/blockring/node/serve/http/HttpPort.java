@@ -1,17 +1,21 @@
 package io.blockring.node.serve.http;
 
+import io.blockring.client.flow.Permits;
+import io.blockring.client.peer.TlsEngines;
 import io.netty.bootstrap.ServerBootstrap;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ServerChannel;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -19,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -26,10 +31,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The listening socket and the open connections of the S3 port or the block port. */
-public final class HttpPort<C extends HttpConnection> {
+/**
+ * The listening socket, the connections and the pool of the S3, the Hub or the block port. Close it
+ * even if it never listened, to end its event loops.
+ */
+public abstract class HttpPort implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(HttpPort.class);
+
   /** Connections that may wait to be accepted. */
   public static final int BACKLOG = 1024;
 
@@ -44,54 +56,73 @@ public final class HttpPort<C extends HttpConnection> {
   public static final AttributeKey<InetSocketAddress> OWN_ADDRESS =
       AttributeKey.valueOf("ownAddress");
 
-  private final Set<C> connections = ConcurrentHashMap.newKeySet();
+  private final Set<HttpConnection> connections = ConcurrentHashMap.newKeySet();
   private final BlockingQueue<ReadTrace> closedTraces = new ArrayBlockingQueue<>(MAX_CLOSED_TRACES);
   private final EventLoops loops;
-  private final ServerBootstrap bootstrap;
+  public final PortSettings settings;
+
+  /** See {@link PortSettings#maxRequests}. */
+  public final Permits pool;
+
+  final String name;
+  private final @Nullable TlsEngines engines;
+  private final PortCounters counters = new PortCounters();
   private final ConnectionLimit limit;
   private final List<Channel> listeners = new CopyOnWriteArrayList<>();
   private volatile boolean isClosing;
+  volatile boolean keepsConnections = true;
 
   /**
-   * @param loops are closed with the port
-   * @param sendBufferBytes how many bytes of a connection may wait in the kernel to be sent
-   * @param accept adds TLS to a new socket where needed, then makes its connection
+   * @param name names the port in messages, and its threads
+   * @param engines null for plain HTTP
    */
-  public HttpPort(
-      EventLoops loops,
-      ConnectionLimit limit,
-      ByteBufAllocator allocator,
-      int sendBufferBytes,
-      Function<DuplexChannel, C> accept) {
-    this.loops = loops;
-    this.limit = limit;
-    this.bootstrap =
-        new ServerBootstrap()
-            .group(loops.group())
-            .option(ChannelOption.SO_BACKLOG, BACKLOG)
-            .childOption(ChannelOption.ALLOCATOR, allocator)
-            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-            .childOption(
-                ChannelOption.RECVBUF_ALLOCATOR,
-                new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES)
-                    .maxMessagesPerRead(1))
-            .childOption(
-                ChannelOption.WRITE_BUFFER_WATER_MARK,
-                new WriteBufferWaterMark(64 * 1024, 256 * 1024))
-            .childHandler(
-                new ChannelInitializer<DuplexChannel>() {
-                  @Override
-                  protected void initChannel(DuplexChannel accepted) {
-                    boundUnsent(accepted, sendBufferBytes);
-                    C connection = accept.apply(accepted);
-                    connections.add(connection);
-                    accepted.closeFuture().addListener(_ -> closed(connection));
-                    accepted.pipeline().addLast(connection);
-                    if (isClosing) {
-                      connection.drain(); // It was accepted just before the listener closed.
-                    }
-                  }
-                });
+  protected HttpPort(
+      String name, String poolName, PortSettings settings, @Nullable TlsEngines engines) {
+    this.name = name.toLowerCase(Locale.ROOT);
+    this.settings = settings;
+    this.engines = engines;
+    this.pool = new Permits(this.name + "-" + poolName, settings.maxRequests());
+    this.loops = new EventLoops(this.name, settings.eventLoops(), settings.isEpoll());
+    this.limit = new ConnectionLimit(name, settings.maxConnections(), counters.shedConnections);
+  }
+
+  /** Makes the connection of a new socket. */
+  protected abstract HttpConnection accept(DuplexChannel socket);
+
+  private ServerBootstrap bootstrap(ChannelFactory<ServerChannel> sockets) {
+    return new ServerBootstrap()
+        .group(loops.group())
+        .channelFactory(limit.guard(sockets))
+        .option(ChannelOption.SO_BACKLOG, BACKLOG)
+        .childOption(ChannelOption.ALLOCATOR, settings.allocator())
+        .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+        .childOption(
+            ChannelOption.RECVBUF_ALLOCATOR,
+            new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES)
+                .maxMessagesPerRead(1))
+        .childOption(
+            ChannelOption.WRITE_BUFFER_WATER_MARK, new WriteBufferWaterMark(64 * 1024, 256 * 1024))
+        .childHandler(
+            new ChannelInitializer<DuplexChannel>() {
+              @Override
+              protected void initChannel(DuplexChannel accepted) {
+                boundUnsent(accepted, settings.sendBufferBytes());
+                if (engines != null) {
+                  SslHandler tls = engines.newHandler(accepted.alloc());
+                  tls.setHandshakeTimeoutMillis(
+                      Math.min(tls.getHandshakeTimeoutMillis(), settings.headTimeout().toMillis()));
+                  accepted.pipeline().addLast(tls);
+                }
+                HttpConnection connection = accept(accepted);
+                counters.openConnections.increment();
+                connections.add(connection);
+                accepted.closeFuture().addListener(_ -> closed(connection));
+                accepted.pipeline().addLast(connection);
+                if (isClosing) {
+                  connection.drain(); // It was accepted just before the listener closed.
+                }
+              }
+            });
   }
 
   /**
@@ -117,11 +148,9 @@ public final class HttpPort<C extends HttpConnection> {
    * @return the port
    * @throws IOException when it is taken, or the host is not this machine's
    */
-  public int bind(String host, int port) throws IOException {
+  public int listen(String host, int port) throws IOException {
     ChannelFuture bound =
-        bootstrap
-            .clone()
-            .channelFactory(limit.guard(loops::newListener))
+        bootstrap(loops::newListener)
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .bind(host, port);
@@ -133,11 +162,9 @@ public final class HttpPort<C extends HttpConnection> {
    *
    * @param own counts as the address of both ends of the socket's connections
    */
-  public void bindLocal(Path socket, InetSocketAddress own) throws IOException {
+  protected final void bindLocal(Path socket, InetSocketAddress own) throws IOException {
     ChannelFuture bound =
-        bootstrap
-            .clone()
-            .channelFactory(limit.guard(EpollServerDomainSocketChannel::new))
+        bootstrap(EpollServerDomainSocketChannel::new)
             .attr(OWN_ADDRESS, own)
             .bind(new DomainSocketAddress(socket.toString()));
     awaitBound(bound, socket.toString());
@@ -152,7 +179,7 @@ public final class HttpPort<C extends HttpConnection> {
     return bound.channel();
   }
 
-  private void closed(C connection) {
+  private void closed(HttpConnection connection) {
     connections.remove(connection);
     closedTraces.offer(connection.trace());
   }
@@ -171,27 +198,48 @@ public final class HttpPort<C extends HttpConnection> {
     return loops.executors();
   }
 
+  /** Returns the pools, for metrics and status. */
+  public List<Permits> pools() {
+    return List.of(pool);
+  }
+
+  public ConnectionLimit connectionLimit() {
+    return limit;
+  }
+
+  public PortCounters counters() {
+    return counters;
+  }
+
   /** The connections that are open now. */
-  public List<C> connections() {
+  public List<HttpConnection> connections() {
     return List.copyOf(connections);
   }
 
+  /** Goes on serving, but closes each connection after its next reply, and says so in it. */
+  public void endKeepAlive() {
+    keepsConnections = false;
+  }
+
+  @Override
+  public void close() {
+    close(Duration.ofSeconds(5));
+  }
+
   /**
-   * Stops listening, lets replies in progress end within the given time, and resets the rest.
-   *
-   * @return whether all connections ended in time
+   * Stops listening, lets replies in progress end within the given time, and resets the rest. Their
+   * leases are closed before this returns, except those that a disk still works on.
    */
-  public boolean close(Duration drain) {
+  public void close(Duration drain) {
     listeners.stream().filter(Channel::isOpen).forEach(open -> open.close().awaitUninterruptibly());
     isClosing = true;
     connections.forEach(HttpConnection::drain);
-    boolean isDrained = awaitEmpty(drain.toNanos());
-    if (!isDrained) {
+    if (!awaitEmpty(drain.toNanos())) {
+      LOG.warn("some replies of the {} port did not end within {}: reset", name, drain);
       connections.forEach(HttpConnection::reset);
       awaitEmpty(TimeUnit.SECONDS.toNanos(1));
     }
     loops.close();
-    return isDrained;
   }
 
   private boolean awaitEmpty(long nanos) {

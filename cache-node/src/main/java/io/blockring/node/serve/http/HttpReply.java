@@ -2,18 +2,15 @@ package io.blockring.node.serve.http;
 
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.HttpHead;
+import io.blockring.client.peer.Refusal;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.StoredBytes;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.serve.http.RequestRunner.Step;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -39,24 +36,28 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Work that would block the event loop goes to {@link #continueOnThread}.
  */
-public abstract class HttpReply implements ObjectResponse.Transport {
+public abstract class HttpReply implements ObjectResponse.Transport, HttpConnection.Exchange {
   public static final int SEGMENT_BYTES = 128 * 1024;
 
   /** The number of segments of one response: one is being filled, the others are being sent. */
   public static final int WINDOW = 4;
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpReply.class);
-  private static final long MAX_READ_BYTES = 256L * 1024 * 1024;
 
   /** The policy keeps an HTML file in a bucket from reading other files through a browser. */
   private static final String FIXED_HEADERS =
       "\r\nServer: Blockring\r\nContent-Security-Policy: sandbox\r\nX-Content-Type-Options: nosniff";
 
-  final RequestRunner runner;
+  /** A part of the work for one request. */
+  public interface Step {
+    void run() throws Exception;
+  }
+
+  protected final PortCounters counters;
+  private final ObjectPort<?> port;
 
   private final HttpConnection connection;
   private final HttpHead.RequestLine line;
-  private final @Nullable RequestBody requestBody;
   private final String traceId;
   private final Semaphore window = new Semaphore(WINDOW - 1);
 
@@ -72,7 +73,6 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   private @Nullable Thread thread;
   private volatile boolean isReaderGone;
   private volatile boolean isStalled;
-  private boolean isLast;
   private boolean isBegun;
   private boolean isChunked;
   private boolean isReset;
@@ -88,46 +88,30 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   private int claimed;
   private TierName deepest = TierName.MEMORY;
 
-  /**
-   * @param trace the client's {@code x-blockring-trace}
-   * @param isLast whether the connection closes after this response
-   */
   protected HttpReply(
-      HttpConnection connection,
-      RequestRunner runner,
-      HttpHead.RequestLine line,
-      @Nullable String trace,
-      @Nullable RequestBody requestBody,
-      boolean isLast) {
+      ObjectPort<?> port, HttpConnection connection, HttpHead.RequestLine line, String traceId) {
+    this.port = port;
+    this.counters = port.counters();
     this.connection = connection;
-    this.runner = runner;
     this.line = line;
-    this.requestBody = requestBody;
-    this.isLast = isLast;
-    this.traceId = trace != null && BlockWire.isToken(trace) ? trace : ReadScope.newTraceId();
+    this.traceId = traceId;
   }
 
   /** Appends the protocol's id of this request, behind a line break. */
   protected abstract void appendRequestId(StringBuilder head);
 
-  /** Whether the protocol sends this header. The value has no forbidden characters. */
-  protected abstract boolean isHeader(String name, String value);
-
   /** The content type of the protocol's documents. */
   protected abstract String documentType();
 
+  /** Whether the protocol sends this header. The value has no forbidden characters. */
+  protected boolean isHeader(String name, String value) {
+    return !value.isEmpty();
+  }
+
   /**
    * Answers with an error document. The head has not left, unless {@link #sendChunk} has sent it.
-   *
-   * @param failure what a step threw, or a {@link TimeoutException} when the port is too busy
    */
   protected abstract void endWithError(Exception failure) throws IOException;
-
-  /** Counts the request and runs its first step, on the event loop. The step must not wait. */
-  public void start(Step step) {
-    runner.counters.requests.increment();
-    run(step);
-  }
 
   /** Notes the name of the caller's key. The request's permits count towards that key's share. */
   public void askedBy(String credential) {
@@ -138,7 +122,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   public void continueOnThread(Step step) {
     continueWithoutPermit(
         () -> {
-          acquire(runner.reads, 1);
+          acquire(port.pool, 1);
           step.run();
         });
   }
@@ -146,16 +130,16 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   /**
    * Waits for a part of a pool, on the request's thread. The request keeps it until its step ends.
    *
-   * @throws TimeoutException when its turn did not come in time
+   * @throws RefusedException when its turn did not come in time
    */
-  public void acquire(Permits pool, int amount) throws InterruptedException, TimeoutException {
+  public void acquire(Permits pool, int amount) throws InterruptedException, RefusedException {
 
     try {
-      Permits.Permit permit = pool.acquire(holder(), amount, runner.limits.queueTimeout());
+      Permits.Permit permit = pool.acquire(holder(), amount, port.settings.queueTimeout());
       permits = Stream.concat(permits.stream(), Stream.of(permit)).toList();
     } catch (TimeoutException e) {
-      runner.counters.shedRequests.increment();
-      throw e;
+      counters.shedRequests.increment();
+      throw new RefusedException(Refusal.BUSY, String.valueOf(e.getMessage()));
     }
   }
 
@@ -163,10 +147,14 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     return new Permits.Holder(credential, connection.address());
   }
 
-  /** Tells the pools, on the event loop, whether the request waits for its own client. */
-  public void noteClient(boolean isSlow) {
+  /** Tells the pools whether the request waits for its own client. */
+  @Override
+  public final void tick(long nowNanos, boolean hasStalled) {
+    if (hasStalled) {
+      dropStalled();
+    }
     for (Permits.Permit permit : permits) {
-      if (isSlow) {
+      if (connection.isSlow(nowNanos)) {
         permit.stalled(() -> connection.onLoop(this::dropStalled));
       } else {
         permit.resumed();
@@ -175,8 +163,9 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   }
 
   /** Ends the reply of a client that has stalled, on the event loop. */
-  public void dropStalled() {
-    readerLeft(true);
+  private void dropStalled() {
+    isStalled = true;
+    ended(true);
     connection.reset();
   }
 
@@ -187,15 +176,15 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   public void continueWithoutPermit(Step step) {
     Runnable work =
         () -> {
-          runner.counters.active.increment();
+          counters.active.increment();
           run(step);
           permits.forEach(Permits.Permit::close);
-          runner.counters.active.decrement();
+          counters.active.decrement();
           if (!isReset) {
-            connection.onLoop(() -> connection.replied(isLast));
+            connection.onLoop(connection::replied);
           }
         };
-    thread = Thread.ofVirtual().name(runner.name + "-" + traceId).unstarted(work);
+    thread = Thread.ofVirtual().name(port.name + "-" + traceId).unstarted(work);
     thread.start();
   }
 
@@ -226,10 +215,10 @@ public abstract class HttpReply implements ObjectResponse.Transport {
       LOG.error("{} failed, trace {}", resource(), traceId, failure);
     }
     if (isReaderGone) {
-      throw new ReaderGoneException("the reader closed its connection");
+      throw new IOException("the reader closed its connection");
     }
     if (isBegun && !isChunked) {
-      runner.counters.resets.increment();
+      counters.resets.increment();
       brokeOff();
       LOG.warn("{} broke off, trace {}: {}", resource(), traceId, failure.getMessage());
       reset();
@@ -240,13 +229,8 @@ public abstract class HttpReply implements ObjectResponse.Transport {
 
   @Override
   public ReadScope newScope() {
-    long deadlineNanos = System.nanoTime() + runner.limits.requestDeadline().toNanos();
+    long deadlineNanos = System.nanoTime() + port.settings.requestDeadline().toNanos();
     return new ReadScope(traceId, () -> TrafficClass.READ, deadlineNanos, holder());
-  }
-
-  @Override
-  public long maxReadBytes() {
-    return MAX_READ_BYTES;
   }
 
   public final boolean isHead() {
@@ -264,11 +248,6 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   /** The request's path without its query, which may hold a signature. */
   protected final String resource() {
     return line.target().split("\\?", 2)[0];
-  }
-
-  /** See {@link RequestBody}. The connection is kept only if the body is read to its end. */
-  public InputStream requestBody() {
-    return requestBody == null ? InputStream.nullInputStream() : requestBody;
   }
 
   /** The value of {@code x-blockring-trace}. */
@@ -337,21 +316,11 @@ public abstract class HttpReply implements ObjectResponse.Transport {
   /** Encodes the head. No other answer can begin afterwards. */
   private ByteBuf head() {
     isBegun = true;
-    isLast |=
-        connection.isDraining()
-            || !runner.keepsConnections()
-            || (requestBody != null && !requestBody.isComplete());
-    StringBuilder head = new StringBuilder(640).append("HTTP/1.1 ").append(status).append(' ');
-    head.append(HttpResponseStatus.valueOf(status).reasonPhrase()).append(FIXED_HEADERS);
+    StringBuilder head = HttpConnection.newHead(status).append(FIXED_HEADERS);
     head.append("\r\nDate: ").append(HttpDates.date(System.currentTimeMillis()));
     appendRequestId(head);
     head.append("\r\nx-blockring-trace: ").append(traceId);
-    appendHeaders(head).append(isLast ? "\r\nConnection: close\r\n\r\n" : "\r\n\r\n");
-    byte[] bytes = head.toString().getBytes(StandardCharsets.ISO_8859_1);
-    // The pool would set up a cache for each virtual thread.
-    return isOnEventLoop()
-        ? connection.buffer(bytes.length).writeBytes(bytes)
-        : Unpooled.wrappedBuffer(bytes);
+    return connection.encode(appendHeaders(head), 0);
   }
 
   /** Ends a response without a body, or one to HEAD. */
@@ -417,7 +386,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     }
     ByteBuffer room = segment;
     if (room == null) {
-      room = runner.idleSegments.poll();
+      room = port.idleSegments.poll();
       room = room != null ? room.clear() : ByteBuffer.allocateDirect(SEGMENT_BYTES);
       segment = room;
     }
@@ -443,7 +412,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     ByteBuffer filled = segment;
     segment = null;
     if (filled != null && filled.position() == 0) {
-      runner.idleSegments.offer(filled);
+      port.idleSegments.offer(filled);
     } else if (filled != null) {
       if (!isBegun) {
         header("x-cache", deepest.label());
@@ -563,7 +532,7 @@ public abstract class HttpReply implements ObjectResponse.Transport {
 
   void endOnLoop(boolean isWhole) {
     if (isWhole) {
-      connection.replied(isLast);
+      connection.replied();
     } else {
       abandon();
     }
@@ -614,13 +583,13 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     }
     if (lent != null) {
       // Netty has released the memory, whether the write succeeded or not.
-      runner.idleSegments.offer(lent);
+      port.idleSegments.offer(lent);
     }
     window.release();
   }
 
   /** Waits until one more write may be under way. The connection resets a reader that stalls. */
-  private void awaitReader() throws ReaderGoneException {
+  private void awaitReader() throws IOException {
     try {
       window.acquire();
     } catch (InterruptedException e) {
@@ -632,30 +601,26 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     }
   }
 
-  private ReaderGoneException readerGone() {
+  private IOException readerGone() {
     String what =
-        isStalled ? "took no bytes for " + runner.limits.stallDeadline() : "closed its connection";
-    return new ReaderGoneException(
+        isStalled ? "took no bytes for " + port.settings.stallDeadline() : "closed its connection";
+    return new IOException(
         "the reader %s, it had been given %s of %s bytes".formatted(what, committed, length));
   }
 
-  /** Tells the reply, on the event loop, that its reader has stalled or closed the connection. */
-  public void readerLeft(boolean hasStalled) {
-    if (isSent) {
-      return;
-    }
-    if (hasStalled) {
-      isStalled = true;
-    }
-    isReaderGone = true;
-    if (thread != null) {
-      thread.interrupt();
+  @Override
+  public final void ended(boolean isGone) {
+    if (isGone && !isSent) {
+      isReaderGone = true;
+      if (thread != null) {
+        thread.interrupt();
+      }
     }
   }
 
   /** Gives up a response that its reader did not take. */
   private void abandon() {
-    (isStalled ? runner.counters.stalledReaders : runner.counters.disconnects).increment();
+    (isStalled ? counters.stalledReaders : counters.disconnects).increment();
     reset();
   }
 
@@ -663,16 +628,5 @@ public abstract class HttpReply implements ObjectResponse.Transport {
     isBegun = true;
     isReset = true;
     connection.reset();
-  }
-
-  /**
-   * Nobody takes the response any more: the client closed, or it has stalled beyond its deadline.
-   */
-  public static final class ReaderGoneException extends IOException {
-    private static final long serialVersionUID = 1L;
-
-    ReaderGoneException(String message) {
-      super(message);
-    }
   }
 }

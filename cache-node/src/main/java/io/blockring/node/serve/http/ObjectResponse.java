@@ -32,7 +32,9 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
     ReadScope newScope();
 
     /** The size of one read: large enough for read-ahead, small enough for one deadline. */
-    long maxReadBytes();
+    default long maxReadBytes() {
+      return 256L * 1024 * 1024;
+    }
 
     /** The number of bytes of the body that the transport has taken. */
     long committed();
@@ -52,14 +54,11 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
     if (!Preconditions.areIn(request)) {
       return of(object, ByteRange.of(range, object.size()));
     }
-    return switch (Preconditions.check(request, etag, modified)) {
-      case FAILED -> new ObjectResponse(object, 412, 0, 0);
-      case NOT_MODIFIED -> new ObjectResponse(object, 304, 0, 0);
-      case MET -> {
-        boolean isAllowed = Preconditions.isRangeAllowed(request, etag, modified);
-        yield of(object, ByteRange.of(isAllowed ? range : null, object.size()));
-      }
-    };
+    int status = Preconditions.check(request, etag, modified);
+    boolean isAllowed = Preconditions.isRangeAllowed(request, etag, modified);
+    return status == 200
+        ? of(object, ByteRange.of(isAllowed ? range : null, object.size()))
+        : new ObjectResponse(object, status, 0, 0);
   }
 
   /** Answers a range without conditions. */
@@ -138,14 +137,14 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
       lease.close();
       return false;
     }
-    reply.runner.counters.active.increment();
+    reply.counters.active.increment();
     reply.transferOnLoop(
         lease,
         range,
         read::begin,
         isWhole -> {
           lease.close();
-          reply.runner.counters.active.decrement();
+          reply.counters.active.decrement();
           read.sent((int) (reply.committed() - before));
           if (isWhole && reply.committed() < length) {
             // The loop serves its other connections first.

@@ -5,16 +5,11 @@ import java.time.Instant;
 import java.util.List;
 
 /** The conditional headers of RFC 9110, in its order of precedence. */
-public enum Preconditions {
-  /** Answer as if there were no conditions. */
-  MET,
-  /** 304. */
-  NOT_MODIFIED,
-  /** 412. */
-  FAILED;
-
+public final class Preconditions {
   private static final List<String> HEADERS =
       List.of("if-match", "if-none-match", "if-modified-since", "if-unmodified-since", "if-range");
+
+  private Preconditions() {}
 
   /** Whether the request has a conditional header. Most requests have none. */
   public static boolean areIn(HttpHead request) {
@@ -27,24 +22,26 @@ public enum Preconditions {
   }
 
   /**
+   * Returns 304, 412, or 200 when the conditions are met.
+   *
    * @param etag with quotes, empty when there is none
    * @param lastModifiedEpochMillis 0 when unknown: conditions on it are then ignored
    */
-  static Preconditions check(HttpHead request, String etag, long lastModifiedEpochMillis) {
+  static int check(HttpHead request, String etag, long lastModifiedEpochMillis) {
     String ifMatch = request.joined("If-Match");
     long modified = lastModifiedEpochMillis / 1000;
     Instant until =
         modified == 0 ? null : HttpDates.parseDate(request.joined("If-Unmodified-Since"));
     boolean isTooNew = until != null && modified > until.getEpochSecond();
     if (ifMatch != null ? !matches(ifMatch, etag, true) : isTooNew) {
-      return FAILED;
+      return 412;
     }
     String ifNoneMatch = request.joined("If-None-Match");
     if (ifNoneMatch != null) {
-      return matches(ifNoneMatch, etag, false) ? NOT_MODIFIED : MET;
+      return matches(ifNoneMatch, etag, false) ? 304 : 200;
     }
     Instant since = modified == 0 ? null : HttpDates.parseDate(request.joined("If-Modified-Since"));
-    return since != null && modified <= since.getEpochSecond() ? NOT_MODIFIED : MET;
+    return since != null && modified <= since.getEpochSecond() ? 304 : 200;
   }
 
   /**

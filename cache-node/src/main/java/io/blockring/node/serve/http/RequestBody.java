@@ -3,15 +3,12 @@ package io.blockring.node.serve.http;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.HttpHead.MalformedHeadException;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Arrays;
-import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,9 +19,11 @@ import org.jspecify.annotations.Nullable;
  * thread at a time reads it. The first read sends {@code 100 Continue} where the client waits for
  * that. The socket is not read while 64 KiB wait here.
  *
- * <p>A read throws an {@link IOException} when the body is cut off, malformed or stalled.
+ * <p>A read throws an {@link IOException} when the body is cut off, malformed or too slow. Each 64
+ * KiB have a deadline, so that a trickle of bytes keeps no permit. Only the time in which a read
+ * waits counts.
  */
-public final class RequestBody extends InputStream {
+final class RequestBody extends InputStream {
   private static final int MAX_WAITING_BYTES = 64 * 1024;
   private static final int MAX_LINE_BYTES = 4096;
   private static final Pattern CHUNK_SIZE = Pattern.compile("(\\p{XDigit}{1,15})(;.*)?\r\n");
@@ -44,16 +43,21 @@ public final class RequestBody extends InputStream {
   private final boolean expectsContinue;
 
   @GuardedBy("this")
-  private final Queue<ByteBuffer> waiting = new ArrayDeque<>();
+  private final ByteBuf waiting = Unpooled.buffer(0);
 
   @GuardedBy("this")
   private final StringBuilder line = new StringBuilder();
 
   @GuardedBy("this")
-  private int waitingBytes;
-
-  @GuardedBy("this")
   private long recentBytes;
+
+  /** How long earlier reads have waited for the recent bytes. */
+  @GuardedBy("this")
+  private long waitedNanos;
+
+  /** When the read that waits now began to; else null. */
+  @GuardedBy("this")
+  private @Nullable Long waitsSinceNanos;
 
   @GuardedBy("this")
   private long dueBytes;
@@ -97,35 +101,26 @@ public final class RequestBody extends InputStream {
   }
 
   /** Whether the whole body has arrived, so that another request may follow it. */
-  public synchronized boolean isComplete() {
+  synchronized boolean isComplete() {
     return dueBytes == 0 && next == Next.NOTHING;
   }
 
-  /** Whether nobody waits for the client, or it has sent 64 KiB since this last returned true. */
-  synchronized boolean isMoving() {
-    boolean isMoving =
-        !isWanted || isComplete() || Math.max(waitingBytes, recentBytes) >= MAX_WAITING_BYTES;
-    if (isMoving) {
-      recentBytes = 0;
-    }
-    return isMoving;
+  /** Returns how long reads have waited for the current 64 KiB; 0 when those have come. */
+  synchronized long waitedNanos(long nowNanos) {
+    return isComplete() || isFull()
+        ? 0
+        : waitedNanos + (waitsSinceNanos == null ? 0 : nowNanos - waitsSinceNanos);
   }
 
   /** Takes input from the connection, and returns how many bytes it took. */
   synchronized int offer(byte[] input, int length) {
     int at = 0;
-    while (at < length
-        && isWanted
-        && waitingBytes < MAX_WAITING_BYTES
-        && failure == null
-        && !isComplete()) {
+    while (at < length && isWanted && !isFull() && failure == null && !isComplete()) {
       if (dueBytes == 0) {
         frame((char) input[at++]);
       } else {
         int bytes = (int) Math.min(dueBytes, length - at);
-        waiting.add(ByteBuffer.wrap(Arrays.copyOfRange(input, at, at + bytes)));
-        waitingBytes += bytes;
-        recentBytes += bytes;
+        waiting.discardSomeReadBytes().writeBytes(input, at, bytes);
         dueBytes -= bytes;
         at += bytes;
       }
@@ -173,20 +168,23 @@ public final class RequestBody extends InputStream {
       connection.onLoop(this::begin);
     }
     awaitInput();
-    ByteBuffer first = waiting.peek();
-    if (first == null) {
-      return -1;
+    boolean wasFull = isFull();
+    int bytes = Math.min(length, waiting.readableBytes());
+    waiting.readBytes(target, offset, bytes);
+    recentBytes += bytes;
+    if (recentBytes >= MAX_WAITING_BYTES) {
+      recentBytes = 0;
+      waitedNanos = 0;
     }
-    int bytes = Math.min(length, first.remaining());
-    if (!first.get(target, offset, bytes).hasRemaining()) {
-      waiting.remove();
-    }
-    boolean wasFull = waitingBytes >= MAX_WAITING_BYTES;
-    waitingBytes -= bytes;
-    if (wasFull && waitingBytes < MAX_WAITING_BYTES) {
+    if (wasFull && !isFull()) {
       connection.onLoop(connection::serve);
     }
-    return bytes;
+    return bytes == 0 ? -1 : bytes;
+  }
+
+  @GuardedBy("this")
+  private boolean isFull() {
+    return waiting.readableBytes() >= MAX_WAITING_BYTES;
   }
 
   private void begin() {
@@ -202,20 +200,25 @@ public final class RequestBody extends InputStream {
 
   @GuardedBy("this")
   private void awaitInput() throws IOException {
-    long deadline = System.nanoTime() + stall.toNanos();
-    while (waiting.isEmpty() && !isComplete()) {
-      long left = deadline - System.nanoTime();
+    while (!waiting.isReadable() && !isComplete()) {
+      long left = stall.toNanos() - waitedNanos;
       if (failure != null || left <= 0) {
         throw new IOException(
             "the request's body is incomplete: "
-                + (failure != null ? failure : "no byte came for " + stall.toMillis() + " ms"));
+                + (failure != null
+                    ? failure
+                    : "less than 64 KiB came in " + stall.toMillis() + " ms"));
       }
+      long began = System.nanoTime();
+      waitsSinceNanos = began;
       try {
         TimeUnit.NANOSECONDS.timedWait(this, left);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         failure = "its reader was interrupted";
       }
+      waitedNanos += System.nanoTime() - began;
+      waitsSinceNanos = null;
     }
   }
 }

@@ -55,6 +55,10 @@ final class HubException extends Exception {
     return new HubException(hasToken ? 404 : 401, "RepoNotFound", repository + why, "");
   }
 
+  static HubException unknown(String what) {
+    return new HubException(503, "the Hub cannot be asked, and " + what + " is not known here");
+  }
+
   static HubException noRevision(Repository repository, String revision) {
     return new HubException(
         404, "RevisionNotFound", repository + " has no revision '" + revision + "'", "");

@@ -8,13 +8,10 @@ import io.blockring.node.read.Outcomes;
 import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpReply;
-import io.blockring.node.serve.http.RequestBody;
-import io.blockring.node.serve.http.RequestRunner;
+import io.blockring.node.serve.http.RefusedException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Map;
-import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /** A reply with the Hub's headers, whose documents and errors are JSON. */
 final class HubReply extends HttpReply {
@@ -51,13 +48,12 @@ final class HubReply extends HttpReply {
   }
 
   HubReply(
+      HubEndpoint port,
       HttpConnection connection,
-      RequestRunner runner,
       HttpHead.RequestLine line,
-      @Nullable RequestBody requestBody,
-      boolean isLast,
+      String traceId,
       Outcomes outcomes) {
-    super(connection, runner, line, null, requestBody, isLast);
+    super(port, connection, line, traceId);
     this.outcomes = outcomes;
   }
 
@@ -81,11 +77,6 @@ final class HubReply extends HttpReply {
   }
 
   @Override
-  protected boolean isHeader(String name, String value) {
-    return !value.isEmpty();
-  }
-
-  @Override
   protected String documentType() {
     return "application/json";
   }
@@ -99,7 +90,7 @@ final class HubReply extends HttpReply {
           case HubException refusal -> refusal;
           case ReadException read ->
               new HubException(read.kind() == ReadException.Kind.DENIED ? 403 : 503, message);
-          case TimeoutException _ -> new HubException(503, message);
+          case RefusedException refused -> new HubException(refused.refusal.status(), message);
           default -> new HubException(500, "internal error; trace " + traceId());
         };
     count(Outcome.ofError(error.status));

@@ -54,9 +54,7 @@ record View(
     }
     // Nobody can list all revisions, so only the Hub can deny one.
     if (isOutage()) {
-      throw new HubException(
-          503,
-          "the Hub cannot be asked, and %s@%s is not known here".formatted(repository, revision));
+      throw HubException.unknown(repository + "@" + revision);
     }
     throw HubException.noRevision(repository, revision);
   }

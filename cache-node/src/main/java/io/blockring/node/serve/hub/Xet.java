@@ -1,7 +1,5 @@
 package io.blockring.node.serve.hub;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OpenObject;
@@ -12,7 +10,6 @@ import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ByteRange;
 import io.blockring.node.serve.http.ObjectResponse;
 import java.io.IOException;
-import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
@@ -55,7 +52,7 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
     if (isNeeded(file.size())) {
       String route = request.api(isEncrypted) + "/xet-read-token/" + snapshot.commit();
       reply
-          .header("X-Xet-Hash", HubService.hash(file.etag()))
+          .header("X-Xet-Hash", HubEndpoint.hash(file.etag()))
           .header("Link", "<" + route + ">; rel=\"xet-auth\"");
     }
   }
@@ -85,7 +82,7 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
           true,
           reply::newScope,
           (path, file) -> {
-            if (HubService.hash(file.etag()).equals(asked.group(2))) {
+            if (HubEndpoint.hash(file.etag()).equals(asked.group(2))) {
               files.put(path, file);
             }
           });
@@ -109,7 +106,7 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
             .formatted(
                 request.api(isEncrypted),
                 snapshot.commit(),
-                URLEncoder.encode(found.getKey(), UTF_8).replace("+", "%20"),
+                HubRequest.encode(found.getKey()),
                 ticket);
     reply.begin(200);
     reply.endWithJson(terms(range, address, asked.group(1).equals("1")));
@@ -219,11 +216,6 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
     @Override
     public ReadScope newScope() {
       return reply.newScope();
-    }
-
-    @Override
-    public long maxReadBytes() {
-      return reply.maxReadBytes();
     }
 
     @Override

@@ -1,19 +1,17 @@
 package io.blockring.node.serve.s3;
 
-import io.blockring.client.names.Digest;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,14 +23,15 @@ final class CheckedBody {
   static final String UNSIGNED_CHUNKS = "STREAMING-UNSIGNED-PAYLOAD-TRAILER";
   static final String DECODED_LENGTH = "x-amz-decoded-content-length";
 
-  private final S3Request request;
   private final Map<String, String> claimed;
-  private final TimedInput in;
+  private final InputStream in;
   private final String payloadHash;
   private final @Nullable AwsChunks chunks;
-  private final @Nullable MessageDigest sha256;
-  private final @Nullable MessageDigest md5;
-  private final Map<String, ObjectChecksum.Sum> checksums = new HashMap<>();
+  private final boolean isHashed;
+
+  /** The running sums, by the header or trailer that gives their value. */
+  private final Map<String, ObjectChecksum.Sum> checksums = new LinkedHashMap<>();
+
   private final long length;
   private final String trailerName;
   private String trailer = "";
@@ -44,18 +43,21 @@ final class CheckedBody {
    */
   CheckedBody(
       S3Request request,
-      TimedInput in,
+      InputStream in,
       SigV4.@Nullable Chain signatures,
       Map<String, String> claimed)
       throws S3Exception {
-    this.request = request;
-    this.claimed = claimed;
+    this.claimed = new HashMap<>(claimed);
     this.in = in;
     this.payloadHash =
         Objects.toString(
             request.header(S3Relay.PAYLOAD_HASH),
             request.parameterOr("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD"));
-    this.sha256 = payloadHash.matches("\\p{XDigit}{64}") ? Digest.algorithm("SHA-256") : null;
+    this.isHashed = payloadHash.matches("\\p{XDigit}{64}");
+    if (isHashed) {
+      checksums.put(S3Relay.PAYLOAD_HASH, ObjectChecksum.Algorithm.SHA256.begin());
+      this.claimed.put(S3Relay.PAYLOAD_HASH, payloadHash.toLowerCase(Locale.ROOT));
+    }
     this.chunks =
         switch (payloadHash) {
           case "STREAMING-AWS4-HMAC-SHA256-PAYLOAD", "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER" ->
@@ -63,7 +65,7 @@ final class CheckedBody {
           case UNSIGNED_CHUNKS -> new AwsChunks(in, null);
           default -> null;
         };
-    if (chunks == null && sha256 == null && !payloadHash.equals("UNSIGNED-PAYLOAD")) {
+    if (chunks == null && !isHashed && !payloadHash.equals("UNSIGNED-PAYLOAD")) {
       throw S3Exception.argument(
           S3Relay.PAYLOAD_HASH,
           payloadHash,
@@ -74,7 +76,10 @@ final class CheckedBody {
       throw new S3Exception(
           S3Code.INVALID_DIGEST, "Content-MD5 is 16 bytes in Base64, not '" + givenMd5 + "'");
     }
-    this.md5 = givenMd5 == null ? null : Digest.algorithm("MD5");
+    if (givenMd5 != null) {
+      checksums.put("Content-MD5", ObjectChecksum.Algorithm.MD5.begin());
+      this.claimed.put("Content-MD5", givenMd5);
+    }
     this.length = declaredLength(request, chunks == null ? "content-length" : DECODED_LENGTH);
     this.left = length;
     if (request.header(DECODED_LENGTH) != null
@@ -133,7 +138,7 @@ final class CheckedBody {
 
   /** The SHA-256 that the client gave, in hex; else null. */
   @Nullable String sha256() {
-    return sha256 == null ? null : payloadHash;
+    return isHashed ? payloadHash : null;
   }
 
   /**
@@ -152,7 +157,6 @@ final class CheckedBody {
   /** Like {@link #next()}, with another size of the piece. */
   byte[] next(int maxBytes) throws S3Exception {
     byte[] piece = new byte[(int) Math.min(left, maxBytes)];
-    in.beginPiece(piece.length);
     try {
       fill(piece);
     } catch (IOException e) {
@@ -167,7 +171,6 @@ final class CheckedBody {
     } else if (in.readNBytes(piece, 0, piece.length) < piece.length) {
       throw notOfItsLength();
     }
-    Stream.of(sha256, md5).filter(Objects::nonNull).forEach(digest -> digest.update(piece));
     checksums.values().forEach(sum -> sum.add(ByteBuffer.wrap(piece)));
     if (piece.length == left) {
       check();
@@ -180,25 +183,18 @@ final class CheckedBody {
     if (in.read() >= 0) {
       throw notOfItsLength();
     }
-    if (sha256 != null) {
-      compare(
-          S3Code.CONTENT_SHA256_MISMATCH,
-          S3Relay.PAYLOAD_HASH,
-          payloadHash.toLowerCase(Locale.ROOT),
-          HexFormat.of().formatHex(sha256.digest()));
-    }
-    if (md5 != null) {
-      compare(
-          S3Code.BAD_DIGEST,
-          "Content-MD5",
-          request.header("content-md5"),
-          Base64.getEncoder().encodeToString(md5.digest()));
-    }
     for (Map.Entry<String, ObjectChecksum.Sum> checksum : checksums.entrySet()) {
       String name = checksum.getKey();
-      String value = checksum.getValue().value();
+      ObjectChecksum.Sum sum = checksum.getValue();
+      boolean isSigned = name.equals(S3Relay.PAYLOAD_HASH);
+      String value = isSigned ? HexFormat.of().formatHex(sum.result().get()) : sum.value();
       boolean isTrailer = name.equals(trailerName);
-      compare(S3Code.BAD_DIGEST, name, isTrailer ? trailers.get(name) : claimed.get(name), value);
+      String given = (isTrailer ? trailers : claimed).getOrDefault(name, "none");
+      if (!value.equals(given)) {
+        throw new S3Exception(
+            isSigned ? S3Code.CONTENT_SHA256_MISMATCH : S3Code.BAD_DIGEST,
+            "The %s of the body is %s, but the request gives %s".formatted(name, value, given));
+      }
       if (isTrailer) {
         trailer = name + ":" + value;
       }
@@ -208,15 +204,5 @@ final class CheckedBody {
   private S3Exception notOfItsLength() {
     return new S3Exception(
         S3Code.INCOMPLETE_BODY, "The body does not have the announced " + length + " bytes");
-  }
-
-  private static void compare(S3Code code, String name, @Nullable String given, String computed)
-      throws S3Exception {
-    if (!computed.equals(given)) {
-      throw new S3Exception(
-          code,
-          "The %s of the body is %s, but the request gives %s"
-              .formatted(name, computed, Objects.toString(given, "none")));
-    }
   }
 }

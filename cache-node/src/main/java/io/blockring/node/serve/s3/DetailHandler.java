@@ -11,7 +11,6 @@ import io.blockring.origin.s3.BucketDetails.Document;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 
 /**
@@ -43,7 +42,7 @@ record DetailHandler(Namespace namespace, Details details) {
       Xml xml =
           request.parameter("tagging") != null
               ? Xml.ofS3("Tagging").open("TagSet")
-              : attributes(file, wanted(request));
+              : attributes(file, request.requiredHeader(ATTRIBUTES));
       reply
           .begin(200)
           .header("Last-Modified", HttpDates.date(file.lastModifiedEpochMillis()))
@@ -53,28 +52,19 @@ record DetailHandler(Namespace namespace, Details details) {
 
   private static Details.Question<Document> question(S3Request request, long deadlineNanos)
       throws S3Exception {
-    if (request.key().isEmpty()) {
-      return bucket -> bucket.document("", "versioning", null, Map.of(), deadlineNanos);
+    String key = request.key();
+    String kind =
+        key.isEmpty()
+            ? "versioning"
+            : request.parameter("tagging") != null ? "tagging" : "attributes";
+    String versionId = key.isEmpty() ? null : request.parameter("versionId");
+    Map<String, String> headers = new HashMap<>();
+    if (kind.equals("attributes")) {
+      headers.put(ATTRIBUTES, request.requiredHeader(ATTRIBUTES));
+      headers.computeIfAbsent("x-amz-max-parts", request::header);
+      headers.computeIfAbsent("x-amz-part-number-marker", request::header);
     }
-    String versionId = request.parameter("versionId");
-    if (request.parameter("tagging") != null) {
-      return bucket ->
-          bucket.document(request.key(), "tagging", versionId, Map.of(), deadlineNanos);
-    }
-    Map<String, String> headers = new HashMap<>(Map.of(ATTRIBUTES, wanted(request)));
-    for (String name : List.of("x-amz-max-parts", "x-amz-part-number-marker")) {
-      headers.computeIfAbsent(name, request::header);
-    }
-    return bucket ->
-        bucket.document(request.key(), "attributes", versionId, headers, deadlineNanos);
-  }
-
-  private static String wanted(S3Request request) throws S3Exception {
-    String wanted = request.header(ATTRIBUTES);
-    if (wanted == null) {
-      throw new S3Exception(S3Code.INVALID_REQUEST, "?attributes needs the header " + ATTRIBUTES);
-    }
-    return wanted;
+    return bucket -> bucket.document(key, kind, versionId, headers, deadlineNanos);
   }
 
   private static Xml attributes(OpenObject file, String wanted) {

@@ -56,18 +56,15 @@ final class ObjectHandler {
    * Answers a plain read on the event loop. Returns false, with nothing sent, if it would block.
    */
   boolean answerNonBlocking(VolumeInfo volume, S3Request request, S3Reply reply)
-      throws S3Exception, IOException {
+      throws S3Exception, ReadException, IOException {
     OpenObject known =
         wantsChecksums(request) ? null : namespace.openNonBlocking(volume, request.key());
-    try {
-      return known != null && !expectsAnother(known, request) && send(known, request, reply);
-    } catch (ReadException e) {
-      throw S3Exception.of(e, request);
-    }
+    return known != null && !expectsAnother(known, request) && send(known, request, reply);
   }
 
   /** Answers on the request's thread. */
-  void answer(VolumeInfo volume, S3Request request, S3Reply reply) throws S3Exception, IOException {
+  void answer(VolumeInfo volume, S3Request request, S3Reply reply)
+      throws S3Exception, ReadException, IOException {
     reply.connection().trace().opens(new ObjectName(volume.id(), request.key()));
     Intent intent = request.isHead() ? Intent.STAT : Intent.READ;
     for (int opens = 1; ; opens++) {
@@ -82,7 +79,7 @@ final class ObjectHandler {
       } catch (ReadException e) {
         boolean wasOverwritten = object != null && e.kind() == Kind.CHANGED;
         if (!wasOverwritten || reply.isBegun() || opens == MAX_OPENS) {
-          throw S3Exception.of(e, request);
+          throw e;
         }
       }
     }

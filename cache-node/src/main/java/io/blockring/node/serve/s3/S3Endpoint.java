@@ -1,55 +1,76 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.client.flow.Permits;
-import io.blockring.client.peer.BlockWire;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.HttpHead;
-import io.blockring.client.peer.HttpHead.MalformedHeadException;
-import io.blockring.client.peer.TlsEngines;
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
+import io.blockring.node.config.security.ApiKey;
+import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.read.ServedObjects;
-import io.blockring.node.serve.http.ConnectionLimit;
-import io.blockring.node.serve.http.EventLoops;
+import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.HttpConnection;
-import io.blockring.node.serve.http.HttpPort;
-import io.blockring.node.serve.http.ReadTrace;
-import io.blockring.node.serve.http.RequestRunner;
+import io.blockring.node.serve.http.ObjectPort;
+import io.blockring.node.serve.http.RefusedException;
 import io.blockring.node.write.Writes;
-import io.blockring.origin.OriginBudget.Limits;
-import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.socket.DuplexChannel;
+import io.blockring.origin.OwnCluster;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
-import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
-import java.util.concurrent.Executor;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Serves the volumes of a namespace as S3 buckets over HTTP/1.1. {@link S3Service} says which
- * thread answers a request.
- *
- * <p>{@link S3Settings.Limits} bounds connections, concurrent requests and their send buffers, and
- * every wait. The namespace is not closed here.
+ * Serves the volumes of a namespace as S3 buckets. It finds out who asks and whether they may, and
+ * gives the request to its handler.
  */
-public final class S3Endpoint implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(S3Endpoint.class);
-  private static final Duration DEFAULT_DRAIN = Duration.ofSeconds(5);
+public final class S3Endpoint extends ObjectPort<S3Reply> {
+  /** The subresources of S3 that this endpoint does not implement. */
+  private static final Set<String> UNSUPPORTED =
+      Set.of(
+          "accelerate",
+          "acl",
+          "analytics",
+          "cors",
+          "encryption",
+          "intelligent-tiering",
+          "inventory",
+          "legal-hold",
+          "lifecycle",
+          "logging",
+          "metrics",
+          "notification",
+          "object-lock",
+          "ownershipControls",
+          "policy",
+          "policyStatus",
+          "publicAccessBlock",
+          "replication",
+          "requestPayment",
+          "restore",
+          "retention",
+          "select",
+          "session",
+          "torrent",
+          "uploadId",
+          "uploads",
+          "website");
 
-  private final S3Settings settings;
-  private final S3Counters counters = new S3Counters();
-  private final RequestRunner requests;
-  private final S3Service service;
-  private final ConnectionLimit connections;
-  private final HttpPort<S3Connection> http;
+  private final S3Settings s3;
+  private final SigV4 signatures = new SigV4(InstantSource.system());
+  private final FailedLogins failedLogins = new FailedLogins("S3", System::nanoTime);
+  private final Namespace namespace;
+  private final Buckets origins;
+  private final DetailHandler detailHandler;
+  private final BucketHandler buckets;
+  private final ObjectHandler objects;
+  private final WriteHandler writes;
 
   /**
-   * Makes an endpoint that does not listen yet. Close it even then, to end its event loops.
-   *
    * @param tls null for plain HTTP
    * @param writes null refuses all writes
    */
@@ -59,168 +80,156 @@ public final class S3Endpoint implements AutoCloseable {
       ServedObjects namespace,
       Buckets buckets,
       @Nullable Writes writes) {
-    this.settings = settings;
-    TlsEngines engines = tls == null ? null : TlsEngines.ofS3Port(tls);
-    S3Settings.Limits limits = settings.limits();
-    this.connections = new ConnectionLimit("S3", limits.maxConnections(), counters.shedConnections);
-    this.requests = new RequestRunner("s3", limits, counters);
-    this.service = new S3Service(settings, namespace, buckets, connections, writes);
-    this.http =
-        new HttpPort<>(
-            new EventLoops("s3", limits.eventLoops(), Epoll.isAvailable()),
-            connections,
-            PooledByteBufAllocator.DEFAULT,
-            limits.sendBufferBytes(),
-            channel -> {
-              if (engines != null) {
-                channel.pipeline().addLast(engines.newHandler(channel.alloc()));
-              }
-              return new S3Connection(channel, limits.ofConnection(), connections);
-            });
+    super("S3", settings.port(), tls);
+    Details details = new Details(namespace, buckets);
+    this.writes = new WriteHandler(writes);
+    this.s3 = settings;
+    this.namespace = namespace;
+    this.origins = buckets;
+    this.detailHandler = new DetailHandler(namespace, details);
+    this.buckets = new BucketHandler(namespace, details, settings.region());
+    this.objects = new ObjectHandler(namespace, details);
   }
 
-  /** See {@link HttpPort#traces}. */
-  public List<ReadTrace> traces() {
-    return http.traces();
-  }
-
-  /** Returns the event loops, for health checks. */
-  public List<Executor> eventLoops() {
-    return http.eventLoops();
-  }
-
-  /** Returns the pools of reads and writes, for metrics and status. */
-  public List<Permits> pools() {
-    return Stream.concat(Stream.of(requests.reads()), service.writePools().stream()).toList();
-  }
-
-  /** See {@link ConnectionLimit#shortage}. */
-  public ConnectionLimit connectionLimit() {
-    return connections;
-  }
-
-  public S3Counters counters() {
-    return counters;
-  }
-
-  /** Send buffers that are allocated and not in use, each of 128 KiB. */
-  public int idleSegments() {
-    return requests.idleSegments();
-  }
-
-  /**
-   * Begins to serve. Call it once.
-   *
-   * @param port 0 for any free one
-   * @return the port
-   * @throws IOException when the address is not ours, the port is taken, or serving there without
-   *     credentials would not be safe
-   */
+  /** Refuses to serve beyond loopback without credentials. */
+  @Override
   public int listen(String host, int port) throws IOException {
-    InetAddress address = resolve(host);
-    if (settings.keys().get().isEmpty() && !settings.isInsecure() && !address.isLoopbackAddress()) {
+    InetAddress address = InetAddress.getByName(host);
+    if (s3.keys().get().isEmpty() && !s3.isInsecure() && !address.isLoopbackAddress()) {
       throw new IOException(
           "the S3 endpoint does not listen on "
               + host
               + " without keys: set security.keysFile, listen on 127.0.0.1, or say --insecure");
     }
-    return http.bind(address.getHostAddress(), port);
+    return super.listen(address.getHostAddress(), port);
   }
 
-  private static InetAddress resolve(String host) throws IOException {
-    try {
-      return InetAddress.getByName(host);
-    } catch (UnknownHostException e) {
-      throw new IOException("the S3 endpoint cannot listen on unknown host '" + host + "'", e);
-    }
-  }
-
-  /** Goes on serving, but closes each connection after its next response, and says so in it. */
-  public void endKeepAlive() {
-    requests.endKeepAlive();
-  }
-
-  /** Drains for 5 s at most. */
   @Override
-  public void close() {
-    close(DEFAULT_DRAIN);
+  protected S3Reply newReply(HttpConnection connection, HttpHead.RequestLine line, String traceId) {
+    return new S3Reply(this, connection, line, traceId);
   }
 
   /**
-   * Accepts nothing new, lets responses under way end until the deadline, resets the rest. A second
-   * call does nothing.
+   * The loop tries a plain read itself; a thread does the rest. Whether the bytes are here or in
+   * the bucket makes no difference to who may have them.
    */
-  public void close(Duration drain) {
-    if (!http.close(drain)) {
-      LOG.warn("some S3 responses did not end within {}: reset", drain);
+  @Override
+  protected void answer(HttpHead.RequestLine line, HttpHead head, S3Reply reply)
+      throws S3Exception, RefusedException, ReadException, IOException {
+    S3Request sent = S3Request.parse(line.method(), line.target(), head, s3.domain());
+    ApiKey asker = admit(sent, reply.connection());
+    S3Request request = sent.inVolume(origins.volumeName(sent.bucket(), asker));
+    reply.request = request;
+    reply.askedBy(asker.name());
+    if (!request.isPlainRead()) {
+      if (writes.takes(request, asker)) {
+        reply.continueWithoutPermit(() -> writes.answer(request, asker, reply));
+      } else {
+        reply.continueOnThread(() -> answerOnThread(request, asker, reply));
+      }
+      return;
+    }
+    VolumeInfo volume = allowedVolume(request, asker);
+    if (!objects.answerNonBlocking(volume, request, reply)) {
+      reply.continueOnThread(() -> objects.answer(volume, request, reply));
     }
   }
 
-  /** Reads each request's line, and gives the request to the service. */
-  private final class S3Connection extends HttpConnection {
-    private @Nullable S3Reply reply;
+  @Override
+  public List<Permits> pools() {
+    return Stream.concat(Stream.of(pool), writes.pools().stream()).toList();
+  }
 
-    S3Connection(DuplexChannel channel, Limits limits, ConnectionLimit connections) {
-      super(channel, limits, connections);
-      counters.connections.incrementAndGet();
+  private void answerOnThread(S3Request request, ApiKey asker, S3Reply reply)
+      throws S3Exception, ReadException, IOException {
+    if (request.bucket().isEmpty()) {
+      reply.begin(200).end(buckets.listBuckets(request, asker));
+      return;
     }
+    VolumeInfo volume = allowedVolume(request, asker);
+    requireSupported(request);
+    if (DetailHandler.takes(request)) {
+      detailHandler.answer(volume, request, reply);
+    } else if (request.key().isEmpty()) {
+      buckets.answer(volume, request, reply);
+    } else {
+      objects.answer(volume, request, reply);
+    }
+  }
 
-    @Override
-    protected void onRequest(byte[] bytes) throws MalformedHeadException {
-      HttpHead head = HttpHead.parse(bytes, bytes.length, true);
-      HttpHead.RequestLine line = head.requestLine();
-      boolean isLast = line.version().equals("HTTP/1.0");
-      if (!isLast && !line.version().equals("HTTP/1.1")) {
-        throw new MalformedHeadException("the request line does not end in HTTP/1.1");
+  /** Returns who asks, and gives the connection a place within the port's limit. */
+  private ApiKey admit(S3Request request, HttpConnection connection)
+      throws S3Exception, RefusedException {
+    String mark = request.header(OwnCluster.HEADER);
+    if (mark != null && s3.isOwnMark().test(mark)) {
+      throw new S3Exception(S3Code.OWN_CLUSTER, OwnCluster.RULE)
+          .header("X-Error-Code", OwnCluster.CODE);
+    }
+    ApiKeys known = s3.keys().get();
+    if (known.isEmpty()) {
+      connection.requireKnownHost(request.headers());
+    }
+    ApiKey asker = known.isEmpty() ? ApiKey.ANYONE : login(connection, request, known);
+    connection.admit(Role.READER, asker.name());
+    return asker;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // ANYONE is a marker, not a value.
+  private VolumeInfo allowedVolume(S3Request request, ApiKey asker) throws S3Exception {
+    if (asker != ApiKey.ANYONE) {
+      requireAllowed(request, asker);
+    }
+    VolumeInfo volume = namespace.volume(request.bucket());
+    if (volume == null) {
+      throw new S3Exception(
+              S3Code.NO_SUCH_BUCKET,
+              "The specified bucket does not exist: no volume is called '" + request.bucket() + "'")
+          .detail("BucketName", request.bucket());
+    }
+    return volume;
+  }
+
+  private static void requireSupported(S3Request request) throws S3Exception {
+    for (S3Request.Parameter parameter : request.parameters()) {
+      if (UNSUPPORTED.contains(parameter.name())
+          || (request.key().isEmpty() && parameter.name().equals("tagging"))) {
+        throw new S3Exception(
+            S3Code.NOT_IMPLEMENTED,
+            "A header or query you provided implies functionality that is not implemented: ?"
+                + parameter.name());
       }
-      String trace = head.value(BlockWire.TRACE);
-      S3Reply begun =
-          new S3Reply(
-              this, requests, counters, line, trace, openBody(head), isLast || head.asksToClose());
-      reply = begun;
-      begun.start(
-          () ->
-              service.answer(
-                  S3Request.parse(line.method(), line.target(), head, settings.domain()), begun));
     }
+  }
 
-    @Override
-    protected void onBadHead(BadHead kind, String message) {
-      int max = settings.limits().maxHeaderBytes();
-      S3Exception refusal =
-          kind == BadHead.TOO_LARGE
-              ? new S3Exception(
-                      S3Code.REQUEST_HEADER_SECTION_TOO_LARGE,
-                      "Your request header and query parameters exceed the maximum allowed size of "
-                          + max
-                          + " bytes")
-                  .detail("MaxSizeAllowed", Integer.toString(max))
-              : new S3Exception(
-                  S3Code.INVALID_REQUEST, "the request is not well-formed HTTP/1.1: " + message);
-      reply =
-          new S3Reply(
-              this, requests, counters, new HttpHead.RequestLine("", "", ""), null, null, true);
-      reply.start(
-          () -> {
-            throw refusal;
-          });
+  /** An address that keeps failing is no longer told whether a key id exists. */
+  private ApiKey login(HttpConnection connection, S3Request request, ApiKeys known)
+      throws S3Exception {
+    try {
+      return signatures.check(request, known);
+    } catch (S3Exception e) {
+      String address = connection.address();
+      throw failedLogins.add(address).isZero()
+          ? e
+          : S3Exception.denied("too many requests from " + address + " had no good signature");
     }
+  }
 
-    @Override
-    protected void onTick(long nowNanos, boolean isStalled) {
-      if (reply != null && isStalled) {
-        reply.dropStalled();
-      } else if (reply != null) {
-        reply.noteClient(isSlow(nowNanos));
-      }
-    }
-
-    @Override
-    protected void onClosed() {
-      counters.connections.decrementAndGet();
-      if (reply != null) {
-        reply.readerLeft(false);
-      }
+  /** Runs first: a caller without access must not learn whether a volume or key exists. */
+  private static void requireAllowed(S3Request request, ApiKey asker) throws S3Exception {
+    boolean isOfBucket = request.key().isEmpty();
+    boolean isListing =
+        isOfBucket
+            && !request.isHead()
+            && request.parameter("location") == null
+            && !DetailHandler.takes(request);
+    String name = isListing ? request.parameterOr("prefix", "") : request.key();
+    String path = "/" + request.bucket() + "/" + name;
+    boolean isAllowed =
+        (isOfBucket && !isListing) ? asker.maySee(request.bucket()) : asker.mayRead(path);
+    if (!isAllowed) {
+      throw S3Exception.denied(
+          "key %s reads %s, not %s"
+              .formatted(asker.name(), String.join(", ", asker.paths()), path));
     }
   }
 }

@@ -1,9 +1,12 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.ReadException;
+import io.blockring.node.serve.http.RefusedException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request that is answered with an error document. It has no stack trace: it is an answer, and a
@@ -31,10 +34,27 @@ final class S3Exception extends Exception {
         .detail("ArgumentValue", value);
   }
 
-  /** The port is too busy. */
-  static S3Exception slowDown(String reason) {
-    return new S3Exception(S3Code.SLOW_DOWN, "Please reduce your request rate: " + reason)
-        .retryAfter(Duration.ofSeconds(1));
+  /** What a refusal of the port means to an S3 client. */
+  static S3Exception of(RefusedException e) {
+    return switch (e.refusal) {
+      case BUSY ->
+          new S3Exception(S3Code.SLOW_DOWN, "Please reduce your request rate: " + e.getMessage())
+              .retryAfter(Duration.ofSeconds(1));
+      case BAD_HOST ->
+          denied(e.getMessage() + ". Addresses such as BUCKET.DOMAIN need s3.domain instead");
+      case HEAD_TOO_LARGE ->
+          new S3Exception(
+                  S3Code.REQUEST_HEADER_SECTION_TOO_LARGE,
+                  "Your request is too large: " + e.getMessage())
+              .detail("MaxSizeAllowed", Integer.toString(BlockWire.MAX_HEAD_BYTES));
+      default ->
+          new S3Exception(
+              S3Code.INVALID_REQUEST, "the request is not well-formed HTTP/1.1: " + e.getMessage());
+    };
+  }
+
+  static S3Exception denied(@Nullable String reason) {
+    return new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + reason);
   }
 
   /** What a failed read means to an S3 client. Nothing else turns one into a status. */

@@ -1,35 +1,28 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.peer.HttpHead;
+import io.blockring.client.read.ReadException;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.HttpReply;
-import io.blockring.node.serve.http.RequestBody;
-import io.blockring.node.serve.http.RequestRunner;
+import io.blockring.node.serve.http.RefusedException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** A reply with S3's headers, whose documents and errors are XML. */
 final class S3Reply extends HttpReply {
   private static final HexFormat REQUEST_IDS = HexFormat.of().withUpperCase();
 
-  private final S3Counters counters;
   private final String requestId = REQUEST_IDS.toHexDigits(ThreadLocalRandom.current().nextLong());
 
-  S3Reply(
-      HttpConnection connection,
-      RequestRunner runner,
-      S3Counters counters,
-      HttpHead.RequestLine line,
-      @Nullable String trace,
-      @Nullable RequestBody requestBody,
-      boolean isLast) {
-    super(connection, runner, line, trace, requestBody, isLast);
-    this.counters = counters;
+  /** Null until the request is parsed. */
+  @Nullable S3Request request;
+
+  S3Reply(S3Endpoint port, HttpConnection connection, HttpHead.RequestLine line, String traceId) {
+    super(port, connection, line, traceId);
   }
 
   @Override
@@ -73,13 +66,14 @@ final class S3Reply extends HttpReply {
     S3Exception error =
         switch (failure) {
           case S3Exception refusal -> refusal;
-          case TimeoutException busy -> S3Exception.slowDown(String.valueOf(busy.getMessage()));
+          case ReadException read when request != null -> S3Exception.of(read, request);
+          case RefusedException refusal -> S3Exception.of(refusal);
           default ->
               new S3Exception(
                   S3Code.INTERNAL_ERROR,
                   "We encountered an internal error. Please try again. Trace " + traceId());
         };
-    counters.add(error.code());
+    counters.errors(error.code()).increment();
     begin(error.code().status());
     error.headers().forEach(this::header);
     Xml xml =

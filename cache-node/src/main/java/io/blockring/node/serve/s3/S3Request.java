@@ -149,6 +149,15 @@ record S3Request(
     return headers.joined(name);
   }
 
+  String requiredHeader(String name) throws S3Exception {
+    String value = header(name);
+    if (value == null) {
+      throw new S3Exception(
+          S3Code.INVALID_REQUEST, "Missing required header for this request: " + name);
+    }
+    return value;
+  }
+
   /** The first parameter of that name, null when there is none. */
   @Nullable String parameter(String name) {
     for (Parameter parameter : parameters) {

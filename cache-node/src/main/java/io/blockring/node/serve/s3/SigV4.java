@@ -3,6 +3,7 @@ package io.blockring.node.serve.s3;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.Digest;
+import io.blockring.client.peer.WireText;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.http.HttpDates;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -53,15 +55,14 @@ record SigV4(InstantSource clock) {
   ApiKey check(S3Request request, ApiKeys keys) throws S3Exception {
     Claim claim = Claim.of(request);
     if (claim == null) {
-      throw new S3Exception(
-          S3Code.ACCESS_DENIED, "Access Denied: this endpoint has credentials, sign the request");
+      throw S3Exception.denied("this endpoint has credentials, sign the request");
     }
-    ApiKey key = keys.ofAccessKeyId(claim.accessKey());
+    ApiKey key = keys.ofAccessKeyId(claim.accessKey);
     if (key == null) {
       throw new S3Exception(
               S3Code.INVALID_ACCESS_KEY_ID,
               "The AWS Access Key Id you provided does not exist in our records.")
-          .detail("AWSAccessKeyId", claim.accessKey());
+          .detail("AWSAccessKeyId", claim.accessKey);
     }
     requireInTime(claim);
     requireAllAmzHeadersSigned(request, claim);
@@ -70,18 +71,16 @@ record SigV4(InstantSource clock) {
     // A header has one character for each byte, and most clients sign those bytes. The Java SDK
     // sends Latin-1, but signs UTF-8.
     String text = stringToSign(claim, canonical, StandardCharsets.ISO_8859_1);
-    if (!isSignature(claim.signature(), signingKey, text)
+    if (!isSignature(claim.signature, signingKey, text)
         && !isSignature(
-            claim.signature(),
-            signingKey,
-            stringToSign(claim, canonical, StandardCharsets.UTF_8))) {
+            claim.signature, signingKey, stringToSign(claim, canonical, StandardCharsets.UTF_8))) {
       throw new S3Exception(
               S3Code.SIGNATURE_DOES_NOT_MATCH,
               "The request signature we calculated does not match the signature you provided."
                   + " Check your key and signing method.")
-          .detail("AWSAccessKeyId", claim.accessKey())
+          .detail("AWSAccessKeyId", claim.accessKey)
           .detail("StringToSign", text)
-          .detail("SignatureProvided", claim.signature())
+          .detail("SignatureProvided", claim.signature)
           .detail("CanonicalRequest", canonical);
     }
     return key;
@@ -89,24 +88,24 @@ record SigV4(InstantSource clock) {
 
   private void requireInTime(Claim claim) throws S3Exception {
     Instant now = clock.instant();
-    Duration validity = claim.validity();
-    boolean isEarly = claim.signedAt().isAfter(now.plus(MAX_SKEW));
+    Duration validity = claim.validity;
+    boolean isEarly = claim.signedAt.isAfter(now.plus(MAX_SKEW));
     if (validity == null) {
-      if (isEarly || claim.signedAt().isBefore(now.minus(MAX_SKEW))) {
+      if (isEarly || claim.signedAt.isBefore(now.minus(MAX_SKEW))) {
         throw new S3Exception(
                 S3Code.REQUEST_TIME_TOO_SKEWED,
                 "The difference between the request time and the server's time is too large.")
-            .detail("RequestTime", claim.signedAt().toString())
+            .detail("RequestTime", claim.signedAt.toString())
             .detail("ServerTime", now.toString())
             .detail("MaxAllowedSkewMilliseconds", Long.toString(MAX_SKEW.toMillis()));
       }
     } else if (isEarly) {
       throw new S3Exception(S3Code.ACCESS_DENIED, "Request is not valid yet")
           .detail("ServerTime", now.toString());
-    } else if (!now.isBefore(claim.signedAt().plus(validity))) {
+    } else if (!now.isBefore(claim.signedAt.plus(validity))) {
       throw new S3Exception(S3Code.ACCESS_DENIED, "Request has expired")
           .detail("X-Amz-Expires", Long.toString(validity.toSeconds()))
-          .detail("Expires", claim.signedAt().plus(validity).toString())
+          .detail("Expires", claim.signedAt.plus(validity).toString())
           .detail("ServerTime", now.toString());
     }
   }
@@ -114,7 +113,7 @@ record SigV4(InstantSource clock) {
   private static void requireAllAmzHeadersSigned(S3Request request, Claim claim)
       throws S3Exception {
     for (String name : request.headers().names()) {
-      if (name.startsWith("x-amz-") && !claim.signedHeaders().contains(name)) {
+      if (name.startsWith("x-amz-") && !claim.signedHeaders.contains(name)) {
         throw new S3Exception(
                 S3Code.ACCESS_DENIED,
                 "There were headers present in the request which were not signed")
@@ -128,17 +127,17 @@ record SigV4(InstantSource clock) {
     text.append(request.method()).append('\n');
     text.append(PercentCoding.encodeKey(request.path())).append('\n');
     text.append(canonicalQuery(request.parameters())).append('\n');
-    for (String name : claim.signedHeaders()) {
+    for (String name : claim.signedHeaders) {
       text.append(name).append(':').append(trimmed(request.header(name))).append('\n');
     }
-    text.append('\n').append(String.join(";", claim.signedHeaders())).append('\n');
-    return text.append(claim.payloadHash()).toString();
+    text.append('\n').append(String.join(";", claim.signedHeaders)).append('\n');
+    return text.append(claim.payloadHash).toString();
   }
 
   private static String canonicalQuery(List<Parameter> parameters) {
     return parameters.stream()
         .filter(p -> !p.name().equals("X-Amz-Signature"))
-        .map(p -> new Parameter(PercentCoding.encode(p.name()), PercentCoding.encode(p.value())))
+        .map(p -> new Parameter(WireText.escapeKey(p.name()), WireText.escapeKey(p.value())))
         .sorted(Comparator.comparing(Parameter::name).thenComparing(Parameter::value))
         .map(p -> p.name() + "=" + p.value())
         .collect(Collectors.joining("&"));
@@ -153,8 +152,8 @@ record SigV4(InstantSource clock) {
     return String.join(
         "\n",
         Claim.ALGORITHM,
-        Claim.TIMESTAMP.format(claim.signedAt()),
-        claim.scope(),
+        Claim.TIMESTAMP.format(claim.signedAt),
+        claim.scope,
         HexFormat.of().formatHex(sha256(canonicalRequest.getBytes(charset))));
   }
 
@@ -166,12 +165,12 @@ record SigV4(InstantSource clock) {
 
   /** The secret, hashed with each part of the scope in order. */
   private static byte[] signingKey(Claim claim, String secret) {
-    return SIGNING_KEYS.get(List.of(secret, claim.scope()), _ -> deriveKey(claim, secret));
+    return SIGNING_KEYS.get(List.of(secret, claim.scope), _ -> deriveKey(claim, secret));
   }
 
   private static byte[] deriveKey(Claim claim, String secret) {
     byte[] key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
-    for (String part : claim.scope().split("/")) {
+    for (String part : claim.scope.split("/")) {
       key = hmac(key, part);
     }
     return key;
@@ -195,8 +194,8 @@ record SigV4(InstantSource clock) {
 
     private Chain(Claim claim, String secret) {
       this.key = signingKey(claim, secret);
-      this.timeAndScope = Claim.TIMESTAMP.format(claim.signedAt()) + "\n" + claim.scope();
-      this.previous = claim.signature();
+      this.timeAndScope = Claim.TIMESTAMP.format(claim.signedAt) + "\n" + claim.scope;
+      this.previous = claim.signature;
     }
 
     void checkChunk(byte[] sha256, String given) throws S3Exception {
@@ -230,25 +229,27 @@ record SigV4(InstantSource clock) {
   /**
    * The key that a request names, and its signature. Both come from its {@code Authorization}
    * header, or from the query of a presigned URL.
-   *
-   * @param scope date, region, service and terminator, joined by slashes
-   * @param signedHeaders lower case, in the order they were signed
-   * @param payloadHash the hash of the body that was signed
-   * @param validity how long a presigned URL is valid; null for a header
    */
-  private record Claim(
-      String accessKey,
-      String scope,
-      List<String> signedHeaders,
-      String signature,
-      Instant signedAt,
-      String payloadHash,
-      @Nullable Duration validity) {
+  private static final class Claim {
     static final String ALGORITHM = "AWS4-HMAC-SHA256";
     static final DateTimeFormatter TIMESTAMP =
         DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private static final long MAX_VALIDITY_SECONDS = 7 * 24 * 3600;
+
+    final String accessKey;
+    final String signature;
+    final Instant signedAt;
+    final String payloadHash;
+
+    /** Date, region, service and terminator, joined by slashes. */
+    final String scope;
+
+    /** In lower case, and in the order they were signed. */
+    final List<String> signedHeaders;
+
+    /** How long a presigned URL is valid; null for a header. */
+    final @Nullable Duration validity;
 
     /** The claim of a request, null when it makes none. */
     static @Nullable Claim of(S3Request request) throws S3Exception {
@@ -260,11 +261,8 @@ record SigV4(InstantSource clock) {
             "Only one auth mechanism allowed: the request has an Authorization header and a"
                 + " presigned query");
       }
-      if (authorization != null) {
-        return ofHeader(request, authorization);
-      }
-      if (isPresigned) {
-        return ofQuery(request);
+      if (authorization != null || isPresigned) {
+        return new Claim(request, authorization);
       }
       if (request.parameter("AWSAccessKeyId") != null) {
         throw unsupported();
@@ -280,7 +278,7 @@ record SigV4(InstantSource clock) {
               + ". In boto3 and the AWS CLI, set signature_version to s3v4");
     }
 
-    private static Claim ofHeader(S3Request request, String authorization) throws S3Exception {
+    private static Map<String, String> fieldsOf(String authorization) throws S3Exception {
       if (!authorization.startsWith(ALGORITHM + " ")) {
         throw unsupported();
       }
@@ -291,24 +289,10 @@ record SigV4(InstantSource clock) {
           fields.put(field.substring(0, equals).strip(), field.substring(equals + 1).strip());
         }
       }
-      String payloadHash = request.header("x-amz-content-sha256");
-      if (payloadHash == null) {
-        throw new S3Exception(
-            S3Code.INVALID_REQUEST,
-            "Missing required header for this request: x-amz-content-sha256");
-      }
-      return parse(
-          S3Code.AUTHORIZATION_HEADER_MALFORMED,
-          fields.getOrDefault("Credential", ""),
-          fields.getOrDefault("SignedHeaders", ""),
-          fields.getOrDefault("Signature", ""),
-          signedAt(request),
-          payloadHash,
-          null);
+      return fields;
     }
 
-    private static Claim ofQuery(S3Request request) throws S3Exception {
-      S3Code malformed = S3Code.AUTHORIZATION_QUERY_PARAMETERS_ERROR;
+    private static Duration validityOf(S3Request request, S3Code malformed) throws S3Exception {
       if (!ALGORITHM.equals(request.parameter("X-Amz-Algorithm"))) {
         throw new S3Exception(malformed, "X-Amz-Algorithm only supports \"" + ALGORITHM + "\"");
       }
@@ -320,14 +304,7 @@ record SigV4(InstantSource clock) {
             malformed,
             "X-Amz-Expires is between 1 and " + MAX_VALIDITY_SECONDS + ", not '" + expires + "'");
       }
-      return parse(
-          malformed,
-          request.parameterOr("X-Amz-Credential", ""),
-          request.parameterOr("X-Amz-SignedHeaders", ""),
-          request.parameterOr("X-Amz-Signature", ""),
-          timestamp(request.parameterOr("X-Amz-Date", ""), malformed),
-          request.parameterOr("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD"),
-          Duration.ofSeconds(Integer.parseInt(expires)));
+      return Duration.ofSeconds(Integer.parseInt(expires));
     }
 
     private static Instant signedAt(S3Request request) throws S3Exception {
@@ -352,15 +329,29 @@ record SigV4(InstantSource clock) {
       }
     }
 
-    private static Claim parse(
-        S3Code malformed,
-        String credential,
-        String signedHeaders,
-        String signature,
-        Instant signedAt,
-        String payloadHash,
-        @Nullable Duration validity)
-        throws S3Exception {
+    /**
+     * @param authorization null for a presigned URL
+     */
+    private Claim(S3Request request, @Nullable String authorization) throws S3Exception {
+      S3Code malformed;
+      Function<String, String> field;
+      if (authorization == null) {
+        malformed = S3Code.AUTHORIZATION_QUERY_PARAMETERS_ERROR;
+        field = name -> request.parameterOr("X-Amz-" + name, "");
+        validity = validityOf(request, malformed);
+        payloadHash = request.parameterOr("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD");
+        signedAt = timestamp(field.apply("Date"), malformed);
+      } else {
+        malformed = S3Code.AUTHORIZATION_HEADER_MALFORMED;
+        Map<String, String> fields = fieldsOf(authorization);
+        field = name -> fields.getOrDefault(name, "");
+        validity = null;
+        payloadHash = request.requiredHeader("x-amz-content-sha256");
+        signedAt = signedAt(request);
+      }
+      signature = field.apply("Signature");
+      String credential = field.apply("Credential");
+      String signedHeaders = field.apply("SignedHeaders");
       int slash = credential.indexOf('/');
       String[] scope = credential.substring(slash + 1).split("/", -1);
       String day = TIMESTAMP.format(signedAt).substring(0, 8);
@@ -390,14 +381,9 @@ record SigV4(InstantSource clock) {
         throw new S3Exception(
             malformed, "a signature covers each header once, not '" + signedHeaders + "'");
       }
-      return new Claim(
-          credential.substring(0, slash),
-          credential.substring(slash + 1),
-          names,
-          signature,
-          signedAt,
-          payloadHash,
-          validity);
+      this.accessKey = credential.substring(0, slash);
+      this.scope = credential.substring(slash + 1);
+      this.signedHeaders = names;
     }
   }
 }

@@ -4,6 +4,7 @@ import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.peer.WireText;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
@@ -20,6 +21,7 @@ import io.blockring.node.write.WriteProgress;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginWriter;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
 import io.blockring.wire.v1.ReadCause;
@@ -74,7 +76,7 @@ final class Write {
   /** The keys whose current version this write may change. */
   private final List<String> changed = new ArrayList<>();
 
-  /** Whether a DeleteObjects names a version. */
+  /** Whether the query or a DeleteObjects names a version. */
   private boolean namesVersions;
 
   /** Whether a DeleteObjects has a condition. */
@@ -96,6 +98,7 @@ final class Write {
     this.operation = WriteOperation.of(request);
     this.query = WriteOperation.query(request);
     this.headers = WriteOperation.headers(request);
+    this.namesVersions = query.containsKey("versionId");
     switch (operation) {
       case PUT_OBJECT, DELETE_OBJECT, COMPLETE_UPLOAD, PUT_TAGS, DELETE_TAGS ->
           changed.add(allowed(volume.name(), request.key()));
@@ -147,7 +150,7 @@ final class Write {
     if (remakesOwnedFolder(body)) {
       requireRights(Act.CREATE);
       body.next();
-      WriteResult unchanged = new WriteResult(200, Map.of("etag", EMPTY_ETAG), null);
+      WriteResult unchanged = new WriteResult(200, Map.of("etag", EMPTY_ETAG), Element.NONE);
       entries.answer = unchanged;
       unchanged.passOn(volume, request, reply);
       return unchanged;
@@ -202,8 +205,7 @@ final class Write {
     return switch (operation) {
       case PUT_OBJECT, PUT_TAGS, DELETE_TAGS ->
           headers.containsKey(COPY_SOURCE) ? Act.COPY : Act.REPLACE;
-      case DELETE_OBJECT, DELETE_OBJECTS, ABORT_UPLOAD ->
-          namesVersions || query.containsKey("versionId") ? Act.COPY : Act.REMOVE;
+      case DELETE_OBJECT, DELETE_OBJECTS, ABORT_UPLOAD -> namesVersions ? Act.COPY : Act.REMOVE;
       case CREATE_UPLOAD, UPLOAD_PART, COMPLETE_UPLOAD -> Act.COPY;
       case LIST_PARTS, LIST_UPLOADS -> null;
     };
@@ -218,7 +220,7 @@ final class Write {
         writes.rights().require(writer, volume, key, act);
       }
     } catch (FolderRights.DeniedException e) {
-      throw new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + e.getMessage());
+      throw S3Exception.denied(e.getMessage());
     } catch (IOException e) {
       throw notDone(e);
     }
@@ -272,7 +274,7 @@ final class Write {
       }
     } catch (OriginException e) {
       throw e.kind() == OriginException.Kind.DENIED && !e.isOfCredentials()
-          ? new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + e.getMessage())
+          ? S3Exception.denied(e.getMessage())
           : notDone(e);
     }
   }
@@ -284,7 +286,7 @@ final class Write {
   private void keepAlive(S3Relay.Response head, S3Reply reply) {
     if (head.status() == 200
         && (operation == WriteOperation.COMPLETE_UPLOAD || headers.containsKey(COPY_SOURCE))) {
-      new WriteResult(head.status(), head.headers(), null).begin(reply);
+      new WriteResult(head.status(), head.headers(), Element.NONE).begin(reply);
       reply.keepAlive();
     }
   }
@@ -349,15 +351,12 @@ final class Write {
   }
 
   private Outcome outcome(WriteResult success) {
-    XmlElement document = success.document();
-    boolean hasErrors = document != null && !document.all("Error").isEmpty();
+    boolean hasErrors = !success.document().all("Error").isEmpty();
     return switch (operation) {
       case PUT_OBJECT, COMPLETE_UPLOAD -> Outcome.WRITTEN;
       // The deletion of one version may uncover another.
       case DELETE_OBJECT, DELETE_OBJECTS ->
-          hasErrors || namesVersions || query.containsKey("versionId")
-              ? Outcome.UNKNOWN
-              : Outcome.DELETED;
+          hasErrors || namesVersions ? Outcome.UNKNOWN : Outcome.DELETED;
       case PUT_TAGS, DELETE_TAGS -> Outcome.QUESTIONED;
       case CREATE_UPLOAD, UPLOAD_PART, ABORT_UPLOAD, LIST_PARTS, LIST_UPLOADS -> Outcome.KEPT;
     };
@@ -400,7 +399,7 @@ final class Write {
     switch (operation) {
       case PUT_OBJECT -> writes.cache().put(written(answer, writeId), blocks);
       case CREATE_UPLOAD -> {
-        String id = answer.document() == null ? "" : answer.document().textOf("UploadId");
+        String id = answer.document().text("UploadId");
         writes.uploads().created(Uploads.name(volume.info(), request.key(), id), writeId);
       }
       case COMPLETE_UPLOAD ->
@@ -445,16 +444,15 @@ final class Write {
    * these parts in this order; else none. Some buckets sort the list, or ignore its ETags.
    */
   private List<CacheOnWrite.Listed> parts(byte[] document, String etagOfObject) {
-    XmlElement root = XmlElement.parse(document);
     List<CacheOnWrite.Listed> parts = new ArrayList<>();
     MessageDigest md5 = Digest.algorithm("MD5");
-    for (XmlElement part : root == null ? List.<XmlElement>of() : root.all("Part")) {
-      String etag = part.textOf("ETag").replace("\"", "");
+    for (Element part : Xml.parse(document).all("Part")) {
+      String etag = part.text("ETag").replace("\"", "");
       if (!etag.matches("\\p{XDigit}{32}")) {
         return List.of();
       }
       md5.update(HexFormat.of().parseHex(etag));
-      parts.add(new CacheOnWrite.Listed(number(part.textOf("PartNumber")), etag));
+      parts.add(new CacheOnWrite.Listed(number(part.text("PartNumber")), etag));
     }
     String expected = HexFormat.of().formatHex(md5.digest()) + "-" + parts.size();
     return expected.equals(etagOfObject) ? parts : List.of();
@@ -462,15 +460,15 @@ final class Write {
 
   /** Writes the document anew, so that the bucket's parser finds only keys that were checked. */
   private byte[] deletionInBucket(byte[] document) throws S3Exception {
-    XmlElement root = XmlElement.parse(document);
-    List<XmlElement> objects = root == null ? List.of() : root.all("Object");
-    if (root == null || objects.isEmpty() || objects.size() > MAX_DELETED_KEYS) {
+    Element root = Xml.parse(document);
+    List<Element> objects = root.all("Object");
+    if (objects.isEmpty() || objects.size() > MAX_DELETED_KEYS) {
       throw new S3Exception(
           S3Code.MALFORMED_XML,
           "DeleteObjects takes well-formed XML with 1 to %d objects; found %d"
               .formatted(MAX_DELETED_KEYS, objects.size()));
     }
-    entries.keys = objects.stream().map(object -> object.textOf("Key")).toList();
+    entries.keys = objects.stream().map(object -> object.text("Key")).toList();
     long escaped =
         objects.stream()
             .flatMap(object -> object.children().stream())
@@ -484,8 +482,8 @@ final class Write {
               .formatted(escaped, MAX_ESCAPED));
     }
     Xml xml = Xml.ofS3("Delete");
-    for (XmlElement object : objects) {
-      String key = object.textOf("Key");
+    for (Element object : objects) {
+      String key = object.text("Key");
       if (key.isEmpty()
           || key.length() > S3Request.MAX_KEY_BYTES
           || Xml.firstUnwritable(key) >= 0) {
@@ -499,14 +497,14 @@ final class Write {
       namesEtags |= !object.all("ETag").isEmpty();
       xml.open("Object").element("Key", volume.inBucket(key));
       for (String field : List.of("VersionId", "ETag", "LastModifiedTime", "Size")) {
-        for (XmlElement given : object.all(field)) {
+        for (Element given : object.all(field)) {
           xml.element(field, withoutDotSegment(field, given.text()));
         }
       }
       xml.close();
     }
     byte[] rewritten =
-        xml.element("Quiet", Boolean.parseBoolean(root.textOf("Quiet").strip())).toBytes();
+        xml.element("Quiet", Boolean.parseBoolean(root.text("Quiet").strip())).toBytes();
     headers.keySet().removeIf(name -> name.contains("-checksum-"));
     headers.put(
         "content-md5",
@@ -556,7 +554,7 @@ final class Write {
     }
     ObjectHandler.requireVersion(wanted, current);
     // In the bucket, the id "null" may belong to an old version.
-    return current.versionId().isEmpty() ? "" : "?versionId=" + PercentCoding.encode(wanted);
+    return current.versionId().isEmpty() ? "" : "?versionId=" + WireText.escapeKey(wanted);
   }
 
   /** Returns the key if the writer's paths have it. */
@@ -578,9 +576,8 @@ final class Write {
   }
 
   static S3Exception outsideOfPaths(ApiKey writer, String path) {
-    return new S3Exception(
-        S3Code.ACCESS_DENIED,
-        "Access Denied: key %s has the paths %s, not %s"
+    return S3Exception.denied(
+        "key %s has the paths %s, not %s"
             .formatted(writer.name(), String.join(", ", writer.paths()), path));
   }
 

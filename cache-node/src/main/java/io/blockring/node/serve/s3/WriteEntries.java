@@ -34,10 +34,9 @@ final class WriteEntries {
     }
     String outcome =
         answer != null && answer.isSuccess() ? "done" : isRefused ? "refused" : "failed";
-    XmlElement document = answer == null ? null : answer.document();
     Map<String, Integer> errors = new HashMap<>();
-    if (document != null) {
-      document.all("Error").forEach(one -> errors.merge(one.textOf("Key"), 1, Integer::sum));
+    if (answer != null) {
+      answer.document().all("Error").forEach(one -> errors.merge(one.text("Key"), 1, Integer::sum));
     }
     Volume volume = writes.volume(request.bucket());
     for (String key : keys) {

@@ -3,13 +3,13 @@ package io.blockring.node.serve.s3;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.read.Outcomes.Outcome;
+import io.blockring.node.serve.http.RefusedException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.write.WriteProgress;
 import io.blockring.node.write.Writes;
 import io.blockring.origin.s3.S3Origin;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Admits writes: who may write, to which volumes, and how many concurrently. */
@@ -90,21 +90,18 @@ final class WriteHandler {
               .formatted(volume.name(), volume.location().provider().storeName()));
     }
     if (!asker.mayWrite()) {
-      throw new S3Exception(
-          S3Code.ACCESS_DENIED,
-          "Access Denied: key " + asker.name() + " has the role reader; writes need writer");
+      throw S3Exception.denied("key " + asker.name() + " has the role reader; writes need writer");
     }
     boolean isSigned = !asker.accessKeyId().isEmpty();
     if (!isSigned && request.header("origin") != null) {
       // Any web page can make a browser send a POST to loopback.
-      throw new S3Exception(
-          S3Code.ACCESS_DENIED, "Access Denied: web pages cannot write to a node without keys");
+      throw S3Exception.denied("web pages cannot write to a node without keys");
     }
     Write write = new Write(writes, volume, request, asker, entries);
     CheckedBody body =
         new CheckedBody(
             request,
-            new TimedInput(reply.requestBody(), System::nanoTime),
+            reply.connection().requestBody(),
             isSigned ? SigV4.chain(request, asker) : null,
             write.checksums());
     long held = request.isUpload() ? 0 : body.length();
@@ -116,8 +113,8 @@ final class WriteHandler {
     try {
       reply.acquire(documentBytes, (int) held);
       reply.acquire(writes.permits(), 1);
-    } catch (TimeoutException e) {
-      throw S3Exception.slowDown(String.valueOf(e.getMessage()));
+    } catch (RefusedException e) {
+      throw S3Exception.of(e);
     }
     return write.run(body, reply, progress);
   }

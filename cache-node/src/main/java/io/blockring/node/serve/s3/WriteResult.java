@@ -1,18 +1,18 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.node.volumes.Volume;
+import io.blockring.origin.cloud.Element;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What the bucket answered to a write.
  *
- * @param document null when the answer has none
+ * @param document {@link Element#NONE} when the answer has none
  */
-record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement document) {
+record WriteResult(int status, Map<String, String> headers, Element document) {
   private static final Pattern PASSED =
       Pattern.compile("retry-after|last-modified|x-amz-(?!request-id|bucket-region).*");
 
@@ -24,8 +24,8 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
    * @throws IOException when a success breaks off: its status leaves before the work is done
    */
   static WriteResult of(S3Relay.Response response) throws IOException {
-    XmlElement document = XmlElement.parse(response.body());
-    if (document == null && response.body().length > 0 && response.status() < 300) {
+    Element document = Xml.parse(response.body());
+    if (document.equals(Element.NONE) && response.body().length > 0 && response.status() < 300) {
       throw new IOException("the answer is no complete XML document");
     }
     return new WriteResult(response.status(), response.headers(), document);
@@ -33,7 +33,7 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
 
   /** A copy or a completion can fail with status 200. */
   boolean isSuccess() {
-    return status < 300 && (document == null || !document.name().equals("Error"));
+    return status < 300 && !document.name().equals("Error");
   }
 
   /** Whether the write is over. After a gateway's error the bucket may still be at work. */
@@ -41,12 +41,14 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
     return isSuccess()
         || (status >= 300 && status < 500)
         || status == 501
-        || (document != null && document.textOf("Code").equals("SlowDown"));
+        || document.text("Code").equals("SlowDown");
   }
 
   /** Returns the ETag without quotes; empty when there is none. */
   String etag() {
-    return (document == null ? headers.getOrDefault("etag", "") : document.textOf("ETag"))
+    return (document.equals(Element.NONE)
+            ? headers.getOrDefault("etag", "")
+            : document.text("ETag"))
         .replace("\"", "");
   }
 
@@ -68,15 +70,25 @@ record WriteResult(int status, Map<String, String> headers, @Nullable XmlElement
   /** Gives this answer to the client, with the volume's names in place of the bucket's. */
   void passOn(Volume volume, S3Request request, S3Reply reply) throws IOException {
     begin(reply);
-    if (document != null) {
-      reply.end(document.toBytes(element -> textForClient(element, volume, request)));
+    if (!document.equals(Element.NONE)) {
+      Xml xml =
+          document.name().equals("Error") ? new Xml().open("Error") : Xml.ofS3(document.name());
+      reply.end(copy(document, xml, volume, request).toBytes());
     } else {
       reply.header("Content-Length", status == 204 ? "" : "0").end();
     }
   }
 
-  private static String textForClient(XmlElement element, Volume volume, S3Request request) {
-    String text = element.text();
+  private static Xml copy(Element parent, Xml xml, Volume volume, S3Request request) {
+    for (Element child : parent.children()) {
+      xml.open(child.name()).text(textForClient(child, volume, request));
+      copy(child, xml, volume, request).close();
+    }
+    return xml;
+  }
+
+  private static String textForClient(Element element, Volume volume, S3Request request) {
+    String text = element.children().isEmpty() ? element.text() : "";
     String prefix = volume.inBucket("");
     return switch (element.name()) {
       case "Bucket", "BucketName" -> volume.name();

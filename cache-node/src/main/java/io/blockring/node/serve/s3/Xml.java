@@ -1,5 +1,6 @@
 package io.blockring.node.serve.s3;
 
+import io.blockring.origin.cloud.Element;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -7,6 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Locale;
+import java.util.stream.IntStream;
 
 /**
  * Writes one XML document. Any text survives a parser, or is refused: see {@link #firstUnwritable}.
@@ -19,8 +21,22 @@ final class Xml {
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
+  /** S3's documents have more bytes for each element. The limit bounds the memory of a tree. */
+  private static final int MIN_ELEMENT_BYTES = 12;
+
   private final StringBuilder text = new StringBuilder(512).append(DECLARATION);
   private final Deque<String> open = new ArrayDeque<>();
+
+  /** Returns the root of a client's or a bucket's document, or {@link Element#NONE}. */
+  static Element parse(byte[] document) {
+    long elements =
+        IntStream.range(1, document.length)
+            .filter(i -> document[i - 1] == '<' && document[i] != '/')
+            .count();
+    return elements > 100 + document.length / MIN_ELEMENT_BYTES
+        ? Element.NONE
+        : Element.parse(document);
+  }
 
   /** Begins a document whose root is in S3's namespace. */
   static Xml ofS3(String root) {

@@ -42,10 +42,10 @@ import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockPort;
-import io.blockring.node.serve.blocks.BlockPortSettings;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.FakeMember;
-import io.blockring.node.serve.s3.S3Counters;
+import io.blockring.node.serve.http.PortCounters;
+import io.blockring.node.serve.http.TestSettings;
 import io.blockring.node.volumes.Budgets;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.LiveVolumes;
@@ -92,7 +92,7 @@ class MetricsTest {
     ReadMeters.bindRunning(metrics, () -> 0);
     ClusterMeters.bindNode(metrics, "a", "", "1");
     EdgeMeters.bindAudit(metrics, () -> 0);
-    EdgeMeters.bindS3(metrics, new S3Counters());
+    EdgeMeters.bindS3(metrics, new PortCounters());
     EdgeMeters.newHubRequests(metrics);
     EdgeMeters.bindWrites(metrics, EdgeMeters.newWrites(metrics), () -> 0, () -> 0);
     EdgeMeters.bindPool(metrics, adminRequests());
@@ -101,7 +101,7 @@ class MetricsTest {
             new PeerClient(PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
         BlockPort port =
             new BlockPort(
-                BlockPortSettings.defaults(),
+                TestSettings.BLOCKS,
                 new PeerAdmission.Everyone(),
                 new NoBlocks(),
                 (_, _, _) -> WriteReply.getDefaultInstance(),

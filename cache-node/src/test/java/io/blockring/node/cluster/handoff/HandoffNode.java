@@ -24,9 +24,9 @@ import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockPort;
-import io.blockring.node.serve.blocks.BlockPortSettings;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.FakeMember;
+import io.blockring.node.serve.http.TestSettings;
 import io.blockring.store.BlockLease;
 import io.blockring.store.BlockStore;
 import io.blockring.store.BlockWalk;
@@ -93,13 +93,13 @@ final class HandoffNode implements AutoCloseable {
             plan.id(), PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
     BlockPort port =
         new BlockPort(
-            BlockPortSettings.defaults(),
+            TestSettings.BLOCKS,
             new PeerAdmission.Everyone(),
             new HeldBlocks(store),
             (_, _, _) -> WriteReply.getDefaultInstance(),
             () -> "",
             ring -> {});
-    int blockPort = port.bind("127.0.0.1", 0);
+    int blockPort = port.listen("127.0.0.1", 0);
     cluster =
         new Cluster(
             new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12, 20_000, 0),

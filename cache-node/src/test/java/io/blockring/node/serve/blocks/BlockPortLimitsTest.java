@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.StoredBytes;
+import io.blockring.node.serve.http.PortSettings;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -68,7 +69,7 @@ class BlockPortLimitsTest {
       CountDownLatch goesOn = new CountDownLatch(1);
       try (RawReader reader = fixture.reader()) {
         PortFixture.eventually("connected", () -> fixture.port.connections().size() == 1);
-        Connection connection = fixture.port.connections().getFirst();
+        Connection connection = (Connection) fixture.port.connections().getFirst();
         CountDownLatch standsStill = new CountDownLatch(1);
         connection.onLoop(
             () -> {
@@ -131,7 +132,7 @@ class BlockPortLimitsTest {
         reader.send(PortFixture.request(OBJECT, 0, deadline, verified));
         assertThatThrownBy(() -> reader.reply(false)).isInstanceOf(IOException.class);
       }
-      PortFixture.eventually("broken off", () -> fixture.port.counters().brokenOff.sum() == 1);
+      PortFixture.eventually("broken off", () -> fixture.port.counters().resets.sum() == 1);
     }
   }
 
@@ -176,11 +177,11 @@ class BlockPortLimitsTest {
       fixture.blocks.fills = key -> filling;
       for (Version version : List.of(OBJECT, second)) {
         try (RawReader reader = new RawReader(fixture.number, 4096)) {
-          long before = fixture.port.counters().slowReaders.sum();
+          long before = fixture.port.counters().stalledReaders.sum();
           // More than both sides' buffers hold.
           reader.send(PortFixture.request(version, 0).repeat(8));
           PortFixture.eventually(
-              "reset", () -> fixture.port.counters().slowReaders.sum() == before + 1);
+              "reset", () -> fixture.port.counters().stalledReaders.sum() == before + 1);
           fixture.expectAllClosed();
           assertThatThrownBy(() -> reader.bytes(8 * FakeBlocks.BLOCK_BYTES))
               .isInstanceOf(IOException.class);
@@ -313,7 +314,7 @@ class BlockPortLimitsTest {
     }
   }
 
-  private PortFixture with(UnaryOperator<BlockPortSettings> change) throws IOException {
+  private PortFixture with(UnaryOperator<PortSettings> change) throws IOException {
     return new PortFixture(folder, change, true);
   }
 }

@@ -86,7 +86,7 @@ class BlockPortReadTest {
       collected.expect(range, range.length(), TierName.PEER);
     }
     assertThat(fixture.blocks.leases).hasSize(rounds);
-    assertThat(fixture.port.counters().connections.sum()).isEqualTo(1);
+    assertThat(client.counters().connections.sum()).isEqualTo(1);
   }
 
   @Test
@@ -269,7 +269,7 @@ class BlockPortReadTest {
       assertThat(collected.committed.size()).isIn(ofFullFrames, ofFullFrames + 17);
       collected.expect(range, collected.committed.size(), TierName.ORIGIN);
     }
-    PortFixture.eventually("three broken off", () -> fixture.port.counters().brokenOff.sum() == 3);
+    PortFixture.eventually("three broken off", () -> fixture.port.counters().resets.sum() == 3);
     assertThat(client.health().failures(fixture.address())).isZero();
   }
 
@@ -302,7 +302,7 @@ class BlockPortReadTest {
         default -> {}
       }
     }
-    assertThat(fixture.port.counters().connections.sum())
+    assertThat(client.counters().connections.sum())
         .as("a refusal does not cost the connection")
         .isEqualTo(1);
   }
@@ -353,7 +353,7 @@ class BlockPortReadTest {
       assertThat(fixture.blocks.suspects).contains(rotten.key());
     }
     assertThat(client.counters().checksumMismatches.sum()).isEqualTo(2);
-    assertThat(fixture.port.counters().suspects.sum()).isEqualTo(2);
+    assertThat(fixture.blocks.suspects).hasSize(2);
   }
 
   @Test

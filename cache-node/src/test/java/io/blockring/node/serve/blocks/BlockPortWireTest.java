@@ -8,6 +8,7 @@ import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.read.Answer;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.serve.http.TestSettings;
 import io.blockring.wire.v1.WriteReply;
 import java.io.IOException;
 import java.io.InputStream;
@@ -65,7 +66,6 @@ class BlockPortWireTest {
       assertThat(get(reader, "range: bytes=299990-").body()).hasSize(11);
       assertThat(get(reader, "range: bytes=299990-99999999").body()).hasSize(11);
     }
-    assertThat(fixture.port.counters().connections.sum()).isEqualTo(1);
   }
 
   @Test
@@ -340,7 +340,7 @@ class BlockPortWireTest {
       assertThat(reader.send(hint).reply(true).status()).isEqualTo(BlockWire.HINT_REFUSED);
     }
     assertThat(fixture.blocks.leases).isEmpty();
-    assertThat(fixture.port.counters().shed.sum()).isZero();
+    assertThat(fixture.port.counters().shedRequests.sum()).isZero();
   }
 
   @Test
@@ -407,13 +407,13 @@ class BlockPortWireTest {
   void a_taken_port_is_named() throws Exception {
     try (BlockPort second =
         new BlockPort(
-            BlockPortSettings.defaults(),
+            TestSettings.BLOCKS,
             new PeerAdmission.Everyone(),
             fixture.blocks,
             (_, _, _) -> WriteReply.getDefaultInstance(),
             () -> "",
             ring -> {})) {
-      assertThatThrownBy(() -> second.bind("127.0.0.1", fixture.number))
+      assertThatThrownBy(() -> second.listen("127.0.0.1", fixture.number))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("127.0.0.1:" + fixture.number)
           .hasMessageContaining("in use");

@@ -15,6 +15,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.Certificates;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.serve.http.HttpConnection;
 import io.netty.channel.unix.DomainSocketChannel;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -189,7 +190,7 @@ class LocalSocketTest {
     String way;
     try (client) {
       assertThat(read(client, from, Kind.PEEK)).isEqualTo(new Answer.Complete());
-      Connection used = from.port.connections().getFirst();
+      HttpConnection used = from.port.connections().getFirst();
       assertThat(used.address()).isEqualTo("127.0.0.1");
       way =
           (used.isEncrypted() ? "encrypted " : "plain ")

@@ -6,7 +6,7 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
-import io.blockring.node.serve.blocks.BlockRequest.RefusedException;
+import io.blockring.node.serve.http.RefusedException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -7,6 +7,8 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.WireText;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.serve.http.PortSettings;
+import io.blockring.node.serve.http.TestSettings;
 import io.blockring.wire.v1.WriteReply;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
@@ -31,52 +33,46 @@ final class PortFixture implements AutoCloseable {
     this(folder, settings -> settings, true);
   }
 
-  PortFixture(Path folder, UnaryOperator<BlockPortSettings> change, boolean isEpoll)
-      throws IOException {
+  PortFixture(Path folder, UnaryOperator<PortSettings> change, boolean isEpoll) throws IOException {
     this(folder, change, isEpoll, new PeerAdmission.Everyone());
   }
 
   PortFixture(
-      Path folder,
-      UnaryOperator<BlockPortSettings> change,
-      boolean isEpoll,
-      PeerAdmission admission)
+      Path folder, UnaryOperator<PortSettings> change, boolean isEpoll, PeerAdmission admission)
       throws IOException {
     blocks = new FakeBlocks(folder);
     port =
         new BlockPort(
-            change.apply(settings(4096, 60_000, 30_000, 30_000)),
+            TestSettings.on(
+                change.apply(settings(4096, 60_000, 30_000, 30_000)), isEpoll, allocator),
             admission,
             blocks,
             (_, _, _) -> WriteReply.getDefaultInstance(),
             () -> "ring-a",
-            otherRings::add,
-            new BlockPort.Transport(isEpoll, allocator));
-    number = port.bind("127.0.0.1", 0);
+            otherRings::add);
+    number = port.listen("127.0.0.1", 0);
   }
 
-  static BlockPortSettings settings(
-      int connections, int idleMillis, int headMillis, int stallMillis) {
-    return settings(
-        connections,
-        idleMillis,
-        headMillis,
-        stallMillis,
-        BlockPortSettings.defaults().permitTimeout());
+  static PortSettings settings(int connections, int idleMillis, int headMillis, int stallMillis) {
+    return settings(connections, idleMillis, headMillis, stallMillis, Duration.ofMillis(250));
   }
 
-  static BlockPortSettings settings(
+  static PortSettings settings(
       int connections, int idleMillis, int headMillis, int stallMillis, Duration permitTimeout) {
-    BlockPortSettings defaults = BlockPortSettings.defaults();
-    return new BlockPortSettings(
+    PortSettings defaults = TestSettings.BLOCKS;
+    return new PortSettings(
         1,
         connections,
+        defaults.maxRequests(),
+        permitTimeout.multipliedBy(20),
+        defaults.requestDeadline(),
         Duration.ofMillis(idleMillis),
         Duration.ofMillis(headMillis),
         Duration.ofMillis(stallMillis),
-        permitTimeout,
-        Duration.ofSeconds(2),
-        defaults.hostNames());
+        defaults.sendBufferBytes(),
+        defaults.hostNames(),
+        true,
+        defaults.allocator());
   }
 
   PeerAddress address() {
@@ -129,12 +125,12 @@ final class PortFixture implements AutoCloseable {
       eventually("every filling closed", () -> filling.closings.get() >= filling.openings.get());
       assertThat(filling.closings).hasValue(filling.openings.get());
     }
-    eventually("nothing in flight", () -> port.counters().inFlight.sum() == 0);
+    eventually("nothing in flight", () -> port.counters().active.sum() == 0);
   }
 
   @Override
   public void close() throws IOException {
-    port.close();
+    port.close(Duration.ofSeconds(2));
     expectAllClosed();
     assertThat(port.counters().openConnections.sum()).isZero();
     assertThat(allocator.metric().usedDirectMemory()).as("direct bytes not released").isZero();

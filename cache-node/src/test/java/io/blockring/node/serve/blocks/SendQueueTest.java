@@ -3,6 +3,7 @@ package io.blockring.node.serve.blocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
 import io.blockring.client.peer.BlockWire;
@@ -69,7 +70,7 @@ class SendQueueTest {
     RawReader first = enqueue(owner, 1);
     RawReader leaving = enqueue(owner, 2);
     RawReader last = enqueue(owner, 3);
-    assertThat(first.bytes(ReplyHeads.PROCESSING.length)).isEqualTo(ReplyHeads.PROCESSING);
+    assertThat(first.bytes(27)).asString().isEqualTo("HTTP/1.1 102 Processing\r\n\r\n");
     leaving.close();
     awaitQueued(owner, 2);
     readers.getFirst().close();
@@ -139,7 +140,7 @@ class SendQueueTest {
   @Test
   void chunks_are_small_while_a_crowd_waits_or_small_ranges_come() {
     LongAdder queued = new LongAdder();
-    SendQueue queue = new SendQueue(1, Duration.ofHours(1), queued);
+    SendQueue queue = new SendQueue(new Permits("sends", 1), Duration.ofHours(1), queued);
     long now = System.nanoTime();
     assertThat(queue.chunkBytes(now)).isEqualTo(BlockTransfer.LARGE_CHUNK_BYTES);
 

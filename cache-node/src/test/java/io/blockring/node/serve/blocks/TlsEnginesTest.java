@@ -20,6 +20,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.control.ControlServer;
+import io.blockring.node.serve.http.HttpConnection;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
@@ -75,7 +76,7 @@ class TlsEnginesTest {
       PortFixture.eventually("closed", () -> node.port.connections().isEmpty());
       try (PeerClient client = client(mount)) {
         assertThat(read(client, node, Kind.PEEK)).isEqualTo(new Answer.Complete());
-        Connection used = node.port.connections().getFirst();
+        HttpConnection used = node.port.connections().getFirst();
         engine = used.channel().pipeline().get(SslHandler.class).engine();
         assertThat(engine instanceof ReferenceCountedOpenSslEngine).isEqualTo(isNative);
         assertThat(engine.getSession().getCipherSuite()).isEqualTo("TLS_AES_128_GCM_SHA256");

@@ -61,6 +61,7 @@ class FairCallsTest {
   private final CompletableFuture<Boolean> origin = new CompletableFuture<>();
   private final AtomicInteger working = new AtomicInteger();
   private final List<AutoCloseable> clients = new ArrayList<>();
+  private final CompletableFuture<String> caller = new CompletableFuture<>();
   private int calls = CALLS;
   private TokenAuthority tokens;
   private PeerCredentials member;
@@ -79,7 +80,7 @@ class FairCallsTest {
             new ControlGrpc.ControlImplBase() {
               @Override
               public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
-                ControlService.answer(
+                Service.answer(
                     reply,
                     () ->
                         Topology.newBuilder()
@@ -88,24 +89,27 @@ class FairCallsTest {
                             .build());
               }
             },
-            new NamesGrpc.NamesImplBase() {
-              @Override
-              public void getPages(PageRequest request, StreamObserver<PageReply> reply) {
-                if (request.getName().equals("slow")) {
-                  working.incrementAndGet();
-                  origin.join();
-                }
-                ControlService.answer(reply, PageReply::getDefaultInstance);
-              }
-
-              @Override
-              public void awaitRevocations(
-                  RevocationRequest request, StreamObserver<Revoked> reply) {
-                working.incrementAndGet();
-                origin.join();
-                ControlService.answer(reply, Revoked::getDefaultInstance);
-              }
-            });
+            new Service(NamesGrpc.SERVICE_NAME)
+                .on(
+                    NamesGrpc.getGetPagesMethod(),
+                    request -> {
+                      caller.complete(
+                          CallCheck.IS_READER.get()
+                              + " "
+                              + ControlService.scope("", "", 0).holder());
+                      if (request.getName().equals("slow")) {
+                        working.incrementAndGet();
+                        origin.join();
+                      }
+                      return PageReply.getDefaultInstance();
+                    })
+                .on(
+                    NamesGrpc.getAwaitRevocationsMethod(),
+                    _ -> {
+                      working.incrementAndGet();
+                      origin.join();
+                      return Revoked.getDefaultInstance();
+                    }));
     address = new ControlAddress(HOST, server.start());
   }
 
@@ -305,5 +309,12 @@ class FairCallsTest {
     origin.complete(true);
     Eventually.within(DEADLINE, () -> !replies.getLast().getIsWorking(), () -> replies);
     awaitReaders(0, 0);
+  }
+
+  @Test
+  void work_with_keep_alives_knows_its_caller_and_uses_that_share() throws Exception {
+    start(16, Duration.ofHours(1));
+    ask(connect(reader("alice")), "k", new ArrayList<>());
+    assertThat(caller.get()).startsWith("true ").contains("alice");
   }
 }

@@ -70,17 +70,17 @@ public class FakeMember {
     return new ControlGrpc.ControlImplBase() {
       @Override
       public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
-        ControlService.answer(reply, () -> ControlService.exchange(cluster, request));
+        Service.answer(reply, () -> ControlService.exchange(cluster, request));
       }
 
       @Override
       public void admitConnection(AdmitRequest request, StreamObserver<AdmitReply> reply) {
-        ControlService.answer(reply, () -> ControlService.admit(cluster, request));
+        Service.answer(reply, () -> ControlService.admit(cluster, request));
       }
 
       @Override
       public void getStats(StatsRequest request, StreamObserver<Stats> reply) {
-        ControlService.answer(
+        Service.answer(
             reply, () -> Stats.newBuilder().addSamples(StatsSample.getDefaultInstance()).build());
       }
     };
@@ -90,7 +90,7 @@ public class FakeMember {
     return new BlocksGrpc.BlocksImplBase() {
       @Override
       public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
-        ControlService.answer(
+        Service.answer(
             reply,
             () ->
                 ResidencyReply.newBuilder()
@@ -101,7 +101,7 @@ public class FakeMember {
 
       @Override
       public void getHeldObjects(ObjectList request, StreamObserver<HeldObjects> reply) {
-        ControlService.answer(
+        Service.answer(
             reply,
             () ->
                 HeldObjects.newBuilder()
@@ -111,18 +111,17 @@ public class FakeMember {
 
       @Override
       public void keepBlocks(KeepBlocksRequest request, StreamObserver<KeepBlocksReply> reply) {
-        ControlService.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
+        Service.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
       }
 
       @Override
       public void purgeVersions(ObjectList request, StreamObserver<KeepBlocksReply> reply) {
-        ControlService.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
+        Service.answer(reply, () -> KeepBlocksReply.newBuilder().setDone(1).build());
       }
 
       @Override
       public void offerBlocks(BlockOffer request, StreamObserver<BlockOfferReply> reply) {
-        ControlService.answer(
-            reply, () -> taking.apply(request.getFromMember(), request.getBlocksList()));
+        Service.answer(reply, () -> taking.apply(request.getFromMember(), request.getBlocksList()));
       }
     };
   }

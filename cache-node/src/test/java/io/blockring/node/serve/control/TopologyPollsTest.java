@@ -47,7 +47,7 @@ class TopologyPollsTest {
                   polled.add(id);
                 }
                 synchronized (topology) {
-                  ControlService.answer(reply, topology::build);
+                  Service.answer(reply, topology::build);
                 }
               }
             });

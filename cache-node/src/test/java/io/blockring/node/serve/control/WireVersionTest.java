@@ -55,12 +55,12 @@ class WireVersionTest {
         new ControlGrpc.ControlImplBase() {
           @Override
           public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
-            ControlService.answer(reply, () -> Topology.newBuilder().setCluster("old").build());
+            Service.answer(reply, () -> Topology.newBuilder().setCluster("old").build());
           }
 
           @Override
           public void exchangeState(StateExchange request, StreamObserver<StateExchange> reply) {
-            ControlService.answer(reply, () -> OLD_MESSAGE);
+            Service.answer(reply, () -> OLD_MESSAGE);
           }
         };
     try (ControlServer server =

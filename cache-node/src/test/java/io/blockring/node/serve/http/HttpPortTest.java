@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
 class HttpPortTest {
@@ -25,23 +24,15 @@ class HttpPortTest {
   private record Buffers(int sendBytes, long unsentBytes) {}
 
   private static final class Silent extends HttpConnection {
-    private static final Duration LONG = Duration.ofMinutes(1);
-
-    Silent(DuplexChannel channel, ConnectionLimit limit) {
-      super(channel, new Limits(1024, LONG, LONG, LONG), limit);
+    Silent(HttpPort port, DuplexChannel channel) {
+      super(port, channel);
     }
 
     @Override
     protected void onRequest(byte[] head) {}
 
     @Override
-    protected void onBadHead(BadHead kind, String message) {}
-
-    @Override
-    protected void onTick(long nowNanos, boolean isStalled) {}
-
-    @Override
-    protected void onClosed() {}
+    protected void onBadHead(RefusedException reason) {}
   }
 
   @Test
@@ -66,23 +57,20 @@ class HttpPortTest {
   @Test
   void a_transfer_that_waits_for_its_turn_ends_with_the_event_loop() throws Exception {
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    ConnectionLimit limit = new ConnectionLimit("test", 8, new LongAdder());
-    HttpPort<Silent> port =
-        new HttpPort<>(
-            new EventLoops("test", 1, false),
-            limit,
-            ByteBufAllocator.DEFAULT,
-            BYTES,
-            socket -> {
-              Silent connection = new Silent(socket, limit);
-              connection.onLoop(
-                  () -> {
-                    socket.eventLoop().shutdownGracefully(0, 1, TimeUnit.SECONDS);
-                    takeTurns(connection, ended);
-                  });
-              return connection;
-            });
-    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port.bind("127.0.0.1", 0))) {
+    HttpPort port =
+        new HttpPort("test", "reads", settings(false), null) {
+          @Override
+          protected HttpConnection accept(DuplexChannel socket) {
+            Silent connection = new Silent(this, socket);
+            connection.onLoop(
+                () -> {
+                  socket.eventLoop().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+                  takeTurns(connection, ended);
+                });
+            return connection;
+          }
+        };
+    try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port.listen("127.0.0.1", 0))) {
       assertThat(ended.get(1, TimeUnit.MINUTES)).isFalse();
     } finally {
       port.close(Duration.ZERO);
@@ -96,25 +84,28 @@ class HttpPortTest {
   private static Buffers buffersFor(InetAddress reader) throws Exception {
     assumeTrue(Epoll.isAvailable(), "no epoll");
     CompletableFuture<Buffers> seen = new CompletableFuture<>();
-    ConnectionLimit limit = new ConnectionLimit("test", 8, new LongAdder());
-    HttpPort<Silent> port =
-        new HttpPort<>(
-            new EventLoops("test", 1, true),
-            limit,
-            ByteBufAllocator.DEFAULT,
-            BYTES,
-            socket -> {
-              seen.complete(
-                  new Buffers(
-                      socket.config().getOption(ChannelOption.SO_SNDBUF),
-                      socket.config().getOption(EpollChannelOption.TCP_NOTSENT_LOWAT)));
-              return new Silent(socket, limit);
-            });
+    HttpPort port =
+        new HttpPort("test", "reads", settings(true), null) {
+          @Override
+          protected HttpConnection accept(DuplexChannel socket) {
+            seen.complete(
+                new Buffers(
+                    socket.config().getOption(ChannelOption.SO_SNDBUF),
+                    socket.config().getOption(EpollChannelOption.TCP_NOTSENT_LOWAT)));
+            return new Silent(this, socket);
+          }
+        };
     try (Socket _ =
-        new Socket(InetAddress.getLoopbackAddress(), port.bind("127.0.0.1", 0), reader, 0)) {
+        new Socket(InetAddress.getLoopbackAddress(), port.listen("127.0.0.1", 0), reader, 0)) {
       return seen.get(1, TimeUnit.MINUTES);
     } finally {
       port.close(Duration.ZERO);
     }
+  }
+
+  private static PortSettings settings(boolean isEpoll) {
+    Duration never = Duration.ofMinutes(1);
+    return TestSettings.on(
+        TestSettings.of(8, 1, never, never, never, 1, BYTES), isEpoll, ByteBufAllocator.DEFAULT);
   }
 }

@@ -1,8 +1,5 @@
 package io.blockring.node.serve.http;
 
-import static io.blockring.node.serve.http.Preconditions.FAILED;
-import static io.blockring.node.serve.http.Preconditions.MET;
-import static io.blockring.node.serve.http.Preconditions.NOT_MODIFIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.peer.HttpHead;
@@ -15,7 +12,7 @@ class PreconditionsTest {
   private static final String BEFORE = HttpDates.date(MODIFIED - 5_000);
   private static final String AFTER = HttpDates.date(MODIFIED + 5_000);
 
-  private static Preconditions check(String... headers) {
+  private static int check(String... headers) {
     return Preconditions.check(headers(headers), "\"abc\"", MODIFIED);
   }
 
@@ -34,51 +31,50 @@ class PreconditionsTest {
 
   @Test
   void if_match_wants_the_tag_quoted_or_not() {
-    assertThat(check("If-Match", "\"abc\"")).isEqualTo(MET);
-    assertThat(check("If-Match", "abc")).isEqualTo(MET);
-    assertThat(check("If-Match", "\"x\", \"abc\"")).isEqualTo(MET);
-    assertThat(check("If-Match", "*")).isEqualTo(MET);
-    assertThat(check("If-Match", "\"x\"")).isEqualTo(FAILED);
-    assertThat(check("If-Match", "W/\"abc\"")).isEqualTo(FAILED);
+    assertThat(check("If-Match", "\"abc\"")).isEqualTo(200);
+    assertThat(check("If-Match", "abc")).isEqualTo(200);
+    assertThat(check("If-Match", "\"x\", \"abc\"")).isEqualTo(200);
+    assertThat(check("If-Match", "*")).isEqualTo(200);
+    assertThat(check("If-Match", "\"x\"")).isEqualTo(412);
+    assertThat(check("If-Match", "W/\"abc\"")).isEqualTo(412);
   }
 
   @Test
   void if_none_match_compares_weakly() {
-    assertThat(check("If-None-Match", "\"abc\"")).isEqualTo(NOT_MODIFIED);
-    assertThat(check("If-None-Match", "W/\"abc\"")).isEqualTo(NOT_MODIFIED);
-    assertThat(check("If-None-Match", "*")).isEqualTo(NOT_MODIFIED);
-    assertThat(check("If-None-Match", "\"x\"")).isEqualTo(MET);
+    assertThat(check("If-None-Match", "\"abc\"")).isEqualTo(304);
+    assertThat(check("If-None-Match", "W/\"abc\"")).isEqualTo(304);
+    assertThat(check("If-None-Match", "*")).isEqualTo(304);
+    assertThat(check("If-None-Match", "\"x\"")).isEqualTo(200);
   }
 
   @Test
   void dates_compare_in_whole_seconds() {
-    assertThat(check("If-Modified-Since", SAME_SECOND)).isEqualTo(NOT_MODIFIED);
-    assertThat(check("If-Modified-Since", BEFORE)).isEqualTo(MET);
-    assertThat(check("If-Unmodified-Since", SAME_SECOND)).isEqualTo(MET);
-    assertThat(check("If-Unmodified-Since", AFTER)).isEqualTo(MET);
-    assertThat(check("If-Unmodified-Since", BEFORE)).isEqualTo(FAILED);
+    assertThat(check("If-Modified-Since", SAME_SECOND)).isEqualTo(304);
+    assertThat(check("If-Modified-Since", BEFORE)).isEqualTo(200);
+    assertThat(check("If-Unmodified-Since", SAME_SECOND)).isEqualTo(200);
+    assertThat(check("If-Unmodified-Since", AFTER)).isEqualTo(200);
+    assertThat(check("If-Unmodified-Since", BEFORE)).isEqualTo(412);
   }
 
   @Test
   void tags_win_over_dates() {
-    assertThat(check("If-Match", "\"abc\"", "If-Unmodified-Since", BEFORE)).isEqualTo(MET);
-    assertThat(check("If-None-Match", "\"x\"", "If-Modified-Since", AFTER)).isEqualTo(MET);
-    assertThat(check("If-None-Match", "\"abc\"", "If-Modified-Since", BEFORE))
-        .isEqualTo(NOT_MODIFIED);
+    assertThat(check("If-Match", "\"abc\"", "If-Unmodified-Since", BEFORE)).isEqualTo(200);
+    assertThat(check("If-None-Match", "\"x\"", "If-Modified-Since", AFTER)).isEqualTo(200);
+    assertThat(check("If-None-Match", "\"abc\"", "If-Modified-Since", BEFORE)).isEqualTo(304);
   }
 
   @Test
   void a_failed_if_match_wins_over_if_none_match() {
-    assertThat(check("If-Match", "\"x\"", "If-None-Match", "\"abc\"")).isEqualTo(FAILED);
+    assertThat(check("If-Match", "\"x\"", "If-None-Match", "\"abc\"")).isEqualTo(412);
   }
 
   @Test
   void what_is_unknown_or_unreadable_is_ignored() {
-    assertThat(check("If-Modified-Since", "yesterday")).isEqualTo(MET);
-    assertThat(check("If-Modified-Since", "9".repeat(65))).isEqualTo(MET);
+    assertThat(check("If-Modified-Since", "yesterday")).isEqualTo(200);
+    assertThat(check("If-Modified-Since", "9".repeat(65))).isEqualTo(200);
     assertThat(Preconditions.check(headers("If-Unmodified-Since", BEFORE), "", /* unknown */ 0))
-        .isEqualTo(MET);
-    assertThat(Preconditions.check(headers("If-Match", "\"abc\""), "", MODIFIED)).isEqualTo(FAILED);
+        .isEqualTo(200);
+    assertThat(Preconditions.check(headers("If-Match", "\"abc\""), "", MODIFIED)).isEqualTo(412);
   }
 
   @Test

@@ -5,19 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.peer.HttpHead;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.channel.epoll.Epoll;
 import io.netty.channel.socket.DuplexChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -27,42 +23,38 @@ import org.junit.jupiter.api.Timeout;
 class RequestBodyTest {
   private final BlockingQueue<RequestBody> bodies = new LinkedBlockingQueue<>();
   private final BlockingQueue<String> refusals = new LinkedBlockingQueue<>();
-  private final ConnectionLimit limit = new ConnectionLimit("test", 8, new LongAdder());
-  private final HttpPort<Recorder> port =
-      new HttpPort<>(
-          new EventLoops("test", 1, Epoll.isAvailable()),
-          limit,
-          ByteBufAllocator.DEFAULT,
-          65536,
-          Recorder::new);
+  private HttpPort port;
   private volatile Duration stall = Duration.ofMinutes(1);
   private final Socket socket = new Socket();
 
   private final class Recorder extends HttpConnection {
-    Recorder(DuplexChannel channel) {
-      super(channel, new Limits(1024, Duration.ofMinutes(1), Duration.ofMinutes(1), stall), limit);
+    Recorder(HttpPort port, DuplexChannel channel) {
+      super(port, channel);
     }
 
     @Override
     protected void onRequest(byte[] head) throws HttpHead.MalformedHeadException {
-      bodies.add(Objects.requireNonNull(openBody(HttpHead.parse(head, head.length))));
+      openBody(HttpHead.parse(head, head.length));
+      bodies.add((RequestBody) requestBody());
     }
 
     @Override
-    protected void onBadHead(BadHead kind, String message) {
-      refusals.add(message);
+    protected void onBadHead(RefusedException reason) {
+      refusals.add(reason.getMessage());
     }
-
-    @Override
-    protected void onTick(long nowNanos, boolean isStalled) {}
-
-    @Override
-    protected void onClosed() {}
   }
 
   private void put(String fields, String body) throws IOException {
     if (!socket.isConnected()) {
-      socket.connect(new InetSocketAddress("127.0.0.1", port.bind("127.0.0.1", 0)));
+      port =
+          new HttpPort(
+              "test", "reads", TestSettings.of(8, 1, stall, stall, stall, 1, 65536), null) {
+            @Override
+            protected HttpConnection accept(DuplexChannel channel) {
+              return new Recorder(this, channel);
+            }
+          };
+      socket.connect(new InetSocketAddress("127.0.0.1", port.listen("127.0.0.1", 0)));
     }
     socket
         .getOutputStream()
@@ -80,8 +72,8 @@ class RequestBodyTest {
     put("Transfer-Encoding: chunked", "3;x=y\r\nabc\r\nA\r\n0123456789\r\n0\r\nsum: 1\r\n\r\n");
     put("Content-Length: 2", "okMORE");
     assertThat(bodies.take()).hasContent("abc0123456789");
-    Recorder connection = port.connections().getFirst();
-    connection.onLoop(() -> connection.replied(false));
+    HttpConnection connection = port.connections().getFirst();
+    connection.onLoop(connection::replied);
     assertThat(bodies.take()).hasContent("ok");
   }
 
@@ -111,14 +103,53 @@ class RequestBodyTest {
   }
 
   @Test
-  void a_body_that_trickles_does_not_count_as_moving() throws Exception {
+  void only_the_waits_for_the_current_64_KiB_count_against_a_client() throws Exception {
     put("Content-Length: 1000000", "a");
     RequestBody body = bodies.take();
-    assertThat(body.isMoving()).as("nobody waits for it yet").isTrue();
+    long muchLater = System.nanoTime() + Duration.ofDays(1).toNanos();
+    assertThat(body.waitedNanos(muchLater)).as("nobody waits for it yet").isZero();
     assertThat(body.read()).isEqualTo('a');
+    long waited = body.waitedNanos(muchLater);
+    assertThat(waited).as("the time between two reads").isBetween(1L, stall.toNanos());
+
+    FutureTask<byte[]> trickle = new FutureTask<>(() -> body.readNBytes(100));
+    Thread.startVirtualThread(trickle);
+    while (body.waitedNanos(muchLater) < stall.toNanos()) {
+      Thread.sleep(1);
+    }
     socket.getOutputStream().write(new byte[100]);
-    body.readNBytes(100);
-    assertThat(body.isMoving()).isFalse();
+    trickle.get();
+    assertThat(body.waitedNanos(muchLater)).isGreaterThan(waited);
+
+    socket.getOutputStream().write(new byte[65536 - 101]);
+    body.readNBytes(65536 - 101);
+    assertThat(body.waitedNanos(muchLater)).isZero();
+  }
+
+  @Test
+  void a_body_that_trickles_is_an_error() throws Exception {
+    stall = Duration.ofMillis(100);
+    put("Content-Length: 2000", "");
+    FutureTask<byte[]> read = new FutureTask<>(bodies.take()::readAllBytes);
+    Thread.startVirtualThread(read);
+    while (!read.isDone()) {
+      socket.getOutputStream().write(0);
+      Thread.sleep(5);
+    }
+    assertThatThrownBy(read::get).hasMessageContaining("less than 64 KiB came in 100 ms");
+  }
+
+  @Test
+  void a_reply_that_ends_after_its_connection_starts_no_further_request() throws Exception {
+    put("Content-Length: 1", "aPUT / HTTP/1.1\r\nContent-Length: 1\r\n\r\nb");
+    assertThat(bodies.take()).hasContent("a");
+    HttpConnection connection = port.connections().getFirst();
+    socket.close();
+    while (port.counters().openConnections.sum() > 0) {
+      Thread.sleep(1);
+    }
+    connection.later(connection::replied, 0).get();
+    assertThat(bodies).isEmpty();
   }
 
   @Test
@@ -132,7 +163,8 @@ class RequestBodyTest {
   void a_body_that_stalls_is_an_error() throws Exception {
     stall = Duration.ofMillis(20);
     put("Content-Length: 9", "abc");
-    assertThatThrownBy(bodies.take()::readAllBytes).hasMessageContaining("no byte came for 20 ms");
+    assertThatThrownBy(bodies.take()::readAllBytes)
+        .hasMessageContaining("less than 64 KiB came in 20 ms");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.peer.WireText;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
@@ -126,7 +127,7 @@ class S3EndpointTest {
     assertThat(http.exchange("HEAD", "/models/none").status()).isEqualTo(404);
     assertThat(http.exchange("HEAD", "/none").status()).isEqualTo(404);
     assertThat(http.exchange("HEAD", "/models").status()).isEqualTo(200);
-    assertThat(endpoint.counters().errors(S3Code.NO_SUCH_KEY)).isEqualTo(1);
+    assertThat(endpoint.counters().errors(S3Code.NO_SUCH_KEY).sum()).isEqualTo(1);
   }
 
   @Test
@@ -217,7 +218,7 @@ class S3EndpointTest {
     namespace.put("models", "k", 10);
     namespace.put(
         "models", "named", 10, "v1", Map.of("content-disposition", S3Request.asHeader(value)));
-    String overridden = "/models/k?response-content-disposition=" + PercentCoding.encode(value);
+    String overridden = "/models/k?response-content-disposition=" + WireText.escapeKey(value);
     for (String target : List.of("/models/named", overridden)) {
       assertThat(http.get(target).header("Content-Disposition")).isEqualTo(value);
       assertThat(http.exchange("HEAD", target).header("Content-Disposition")).isEqualTo(value);

@@ -7,8 +7,8 @@ import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
 import io.blockring.node.config.security.ApiKeys;
-import io.blockring.node.serve.http.HostNames;
-import io.blockring.node.serve.http.HttpReply.ReaderGoneException;
+import io.blockring.node.serve.http.PortSettings;
+import io.blockring.node.serve.http.TestSettings;
 import io.blockring.node.serve.s3.FakeNamespace.Fault;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,18 +38,17 @@ class S3FaultsTest {
     restart(limits(256, 1024, Duration.ofSeconds(30), Duration.ofSeconds(30)));
   }
 
-  private static S3Settings.Limits limits(
+  private static PortSettings limits(
       int requests, int connections, Duration deadline, Duration stall) {
-    return new S3Settings.Limits(
-        connections, requests, Duration.ofMillis(100), 16 * 1024, deadline, stall, 2, 64 * 1024);
+    return TestSettings.of(
+        connections, requests, Duration.ofMillis(100), deadline, stall, 2, 64 * 1024);
   }
 
-  private void restart(S3Settings.Limits limits) throws IOException {
+  private void restart(PortSettings limits) throws IOException {
     stop();
     endpoint =
         new S3Endpoint(
-            new S3Settings(
-                ApiKeys::none, false, "", "us-east-1", HostNames.PRIVATE_ONLY, _ -> false, limits),
+            new S3Settings(ApiKeys::none, false, "", "us-east-1", _ -> false, limits),
             null,
             namespace,
             _ -> null,
@@ -232,7 +231,7 @@ class S3FaultsTest {
       http.send("GET", "/models/k");
       until("the read ends", () -> namespace.lastReadEnd.get() != null);
       assertThat(namespace.lastReadEnd.get())
-          .isInstanceOf(ReaderGoneException.class)
+          .isInstanceOf(IOException.class)
           .hasMessageContaining("PT0.3S");
       assertThat(namespace.taken).as("bytes taken").hasValueLessThan(8L * 1024 * 1024);
       assertThatThrownBy(() -> http.readFully((int) size)).isInstanceOf(SocketException.class);
@@ -257,7 +256,7 @@ class S3FaultsTest {
   void stalled_downloads_make_room_for_another_address_long_before_their_deadline()
       throws Exception {
     Duration never = Duration.ofHours(1);
-    restart(new S3Settings.Limits(64, 2, never, 16 * 1024, never, never, 2, 64 * 1024));
+    restart(TestSettings.of(64, 2, never, never, never, 2, 64 * 1024));
     namespace.put("models", "large", 64L << 20);
     namespace.put("models", "small", 10);
     Permits reads = endpoint.pools().getFirst();
@@ -341,9 +340,9 @@ class S3FaultsTest {
         assertThat(third.get("/models/k").text()).contains("SlowDown", "2 connections");
       }
       assertThat(endpoint.counters().shedConnections.sum()).isEqualTo(1);
-      until("only two are open", () -> endpoint.counters().connections.get() == 2);
+      until("only two are open", () -> endpoint.counters().openConnections.sum() == 2);
     }
-    until("none are open", () -> endpoint.counters().connections.get() == 0);
+    until("none are open", () -> endpoint.counters().openConnections.sum() == 0);
     try (RawHttp fourth = new RawHttp(port)) {
       assertThat(fourth.get("/models/k").status()).isEqualTo(200);
     }

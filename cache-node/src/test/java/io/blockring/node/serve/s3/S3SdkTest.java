@@ -9,7 +9,7 @@ import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
-import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.TestSettings;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -82,9 +82,8 @@ class S3SdkTest {
                 false,
                 "",
                 "eu-central-1",
-                HostNames.PRIVATE_ONLY,
                 _ -> false,
-                S3Settings.Limits.of(2)),
+                TestSettings.OBJECTS),
             tls(),
             namespace,
             _ -> null,

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.read.TierName;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
-import io.blockring.node.serve.http.HostNames;
+import io.blockring.node.serve.http.TestSettings;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,13 +49,7 @@ class S3ToolsIT {
     endpoint =
         new S3Endpoint(
             new S3Settings(
-                () -> ApiKeys.of(ALICE),
-                false,
-                "",
-                "us-east-1",
-                HostNames.PRIVATE_ONLY,
-                _ -> false,
-                S3Settings.Limits.of(2)),
+                () -> ApiKeys.of(ALICE), false, "", "us-east-1", _ -> false, TestSettings.OBJECTS),
             null,
             namespace,
             _ -> null,

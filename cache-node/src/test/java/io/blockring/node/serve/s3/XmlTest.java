@@ -3,6 +3,8 @@ package io.blockring.node.serve.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.SplittableRandom;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
@@ -46,5 +48,19 @@ class XmlTest {
   @Test
   void stays_well_formed_with_what_it_cannot_carry() throws Exception {
     assertThat(roundTrip("a\u0001b\uD800c")).isEqualTo("a\uFFFDb\uFFFDc");
+  }
+
+  @Test
+  void a_hostile_document_has_no_root() {
+    assertThat(Xml.parse("<a><b>c</b></a>".getBytes(StandardCharsets.UTF_8)).text("b"))
+        .isEqualTo("c");
+    for (String inner :
+        List.of(
+            "<b/>".repeat(1000),
+            "<b Encoded='true'>%z</b>",
+            "<b>".repeat(20) + "</b>".repeat(20))) {
+      assertThat(Xml.parse(("<a>" + inner + "</a>").getBytes(StandardCharsets.UTF_8)).name())
+          .isEmpty();
+    }
   }
 }
