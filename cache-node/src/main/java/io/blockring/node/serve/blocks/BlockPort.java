@@ -27,10 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The server side of the block port. Bind it once; it answers until it is closed. It gets its
- * blocks from {@link ServedBlocks}.
- */
+/** The server side of the block port. It gets its blocks from {@link ServedBlocks}. */
 public final class BlockPort extends HttpPort {
   private static final Logger LOG = LoggerFactory.getLogger(BlockPort.class);
 
