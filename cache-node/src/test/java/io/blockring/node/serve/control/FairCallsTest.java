@@ -15,6 +15,7 @@ import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.wire.v1.ControlGrpc;
+import io.blockring.wire.v1.ListReply;
 import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
@@ -90,6 +91,7 @@ class FairCallsTest {
               }
             },
             new Service(NamesGrpc.SERVICE_NAME)
+                .on(NamesGrpc.getListMethod(), _ -> ListReply.getDefaultInstance())
                 .on(
                     NamesGrpc.getGetPagesMethod(),
                     request -> {
