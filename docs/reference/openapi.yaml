@@ -840,7 +840,7 @@ paths:
       summary: Declare a volume, or change it
       description: >-
         Every node opens it within seconds, without a restart. `settings` takes the keys of `volumes.NAME` in docs/reference/settings.md. Of
-        `credentials` it takes only `entry` and `anonymous`.
+        `credentials` it takes only `entry`.
       parameters:
         - {$ref: '#/components/parameters/volume'}
         - {$ref: '#/components/parameters/dryRun'}
@@ -894,8 +894,8 @@ paths:
       x-role: operator
       summary: Declare a warm set, or change it
       description: >-
-        `settings` takes `paths`, `include` and `exclude` (one on each line), `replicas`, `pin`, `ttl`, `freshness`, `priority`,
-        `bytesPerSecond`, `maxOriginRequests`, `schedule` and `keep`, which is true by default. Durations and sizes are written as in
+        `settings` takes `paths`, `include` and `exclude` (one on each line), `replicas`, `pin`, `freshness`, `priority`,
+        `bytesPerSecond`, `schedule` and `keep`, which is true by default. Durations and sizes are written as in
         settings.
       parameters:
         - {$ref: '#/components/parameters/warmSet'}
@@ -1878,7 +1878,7 @@ paths:
       tags: [Health]
       x-role: monitor
       summary: The node's metrics
-      description: It needs no token with `security.openMetrics`. docs/reference/metrics.md lists them.
+      description: docs/reference/metrics.md lists them.
       responses:
         '200':
           description: Prometheus' text format.

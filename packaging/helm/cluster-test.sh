@@ -83,8 +83,8 @@ start_bucket() {
   mkdir -p bucket/sd
   head -c 64M /dev/urandom >bucket/sd/unet.bin
   (umask 077 && printf 'acme\nthe-secret-of-the-bucket\n' >bucket.key &&
-    echo 'keys: {acme: {accessKeyId: acme, secretAccessKey: the-secret-of-the-bucket}}' >bucket-keys.yaml)
-  cachectl serve --insecure --security.keysFile=bucket-keys.yaml --security.openMetrics --ports.host=$CONTROL --ports.s3=9000 \
+    echo 'keys: {acme: {accessKeyId: acme, secretAccessKey: the-secret-of-the-bucket, token: the-token-of-the-bucket}}' >bucket-keys.yaml)
+  cachectl serve --insecure --security.keysFile=bucket-keys.yaml --ports.host=$CONTROL --ports.s3=9000 \
     --node.stateDir="$WORK/bucket-state" --volumes.acme-models.origin.url="file://$WORK/bucket" &>bucket.log &
 }
 
@@ -188,7 +188,7 @@ upgrade() { helm -n blockring upgrade blockring packaging/helm --reset-then-reus
 is_model() { [ "$(in_reader "$1 | cksum")" = "$(cksum <bucket/sd/unet.bin)" ]; }
 is_whole() { ctl status && ctl nodes -o json | jq -e '[.nodes[] | select(.state == "alive" and .ownedPercent > 0)] | length == 3'; }
 has_labels() { kubectl get node -o json -l blockring.io/sd=warm | jq -e ".items | length == $1" >/dev/null; }
-bucket_bytes() { curl -fsS $CONTROL:7073/metrics | awk '/^blockring_read_bytes_total/ { sum += $2 } END { printf "%d\n", sum }'; }
+bucket_bytes() { curl -fsS --oauth2-bearer the-token-of-the-bucket $CONTROL:7073/metrics | awk '/^blockring_read_bytes_total/ { sum += $2 } END { printf "%d\n", sum }'; }
 
 readonly S3_GET='curl -fsS --max-time 120 --cacert $AWS_CA_BUNDLE --aws-sigv4 aws:amz:us-east-1:s3 -u $AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY \
   -H x-amz-content-sha256:UNSIGNED-PAYLOAD $AWS_ENDPOINT_URL_S3/models/sd/unet.bin'

@@ -380,5 +380,5 @@ groups:
           severity: warning
         annotations:
           summary: 'Objects written through {{ $labels.instance }} do not become resident'
-          description: 'The writes succeed, but cacheOnWrite fails.'
+          description: 'The writes succeed, but their caching fails.'
           runbook_url: docs/operate/runbook.md#blockringwritesnotcached

@@ -54,7 +54,7 @@ ports:
 security:
   keysFile: /etc/blockring/keys.yaml
   {{- if .Values.trustedNetwork }}
-  trustedNetwork: true
+  network: trusted
   cluster: {tokenFile: /etc/blockring/member.token}
   {{- else }}
   tls: {certificate: /etc/blockring/node.pem, key: /etc/blockring/node-key.pem}

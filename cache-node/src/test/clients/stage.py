@@ -103,7 +103,7 @@ def started(logs, program="versitygw"):
                 f"--ports.control={control}", f"--cluster.port={cluster}", f"--cluster.name=clients{s3}",
                 f"--node.stateDir={folder}/state", f"--store.disks.0.path={folder}/disk",
                 "--store.disks.0.budget=1GiB", "--store.disks.0.freeSpaceFloor=64MiB",
-                "--s3.domain=s3.example.com", f"--security.declaredEndpoints={stage.bucket}"]
+                "--security.hostNames=*.s3.example.com", f"--security.declaredOrigins=s3://,{stage.bucket}"]
         with server(gateway, logs / "bucket.log", lambda: status("GET", stage.bucket)), \
                 server(node, logs / "node.log", lambda: status("GET", stage.admin + "/readyz") == 200):
             yield stage, Path(folder)

@@ -81,6 +81,7 @@ import java.util.function.Consumer;
 final class NodeParts {
 
   private static final int PARALLEL_BLOCKS = 8;
+  private static final int SEGMENT_BYTES = 256 << 10;
   private static final int USUAL_CONTROL_PORT = 7072;
   private static final Duration FOLLOWER_LAG = Duration.ofSeconds(1);
   private static final Duration OFFER_DEADLINE = Duration.ofSeconds(60);
@@ -155,7 +156,7 @@ final class NodeParts {
     int largestBlock = largestBlock(withDeclared);
     store = closing(LocalStore.open(withDeclared));
     buffers = new ByteBudget(memoryPlan.inFlightBytes(), largestBlock, DiskFile::newBlockBuffer);
-    memory = new MemoryTier(memoryPlan.keptBytes(), (int) settings.memory().segment().bytes());
+    memory = new MemoryTier(memoryPlan.keptBytes(), SEGMENT_BYTES);
     background = Background.threads(settings.limits().threads(Pool.BACKGROUND));
 
     // Know the other members.
@@ -265,7 +266,7 @@ final class NodeParts {
   private Fills fills() {
 
     Fills.Limits limits =
-        new Fills.Limits(Duration.ofSeconds(5), settings.timeouts().read(), FOLLOWER_LAG);
+        new Fills.Limits(Duration.ofSeconds(5), NodeSettings.Timeouts.READ, FOLLOWER_LAG);
     return new Fills(buffers, store, tiers, limits, fillCounters, List.of(replicas::filled));
   }
 
@@ -280,7 +281,7 @@ final class NodeParts {
         new MetadataCache.Members(
             cluster, clusterState, control, new OwnerCalls(routes, peers::silentElsewhere)),
         volumes,
-        new FirstBlocks(blocks, cluster::view, clock, settings.timeouts().read()),
+        new FirstBlocks(blocks, cluster::view, clock, NodeSettings.Timeouts.READ),
         pathFreshness,
         clock,
         metadataCounters);

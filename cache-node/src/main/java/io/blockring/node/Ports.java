@@ -156,9 +156,9 @@ final class Ports {
         new S3Settings(
             node.security.keys(),
             settings.security().insecure(),
-            settings.s3().domain(),
-            settings.s3().region(),
-            hostNames().withDomain(settings.s3().domain()),
+            settings.security().domain(),
+            settings.region(),
+            hostNames().withDomain(settings.security().domain()),
             node.cluster::hasMark,
             S3Settings.Limits.of(settings.limits()));
     return new S3Endpoint(
@@ -211,8 +211,7 @@ final class Ports {
 
   private int openAdmin(List<Route> routes) throws StartException {
     int port = settings.ports().admin();
-    AdminAccess access =
-        new AdminAccess(node.security.keys(), settings.security().openMetrics(), hostNames());
+    AdminAccess access = new AdminAccess(node.security.keys(), hostNames());
     AdminServer server =
         node.closing(
             new AdminServer(

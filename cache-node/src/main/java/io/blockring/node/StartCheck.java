@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 final class StartCheck {
   private StartCheck() {}
 
-  /** Reports a line for each step. Each bucket has {@code timeouts.read} to answer. */
+  /** Reports a line for each step. Each bucket has a minute to answer. */
   static boolean passes(NodeSettings settings, Consumer<String> report) {
     boolean passes = true;
     try {
@@ -29,7 +29,7 @@ final class StartCheck {
     for (var volume : settings.volumes().entrySet()) {
       for (VolumeOrigin place : volume.getValue().places()) {
         String subject = "/%s (%s): ".formatted(volume.getKey(), place.url());
-        long deadlineNanos = System.nanoTime() + settings.timeouts().read().toNanos();
+        long deadlineNanos = System.nanoTime() + NodeSettings.Timeouts.READ.toNanos();
         try {
           OriginSettings origin = place.settings(settings, volume.getValue());
           for (Finding found :

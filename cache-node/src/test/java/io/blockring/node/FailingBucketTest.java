@@ -47,7 +47,7 @@ class FailingBucketTest {
     List<String> flags = new ArrayList<>();
     for (String key : KEYS) {
       String origin = "--volumes.v" + key + ".origin.";
-      flags.add(origin + "credentials.anonymous=true");
+      flags.add(origin + "credentials.entry=anonymous");
       flags.add(origin + "url=s3://bucket" + key);
       flags.add(origin + "endpoint=http://127.0.0.1:" + bucket.getAddress().getPort());
       flags.add(origin + "pathStyle=true");

@@ -103,7 +103,7 @@ class OwnClusterTest {
                 "url=s3://data",
                 "endpoint=http://127.0.0.1:" + port,
                 "pathStyle=true",
-                "credentials.anonymous=true")
+                "credentials.entry=anonymous")
             .map(key -> "--volumes.data.origin." + key);
     return new TestedNode(folder, Stream.concat(volume, Stream.of(flags)).toArray(String[]::new));
   }

@@ -101,7 +101,6 @@ class PortAttacksTest {
             "--security.tls.certificate=" + certificates.issue("node"),
             "--security.tls.key=" + certificates.key("node"),
             "--security.hostNames=cache.example.org",
-            "--security.openMetrics=true",
             "--security.declaredOrigins=s3://,file://" + files,
             "--volumes.a.origin.url=file://" + files,
             "--volumes.hub.origin.url=file://" + files,
@@ -196,12 +195,12 @@ class PortAttacksTest {
               .formatted(place);
       assertThat(send("PUT /api/v1/volumes/ssrf", body))
           .startsWith("HTTP/1.1 400")
-          .contains("declaredEndpoints");
+          .contains("is not among this node");
     }
     String probe = "POST /api/v1/origin-probe";
     assertThat(send(probe, "{'url': 's3://latest', 'endpoint': 'http://127.0.0.1:9'}"))
         .startsWith("HTTP/1.1 403")
-        .contains("declaredEndpoints");
+        .contains("is not among this node");
     for (String url : List.of("file:///etc", "file://" + files + "/out", "s3://acme/../other")) {
       assertThat(send(probe, "{'url': '" + url + "'}"))
           .startsWith("HTTP/1.1 403")

@@ -42,7 +42,7 @@ class ProxiedBucketTest {
     try (TestedNode node =
         new TestedNode(
             folder,
-            "--volumes.models.origin.credentials.anonymous=true",
+            "--volumes.models.origin.credentials.entry=anonymous",
             "--volumes.models.origin.url=s3://bucket",
             "--volumes.models.origin.endpoint=http://127.0.0.1:" + proxy.getAddress().getPort(),
             "--volumes.models.origin.pathStyle=true",

@@ -54,10 +54,17 @@ public final class TestedNode implements AutoCloseable {
 
   /** The body of an answer; an error status throws. */
   public byte[] get(int port, String path) throws IOException {
+    return get(port, path, "");
+  }
+
+  public byte[] get(int port, String path, String token) throws IOException {
     var connection =
         (HttpURLConnection)
             URI.create("http://127.0.0.1:" + port + path).toURL().openConnection(Proxy.NO_PROXY);
     connection.setReadTimeout(60_000);
+    if (!token.isEmpty()) {
+      connection.setRequestProperty("Authorization", "Bearer " + token);
+    }
     try (InputStream body = connection.getInputStream()) {
       return body.readAllBytes();
     }

@@ -73,7 +73,6 @@ class AcrossCloudsIT {
             .withJvmFlags(NodeArchive.flags())
             .withEnvironment(environment())
             .withSetting("timeouts.peer", "30s")
-            .withSetting("timeouts.control", "30s")
             .withVolume(
                 "azure",
                 new VolumePlan("az://account/" + BUCKET + "/saved", Map.of("writable", "true")))
@@ -82,7 +81,7 @@ class AcrossCloudsIT {
             .withVolume(
                 "s3",
                 VolumePlan.bucket("s3://" + BUCKET, URI.create("https://storage.googleapis.com"))
-                    .with("origin.credentials.anonymous", "true"))
+                    .with("origin.credentials.entry", "anonymous"))
             .withVolume(
                 "models",
                 new VolumePlan(
@@ -94,8 +93,8 @@ class AcrossCloudsIT {
                         "ttl:1s",
                         "mirror.interval",
                         "1s",
-                        "mirror.localTimeout",
-                        "30s")));
+                        "origin.requestTimeout",
+                        "10m")));
     cluster = LocalCluster.start(home.resolve("cluster"), plan);
     cluster.awaitReady(WITHIN);
     ClusterStatus.awaitOneRing(cluster, WITHIN);

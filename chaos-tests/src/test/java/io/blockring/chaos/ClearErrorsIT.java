@@ -187,8 +187,7 @@ class ClearErrorsIT {
             models.with("origin.credentials.file", badKey.toString()).with("blockBytes", "2MiB"))
         .withVolume(
             "frugal", models.with("budget.bytesPerDay", "64KiB").with("blockBytes", "512KiB"))
-        .withVolume("slow", models.with("origin.requestTimeout", "2s").with("blockBytes", "1MiB"))
-        .withSetting("timeouts.read", "20s");
+        .withVolume("slow", models.with("origin.requestTimeout", "2s").with("blockBytes", "1MiB"));
   }
 
   private void assertTold(String situation, HttpResponse<String> reply) {

@@ -215,7 +215,7 @@ class DashboardsIT {
         .with("source.endpoint", Objects.requireNonNull(models.settings().get("origin.endpoint")))
         .with("source.pathStyle", "true")
         .with("source.hedgeAfter", "10m")
-        .with("mirror.replicate", "false");
+        .with("mirror.rate", "0");
   }
 
   /** The shipped configuration with this cluster's addresses and a hurry. */

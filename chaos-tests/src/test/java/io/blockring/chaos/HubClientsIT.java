@@ -212,7 +212,7 @@ class HubClientsIT {
               .with("source.endpoint", hub.endpoint().toString())
               .with("source.credentials.tokenFile", token.toString())
               .with("mirror.interval", "1s")
-              .with("mirror.localTimeout", "10s");
+              .with("origin.requestTimeout", "5m");
       try (HubStage stage =
           new HubStage(Files.createDirectory(home.resolve("first")), plan, mirror)) {
         stage.python(python, List.of("HF_ENDPOINT=" + stage.endpoint(0)), "tokenizer", "acme/bert");

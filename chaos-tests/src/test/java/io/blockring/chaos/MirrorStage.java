@@ -88,10 +88,10 @@ final class MirrorStage implements AutoCloseable {
         .with("source.endpoint", link.endpoint().toString())
         .with("source.pathStyle", "true")
         .with("source.hedgeAfter", "10m")
-        .with("source.credentials.anonymous", "true")
+        .with("source.credentials.entry", "anonymous")
         .with("mirror.interval", "1s")
-        .with("mirror.sourceTimeout", "1s")
-        .with("mirror.localTimeout", "3s");
+        .with("source.requestTimeout", "6s")
+        .with("origin.requestTimeout", "90s");
   }
 
   private <T extends AutoCloseable> T opened(T part) {

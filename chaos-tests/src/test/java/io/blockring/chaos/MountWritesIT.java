@@ -87,7 +87,6 @@ class MountWritesIT {
             plan ->
                 // On a busy machine, a node would give its slow peer up and read the bucket.
                 plan.withSetting("timeouts.peer", "30s")
-                    .withSetting("timeouts.control", "30s")
                     .withVolume("careless", ignoring)
                     .withVolume(
                         Stage.VOLUME,

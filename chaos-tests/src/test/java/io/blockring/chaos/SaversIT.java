@@ -52,8 +52,7 @@ class SaversIT {
                                 .with("writable", "true"))
                         // On a busy machine, a node would give its slow peer up and read the
                         // bucket.
-                        .withSetting("timeouts.peer", "30s")
-                        .withSetting("timeouts.control", "30s"),
+                        .withSetting("timeouts.peer", "30s"),
                 1,
                 1);
         MountedDirectory first = writable("first", stage.node(1));

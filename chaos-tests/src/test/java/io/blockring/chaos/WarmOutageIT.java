@@ -236,8 +236,7 @@ class WarmOutageIT {
             Objects.requireNonNull(plan.volumes().get(Stage.VOLUME))
                 .with("freshness", "ttl:1s")
                 .with("replicas", "2")
-                .with("writable", "true")
-                .with("cacheOnWrite", "true"));
+                .with("writable", "cached"));
   }
 
   private static void write(LocalNode node) throws Exception {

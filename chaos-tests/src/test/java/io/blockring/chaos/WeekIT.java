@@ -110,9 +110,8 @@ class WeekIT {
     return plan.proxied()
         .withoutLocalCopies()
         .withSetting("memory.size", "4MiB")
-        // A busy machine must neither send reads to the bucket nor cut responses off.
+        // A busy machine must not send reads to the bucket.
         .withSetting("timeouts.peer", "10s")
-        .withSetting("timeouts.shutdown", "1m")
         .withSetting((IS_LONG ? "" : "2/") + "timeouts.shutdownDelay", IS_LONG ? "5s" : "1s")
         .withSetting(
             "cluster.grace", IS_LONG ? Math.max(60, LENGTH.dividedBy(5).toSeconds()) + "s" : "8s");

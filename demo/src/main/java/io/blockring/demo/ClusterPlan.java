@@ -79,8 +79,6 @@ public record ClusterPlan(
           "64MiB",
           "timeouts.shutdownDelay",
           "0s",
-          "timeouts.shutdown",
-          "5s",
           "limits.connections",
           "200",
           "limits.bytesInFlight",

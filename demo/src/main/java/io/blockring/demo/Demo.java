@@ -92,7 +92,7 @@ public final class Demo implements Callable<Integer> {
     if (bucket != null) { // The demo never writes into the user's own data.
       String folder = "s3://" + bucket.name() + "/" + WRITABLE_VOLUME + "/";
       VolumePlan volume = VolumePlan.bucket(folder, bucket.endpoint()).with("writable", "true");
-      plan = plan.withVolume(WRITABLE_VOLUME, volume.with("cacheOnWrite", "true"));
+      plan = plan.withVolume(WRITABLE_VOLUME, volume.with("writable", "cached"));
     }
     return options.isFull ? plan : plan.shortLived().withJvmFlags(QUICK_START);
   }

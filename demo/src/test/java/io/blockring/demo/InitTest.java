@@ -64,7 +64,7 @@ class InitTest {
     assertThat(second.cluster().join()).hasSize(2);
     assertThat(second.store().budgetBytes(second.node())).isEqualTo(3L << 30);
     assertThat(second.security().tls().isOn() && second.security().mtls().isOn()).isTrue();
-    assertThat(second.security().trustedNetwork()).isFalse();
+    assertThat(second.security().network()).hasToString("UNTRUSTED");
     assertThat(file("gpu-01", "").toFile().list())
         .containsExactlyInAnyOrder(
             "node.yaml",

@@ -35,16 +35,11 @@ public final class OriginBudget {
    *
    * @param bytesPerSecond 0 for no limit
    * @param bytesPerDay 0 for no limit
-   * @param readerReserve percent that only readers may use, 0 to 90
    */
-  public record Limits(ByteSize bytesPerSecond, ByteSize bytesPerDay, int readerReserve) {
-    public Limits {
-      if (readerReserve < 0 || readerReserve > 90) {
-        throw new IllegalArgumentException(
-            "readerReserve: " + readerReserve + " is not between 0 and 90");
-      }
-    }
-  }
+  public record Limits(ByteSize bytesPerSecond, ByteSize bytesPerDay) {}
+
+  /** The percent of each limit that only readers may use. */
+  private static final int READER_RESERVE = 25;
 
   /**
    * What a day has cost.
@@ -221,7 +216,7 @@ public final class OriginBudget {
       return LOOK_AGAIN_NANOS; // or earlier, when the reader before has started
     }
     // A request may overdraw. The next ones wait for that, so the average holds.
-    long pause = seconds.pauseNanos(isReader ? 0 : (double) limits.readerReserve() / PERCENT);
+    long pause = seconds.pauseNanos(isReader ? 0 : (double) READER_RESERVE / PERCENT);
     return isReader ? pause : Math.min(pause, LOOK_AGAIN_NANOS);
   }
 
@@ -241,8 +236,8 @@ public final class OriginBudget {
 
   /** The part that background work may use. Divides first, so that no limit overflows. */
   private long unreserved(long all) {
-    return all / PERCENT * (PERCENT - limits.readerReserve())
-        + all % PERCENT * (PERCENT - limits.readerReserve()) / PERCENT;
+    return all / PERCENT * (PERCENT - READER_RESERVE)
+        + all % PERCENT * (PERCENT - READER_RESERVE) / PERCENT;
   }
 
   private void begin(Grant grant) {
@@ -302,12 +297,12 @@ public final class OriginBudget {
   private OriginException tooSlow(Grant grant, long pause) {
     return OriginException.ofCaller(
         Kind.THROTTLED,
-        "/%s: no budget for a %s before its deadline: budget.bytesPerSecond %d, budget.readerReserve %d,"
+        "/%s: no budget for a %s before its deadline: budget.bytesPerSecond %d, of which %d %% are for readers,"
                 .formatted(
                     volume,
                     grant.trafficClass.label(),
                     limits.bytesPerSecond().bytes(),
-                    limits.readerReserve())
+                    READER_RESERVE)
             + " %d background requests run".formatted(othersInFlight),
         Duration.ofNanos(Math.max(pause, TimeUnit.MILLISECONDS.toNanos(100))),
         null);

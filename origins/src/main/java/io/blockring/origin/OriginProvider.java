@@ -1,6 +1,5 @@
 package io.blockring.origin;
 
-import java.util.Set;
 
 /**
  * One kind of origin. A line in {@code META-INF/services} registers it. Its own settings and
@@ -27,14 +26,6 @@ public interface OriginProvider {
 
   /** Refuses settings that could not be opened. */
   default void check(OriginSettings settings) {}
-
-  /** Refuses credentials that contradict each other. They may be meant for another provider. */
-  default void checkCredentials(OriginOptions credentials) {}
-
-  /** Returns the keys of credentials that a node accepts only from its environment. */
-  default Set<String> secretKeys() {
-    return Set.of();
-  }
 
   /**
    * Returns a text that two locations share only if equal settings find the same credentials for

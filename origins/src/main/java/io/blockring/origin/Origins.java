@@ -45,11 +45,6 @@ public final class Origins {
     return settings.location().provider().openCopies(settings, source, counters);
   }
 
-  /** Returns whether a key of credentials holds a secret. */
-  public static boolean isSecret(String key) {
-    return PROVIDERS.stream().anyMatch(provider -> provider.secretKeys().contains(key));
-  }
-
   /** Returns the resource of this name of every provider that has one, as one YAML text. */
   public static String yaml(String resource) {
     StringBuilder all = new StringBuilder();

@@ -31,7 +31,7 @@ class OriginBudgetTest {
 
   @Test
   void a_days_bytes_are_never_exceeded_and_come_back_at_midnight() throws Exception {
-    OriginBudget budget = budget(limits(0, 1_000, 0), 64);
+    OriginBudget budget = budget(limits(0, 1_000), 64);
     whole(budget, 600, TrafficClass.READ);
     assertThatThrownBy(() -> take(budget, 401, TrafficClass.READ))
         .isInstanceOfSatisfying(
@@ -57,7 +57,7 @@ class OriginBudgetTest {
 
   @Test
   void what_did_not_come_is_given_back_once() throws Exception {
-    OriginBudget budget = budget(limits(0, 1_000, 0), 64);
+    OriginBudget budget = budget(limits(0, 1_000), 64);
     Grant grant = take(budget, 1_000, TrafficClass.READ);
     grant.received(300);
     assertThat(budget.spent().bytes()).isEqualTo(1_000);
@@ -68,7 +68,7 @@ class OriginBudgetTest {
 
   @Test
   void what_a_request_of_yesterday_gives_back_is_not_todays() throws Exception {
-    OriginBudget budget = budget(limits(0, 1_000, 0), 64);
+    OriginBudget budget = budget(limits(0, 1_000), 64);
     Grant grant = take(budget, 1_000, TrafficClass.READ);
     wall.addAndGet(Duration.ofHours(13).toMillis());
     whole(budget, 500, TrafficClass.READ);
@@ -78,7 +78,7 @@ class OriginBudgetTest {
 
   @Test
   void a_part_of_the_day_is_the_readers() throws Exception {
-    OriginBudget budget = budget(limits(0, 1_000, 25), 64);
+    OriginBudget budget = budget(limits(0, 1_000), 64);
     whole(budget, 750, TrafficClass.WARM_UP);
     assertThatThrownBy(() -> take(budget, 1, TrafficClass.READ_AHEAD))
         .isInstanceOfSatisfying(
@@ -93,7 +93,7 @@ class OriginBudgetTest {
   @Test
   void a_node_has_its_share_of_the_cluster() throws Exception {
     share = 0.25;
-    OriginBudget budget = budget(limits(0, 1_000, 0), 64);
+    OriginBudget budget = budget(limits(0, 1_000), 64);
     assertThat(budget.bytesPerDay()).isEqualTo(250);
     whole(budget, 250, TrafficClass.READ);
     assertThat(budget.isSpentFor(1)).isTrue();
@@ -103,7 +103,7 @@ class OriginBudgetTest {
 
   @Test
   void a_days_count_goes_on_after_a_restart_and_not_after_midnight() {
-    OriginBudget budget = budget(limits(0, 1_000, 0), 64);
+    OriginBudget budget = budget(limits(0, 1_000), 64);
     budget.restore(new Day(19_999, 900));
     assertThat(budget.spent().bytes()).isZero();
     budget.restore(new Day(20_000, 900));
@@ -113,7 +113,7 @@ class OriginBudgetTest {
 
   @Test
   void the_average_of_a_second_holds_whatever_the_size_of_requests() throws Exception {
-    OriginBudget budget = budget(limits(1_000, 0, 0), 64);
+    OriginBudget budget = budget(limits(1_000, 0), 64);
     whole(budget, 4_000, TrafficClass.READ); // A second's bytes were there: now in debt for 3 s.
     assertThatThrownBy(() -> take(budget, 1, TrafficClass.READ))
         .isInstanceOfSatisfying(
@@ -128,7 +128,7 @@ class OriginBudgetTest {
 
   @Test
   void no_reader_overtakes_one_that_came_before() throws Exception {
-    OriginBudget budget = budget(limits(1_000, 0, 0), 64);
+    OriginBudget budget = budget(limits(1_000, 0), 64);
     whole(budget, 16_000, TrafficClass.READ); // In debt for 15 s.
     CountDownLatch hasCome = new CountDownLatch(1);
     CompletableFuture<Grant> first =
@@ -149,7 +149,7 @@ class OriginBudgetTest {
 
   @Test
   void holders_take_turns_when_the_bytes_of_a_second_are_short() throws Exception {
-    OriginBudget budget = budget(limits(1_000, 0, 0), 64);
+    OriginBudget budget = budget(limits(1_000, 0), 64);
     whole(budget, 1_010, TrafficClass.READ); // In debt for 10 ms. Each read below adds 1 ms.
     List<CompletableFuture<Grant>> reads = new ArrayList<>();
     for (String team : List.of("a", "a", "a", "a", "a", "a", "b")) {
@@ -174,7 +174,7 @@ class OriginBudgetTest {
 
   @Test
   void background_work_leaves_a_part_of_the_second_to_readers() throws Exception {
-    OriginBudget budget = budget(limits(1_000, 0, 25), 64);
+    OriginBudget budget = budget(limits(1_000, 0), 64);
     whole(budget, 800, TrafficClass.READ);
     assertThatThrownBy(() -> take(budget, 1, TrafficClass.WARM_UP))
         .hasMessageContaining("no budget for a warm-up");
@@ -185,7 +185,7 @@ class OriginBudgetTest {
 
   @Test
   void a_part_of_the_requests_at_once_is_the_readers() throws Exception {
-    OriginBudget budget = budget(limits(0, 0, 25), 8);
+    OriginBudget budget = budget(limits(0, 0), 8);
     List<Grant> warming = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       warming.add(take(budget, 1, TrafficClass.WARM_UP));
@@ -202,14 +202,14 @@ class OriginBudgetTest {
 
   @Test
   void one_request_that_is_no_read_always_may_run() throws Exception {
-    OriginBudget budget = budget(limits(0, 0, 25), 1);
+    OriginBudget budget = budget(limits(0, 0), 1);
     take(budget, 1, TrafficClass.SCRUB).close();
     take(budget, 1, TrafficClass.WARM_UP).close();
   }
 
   @Test
   void a_request_that_a_reader_joins_waits_no_longer_for_readers() throws Exception {
-    OriginBudget budget = budget(limits(0, 0, 25), 1);
+    OriginBudget budget = budget(limits(0, 0), 1);
     Grant running = take(budget, 1, TrafficClass.WARM_UP);
     AtomicReference<TrafficClass> forWhom = new AtomicReference<>(TrafficClass.WARM_UP);
     CompletableFuture<Grant> waiting = later(budget, forWhom::get);
@@ -224,12 +224,11 @@ class OriginBudgetTest {
 
   @Test
   void refuses_limits_that_make_no_sense() {
-    assertThatThrownBy(() -> limits(0, 0, 91)).hasMessageContaining("91 is not between 0");
-    assertThatThrownBy(() -> limits(-1, 0, 0)).hasMessageContaining("-1");
+    assertThatThrownBy(() -> limits(-1, 0)).hasMessageContaining("-1");
   }
 
-  private static Limits limits(long bytesPerSecond, long bytesPerDay, int readerReserve) {
-    return new Limits(new ByteSize(bytesPerSecond), new ByteSize(bytesPerDay), readerReserve);
+  private static Limits limits(long bytesPerSecond, long bytesPerDay) {
+    return new Limits(new ByteSize(bytesPerSecond), new ByteSize(bytesPerDay));
   }
 
   private OriginBudget budget(Limits limits, int concurrentRequests) {

@@ -104,11 +104,6 @@ class OriginSettingsTest {
         "region",
         "file:///data");
     assertRefused(() -> directory.withIdentityMode(IdentityMode.ETAG), "identity", "file:///data");
-    assertRefused(
-        () ->
-            directory.withCredentials(OriginOptions.NONE.with("roleArn", "arn:aws:iam::1:role/x")),
-        "credentials.roleArn",
-        "file:///data");
   }
 
   @Test

@@ -58,7 +58,7 @@ public final class WarmSets {
     Stream.concat(sent.getIncludeList().stream(), sent.getExcludeList().stream())
         .forEach(
             pattern -> requireAtMost("length of a pattern", pattern.length(), Glob.MAX_CHARACTERS));
-    requireAtMost("replicas", set.getReplicas(), MAX_REPLICAS);
+    requireAtMost("replicas", sent.getReplicas(), MAX_REPLICAS);
     requireAtMost("maxOriginRequests", set.getMaxOriginRequests(), MAX_ORIGIN_REQUESTS);
     requireAtMost("ttlSeconds", set.getTtlSeconds(), MAX_TTL_SECONDS);
     requireAtMost("bytesPerSecond", set.getBytesPerSecond(), Long.MAX_VALUE);

@@ -128,7 +128,7 @@ public final class MemberHost {
     int port = HAZELCAST_PORTS + number;
     Cluster cluster =
         new Cluster(
-            new ClusterSettings("bench", List.of(), port, Duration.ofMinutes(10), 10, 20_000, 0),
+            new ClusterSettings("bench", List.of(), port, Duration.ofMinutes(10), 10),
             ClusterState.open(folder.resolve(id + ".cluster-state"), id),
             new HazelcastMembership(new HazelcastGroup("bench", HOST, HOST, port), client),
             client::exchange,

@@ -51,7 +51,7 @@ public final class UploadsBenchmark {
         ClusterPlan.ofWeights(1)
             .withEnvironment(BucketCredentials.random().environment())
             .withVolume("passed", writable("passed", endpoint))
-            .withVolume("cached", writable("cached", endpoint).with("cacheOnWrite", "true"));
+            .withVolume("cached", writable("cached", endpoint).with("writable", "cached"));
     try (LocalCluster cluster = LocalCluster.start(Path.of(arguments[0]), plan)) {
       cluster.awaitReady(Duration.ofMinutes(2));
       LocalNode node = cluster.nodes().getFirst();

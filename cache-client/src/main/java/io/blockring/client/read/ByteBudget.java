@@ -149,11 +149,9 @@ public final class ByteBudget {
   /**
    * Returns the right to borrow a buffer for a block that is far ahead of its reader, or null. Such
    * blocks get half of the buffers at most.
-   *
-   * @param most the holder gets none while it has so many
    */
-  public @Nullable Permit tryHinted(Holder holder, int most) {
-    return isQuiet() && hinted.held(holder) < most ? hinted.tryAcquire(holder) : null;
+  public @Nullable Permit tryHinted(Holder holder) {
+    return isQuiet() ? hinted.tryAcquire(holder) : null;
   }
 
   private @Nullable Permit await(Permits pool, Holder holder, long waitMillis) {

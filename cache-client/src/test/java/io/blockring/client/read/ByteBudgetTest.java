@@ -85,7 +85,7 @@ class ByteBudgetTest {
 
     assertThat(large.bytesInFlight()).isBetween(16L * BUFFER, 21L * BUFFER);
     assertThat(large.borrowSpare(Holder.SELF, 0)).isNotNull();
-    assertThat(large.tryHinted(Holder.SELF, 1)).isNotNull();
+    assertThat(large.tryHinted(Holder.SELF)).isNotNull();
   }
 
   @Test

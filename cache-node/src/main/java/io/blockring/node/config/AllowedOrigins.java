@@ -19,17 +19,16 @@ public record AllowedOrigins(NodeSettings own) {
           .formatted(place.location(), origins);
     }
     String endpoint = place.canonicalEndpoint();
-    List<String> endpoints = own.security().declaredEndpoints();
     boolean isAllowed =
         endpoint.isEmpty()
-            || endpoints.contains(endpoint)
-            || endpoints.contains(endpoint + "/")
+            || origins.contains(endpoint)
+            || origins.contains(endpoint + "/")
             || isUsedByOwnVolume(place);
     return isAllowed
         ? null
-        : ("endpoint %s is not among this node's security.declaredEndpoints, which are %s,"
+        : ("endpoint %s is not among this node's security.declaredOrigins, which are %s,"
                 + " and no volume of its settings sends these credentials there")
-            .formatted(endpoint, endpoints);
+            .formatted(endpoint, origins);
   }
 
   /** A volume of somebody's public store must not lead the node's session token there. */

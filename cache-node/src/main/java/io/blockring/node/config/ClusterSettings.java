@@ -8,13 +8,7 @@ import java.util.List;
 
 /** Section {@code cluster}: which cluster, how members find each other, how the ring is cut. */
 public record ClusterSettings(
-    String name,
-    List<JoinEntry> join,
-    int port,
-    Duration grace,
-    int slotBits,
-    int epsilonPpm,
-    long seed) {
+    String name, List<JoinEntry> join, int port, Duration grace, int slotBits) {
 
   public ClusterSettings {
     boolean isName = name.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
@@ -23,7 +17,5 @@ public record ClusterSettings(
     check(grace.isPositive(), "grace", Durations.format(grace), "above 0");
     boolean isBits = slotBits == 0 || (slotBits >= 10 && slotBits <= 24);
     check(isBits, "slotBits", slotBits, "between 10 and 24, or 0");
-    boolean isShare = epsilonPpm >= 0 && epsilonPpm <= 1_000_000;
-    check(isShare, "epsilonPpm", epsilonPpm, "between 0 and 1000000");
   }
 }

@@ -2,8 +2,6 @@ package io.blockring.node.config;
 
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import io.blockring.origin.OriginOptions;
-import io.blockring.origin.OriginProvider;
-import io.blockring.origin.Origins;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -12,34 +10,33 @@ import java.util.TreeSet;
 /**
  * How requests to an origin are signed. Without any key, its provider looks in the usual places.
  *
- * @param options the values of the keys that the providers bring; some are secrets
+ * @param options the values of the keys that the providers bring
  */
-public record CredentialSettings(
-    String entry, boolean anonymous, @JsonAnySetter Map<String, String> options) {
+public record CredentialSettings(String entry, @JsonAnySetter Map<String, String> options) {
+
+  private static final String ANONYMOUS = "anonymous";
 
   public CredentialSettings {
-    options = Settings.withPlainFlags(options, "origin.credentials.");
-    boolean hasText =
-        options.entrySet().stream()
-            .filter(one -> !Origins.isSecret(one.getKey()))
-            .anyMatch(
-                one -> Settings.isTextGiven("origin.credentials." + one.getKey(), one.getValue()));
-    if (!entry.isEmpty() && (anonymous || hasText)) {
+    boolean hasText = options.values().stream().anyMatch(text -> !text.isEmpty());
+    if (hasText && !entry.isEmpty() && !entry.equals(ANONYMOUS)) {
       throw new IllegalArgumentException(
           "entry: '" + entry + "' stands for all other keys of credentials");
     }
-    for (OriginProvider provider : Origins.PROVIDERS) {
-      provider.checkCredentials(new OriginOptions(options));
-    }
+  }
+
+  /** Whether requests go unsigned. */
+  public boolean anonymous() {
+    return entry.equals(ANONYMOUS);
   }
 
   OriginOptions forProvider() {
-    return new OriginOptions(options).with("anonymous", anonymous);
+    return new OriginOptions(options).with(ANONYMOUS, anonymous());
   }
 
   /** Returns the node's entry that these credentials name, or else these credentials. */
   CredentialSettings resolve(NodeSettings node) {
-    CredentialSettings named = entry.isEmpty() ? this : node.credentials().get(entry);
+    CredentialSettings named =
+        entry.isEmpty() || anonymous() ? this : node.credentials().get(entry);
     if (named == null) {
       throw new IllegalArgumentException(
           "credentials.entry '%s' is not in section credentials of this node's settings, which has %s"
@@ -61,11 +58,5 @@ public record CredentialSettings(
             "credentials.entry '%s' names file %s, which cannot be read".formatted(entry, file));
       }
     }
-  }
-
-  /** Shows no secret. */
-  @Override
-  public String toString() {
-    return entry.isEmpty() ? forProvider().toString() : entry;
   }
 }

@@ -1,6 +1,7 @@
 package io.blockring.node.config;
 
 import io.blockring.wire.v1.DeclaredObject.Difference;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,18 +35,19 @@ public final class DeclaredVolume {
    */
   public static VolumeSettings read(String name, Map<String, String> texts)
       throws SettingsException {
-    GivenSettings given = Settings.nothing(Document.class);
+
     Map<String, String> ours = new TreeMap<>(texts);
     ours.keySet().removeIf(key -> key.matches(NODES_OWN));
-    given.readDeclared(List.of("volumes", name), ours);
+    List<String> problems = new ArrayList<>();
     for (String key : new TreeSet<>(texts.keySet())) {
       if (!ours.containsKey(key)) {
-        given.problem(
+        problems.add(
             "volumes.%s.%s stays with the nodes: name an entry of their section credentials by %s.entry"
                 .formatted(name, key, key.substring(0, key.lastIndexOf('.'))));
       }
     }
-    return Objects.requireNonNull(Settings.bind(given, Document.class).volumes().get(name));
+    return Objects.requireNonNull(
+        Settings.readDeclared(Document.class, name, ours, problems).volumes().get(name));
   }
 
   /**

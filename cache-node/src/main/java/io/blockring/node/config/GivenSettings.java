@@ -7,16 +7,17 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.blockring.origin.Origins;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -56,39 +57,15 @@ final class GivenSettings {
           "(.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT|PORT_\\d+_(TCP|UDP|SCTP)(_.*)?)");
 
   private static final Map<String, String> SHORT_FLAGS =
-      Map.of("insecure", "security.insecure", "trusted-network", "security.trustedNetwork");
-
-  /** Ends of keys of earlier versions, each with what takes its place. */
-  private static final Map<String, String> REMOVED =
       Map.of(
-          "limits.nic",
-          "tc holds the node to its part of the network: docs/operate/limits.md",
-          "limits.pageCache",
-          "a cgroup's memory.high bounds the page cache: docs/operate/limits.md",
-          "limits.pressure",
-          "a cgroup's cpu.weight and io.max do that: docs/operate/limits.md",
-          "limits.diskWritesPerDay",
-          "a cgroup's io.max bounds what the node writes: docs/operate/limits.md",
-          "limits.catalogue",
-          "limits.metadata bounds the metadata cache",
-          "limits.uploadSpool",
-          "written blocks go straight to their owners",
-          "linkCompression",
-          "bytes cross the link as they are",
-          "placement",
-          "replicas lie in different zones: set replicas to the number of zones");
-
-  /** Parts of keys that version 0.2 called otherwise. The old names still work. */
-  private static final Map<String, String> RENAMED =
-      Map.of(
-          "mounts",
-          "volumes",
-          "ownPatience",
-          "localTimeout",
-          "sourcePatience",
-          "sourceTimeout",
-          "listingIndex",
-          "metadata");
+          "--insecure",
+          "--security.network=open",
+          "--trusted-network",
+          "--security.network=trusted",
+          "--insecure=false",
+          "--security.insecure=false",
+          "--trusted-network=false",
+          "--security.trustedNetwork=false");
 
   /** Finds the line number in a problem of a file. */
   private static final Pattern LINE = Pattern.compile("^\\S+:(\\d{1,7}): ");
@@ -109,15 +86,20 @@ final class GivenSettings {
   private record Given(@Nullable String text, String place) {}
 
   private final JsonNode defaults;
+
+  /** The defaults, and beside them the warning of each retired key. */
+  private final JsonNode known;
+
   private final Map<List<String>, Given> given = new LinkedHashMap<>();
   private final Set<List<String>> refused = new HashSet<>();
   private final List<String> problems = new ArrayList<>();
-  private final Set<String> oldNames = new TreeSet<>();
+  private final Set<String> warnings = new TreeSet<>();
 
   /**
    * @param defaults sections of {@code settings.yaml}, which have every key
    */
-  GivenSettings(JsonNode defaults) {
+  GivenSettings(JsonNode defaults, JsonNode known) {
+    this.known = known;
     this.defaults = defaults;
   }
 
@@ -131,14 +113,43 @@ final class GivenSettings {
     return line.find() ? Integer.parseInt(line.group(1)) : Integer.MAX_VALUE;
   }
 
-  /** One sentence for each old name that was used, however often it was used. */
-  List<String> warnings() {
-    return oldNames.stream()
-        .map(
-            old ->
-                "the setting '%s' is called '%s' now; please rename it"
-                    .formatted(old, RENAMED.get(old)))
-        .toList();
+  /** Carries retired keys over, and returns their warnings. Call it after the last source. */
+  Set<String> retire() {
+    for (List<String> key : List.copyOf(given.keySet())) {
+      if (at(defaults, key).isMissingNode() && takesValue(at(key))) {
+        Given old = Objects.requireNonNull(given.get(key));
+        warnings.add(lines(at(key)));
+        if (old.text() == null || old.text().isEmpty()) {
+          continue;
+        }
+        if (RetiredSettings.REFUSED.contains(key.getLast())) {
+          report(key, old.place(), ": " + lines(at(key)));
+        }
+        RetiredSettings.carryOver(
+            key,
+            old.text(),
+            (section, name, change) -> {
+              List<String> to = append(section, name);
+              given.put(to, new Given(change.apply(lines(overDefaults(to))), old.place()));
+            });
+      }
+    }
+    return warnings;
+  }
+
+  private static String lines(JsonNode value) {
+    return value.isArray()
+        ? value.valueStream().map(JsonNode::asText).collect(joining("\n"))
+        : value.asText();
+  }
+
+  /** Replaces the old name of a section at the beginning of a key. */
+  private String current(String written) {
+    String current = written.replaceFirst("^mounts\\b", "volumes");
+    if (!current.equals(written)) {
+      warnings.add("mounts is now volumes");
+    }
+    return current;
   }
 
   void problem(String problem) {
@@ -188,7 +199,8 @@ final class GivenSettings {
   private void readSection(String file, MappingNode section, List<String> key) {
     Set<String> names = new HashSet<>();
     for (NodeTuple entry : section.getValue()) {
-      List<String> below = appendCurrent(key, text(entry.getKeyNode()));
+      String name = text(entry.getKeyNode());
+      List<String> below = append(key, key.isEmpty() ? current(name) : name);
       String place = place(file, entry.getKeyNode());
       if (names.add(below.getLast())) {
         readYaml(file, entry.getValueNode(), below, place);
@@ -212,7 +224,7 @@ final class GivenSettings {
       String name = variable.getKey().replaceFirst("^" + PREFIX, "");
       if (variable.getKey().startsWith(PREFIX) && !NOT_SETTINGS.contains(name)) {
         String written = name.toLowerCase(Locale.ROOT).replace('_', '-');
-        List<String> key = find(written, "-", GivenSettings::dashed);
+        List<String> key = find(current(written), "-", GivenSettings::dashed);
         String place = "environment " + variable.getKey();
         if (key != null) {
           put(key, variable.getValue(), ",", place);
@@ -226,8 +238,12 @@ final class GivenSettings {
   /** Reads {@code --section.key=value}. A flag without a value means true. */
   void readFlags(List<String> flags) {
     for (String flag : flags) {
-      String[] parts = flag.replaceFirst("^--", "").split("=", 2);
-      String name = SHORT_FLAGS.getOrDefault(parts[0], parts[0]);
+      String[] parts =
+          SHORT_FLAGS
+              .getOrDefault(flag.replaceFirst("=true$", ""), flag)
+              .replaceFirst("^--", "")
+              .split("=", 2);
+      String name = current(parts[0]);
       List<String> key = find(name, ".", UnaryOperator.identity());
       if (!flag.startsWith("--")) {
         problems.add("argument '" + flag + "': flags are written --section.key=value");
@@ -239,11 +255,7 @@ final class GivenSettings {
     }
   }
 
-  /**
-   * Reads what a document declares under one name.
-   *
-   * @param texts by keys below the name, such as {@code origin.url}; a list has a text on each line
-   */
+  /** See {@link Settings#readDeclared}. */
   void readDeclared(List<String> name, Map<String, String> texts) {
     given.put(name, new Given(null, "declared"));
     int bytes = texts.toString().getBytes(StandardCharsets.UTF_8).length;
@@ -252,10 +264,7 @@ final class GivenSettings {
     }
     texts.forEach(
         (below, text) -> {
-          List<String> key = name;
-          for (String part : below.split("\\.")) {
-            key = appendCurrent(key, part);
-          }
+          List<String> key = append(name, below.split("\\."));
           if (takesValue(at(key))) {
             put(key, text, "\n", "declared");
           } else {
@@ -268,20 +277,7 @@ final class GivenSettings {
    * @param separator of texts, where the key takes a list
    */
   private void put(List<String> key, String text, String separator, String place) {
-    boolean isSeen = !place.startsWith("environment " + PREFIX) && !defaults.has("keys");
-    // Settings files and flags end up in repositories and process lists.
-    if (isSeen && Origins.isSecret(key.getLast())) {
-      String variable = key.stream().map(GivenSettings::dashed).collect(joining("_", PREFIX, ""));
-      report(
-          key,
-          place,
-          " is a secret: give it as environment variable "
-              + variable.replace('-', '_').toUpperCase(Locale.ROOT)
-              + ", or name a file that holds it");
-    } else {
-      String lines = at(key).isArray() ? text.replace(separator, "\n") : text;
-      given.put(key, new Given(lines, place));
-    }
+    given.put(key, new Given(at(key).isArray() ? text.replace(separator, "\n") : text, place));
   }
 
   /** {@code block-bytes} for {@code blockBytes}: a variable shows neither capitals nor dots. */
@@ -300,37 +296,16 @@ final class GivenSettings {
   private @Nullable List<String> find(
       String written, String separator, UnaryOperator<String> form) {
     for (List<String> key : keys(List.of())) {
-      List<List<String>> names = key.stream().map(GivenSettings::namesOf).toList();
       String pattern =
-          names.stream().map(part -> group(part, form)).collect(joining(Pattern.quote(separator)));
+          key.stream()
+              .map(part -> part.equals(NAME) ? "(.+?)" : Pattern.quote(form.apply(part)))
+              .collect(joining(Pattern.quote(separator)));
       Matcher matcher = Pattern.compile(pattern).matcher(written);
       if (matcher.matches()) {
-        List<String> found = new ArrayList<>();
-        for (int i = 0; i < key.size(); i++) {
-          String part = key.get(i);
-          String match = matcher.group(i + 1);
-          found.add(part.equals(NAME) ? match : part);
-          if (!part.equals(NAME) && !match.equals(form.apply(part))) {
-            oldNames.add(names.get(i).getLast());
-          }
-        }
-        return List.copyOf(found);
+        return key.stream().map(part -> part.equals(NAME) ? matcher.group(1) : part).toList();
       }
     }
     return null;
-  }
-
-  /** The current name of a part of a key, followed by its old name if it has one. */
-  private static List<String> namesOf(String part) {
-    Stream<String> old = RENAMED.keySet().stream().filter(name -> part.equals(RENAMED.get(name)));
-    return Stream.concat(Stream.of(part), old).toList();
-  }
-
-  /** A regular expression with one group, which matches each of the names. */
-  private static String group(List<String> names, UnaryOperator<String> form) {
-    return names.contains(NAME)
-        ? "(.+?)"
-        : names.stream().map(form).map(Pattern::quote).collect(joining("|", "(", ")"));
   }
 
   /** All keys that take a value, also with {@link #NAME} for names that are not given yet. */
@@ -339,8 +314,9 @@ final class GivenSettings {
     if (takesValue(at)) {
       return List.of(section);
     }
-    List<String> names = new ArrayList<>(names(section));
-    if (takesSections(at) || at.has(NAME)) {
+    Set<String> names = new LinkedHashSet<>(names(section));
+    at.fieldNames().forEachRemaining(names::add);
+    if (takesSections(at)) {
       names.add(NAME);
     }
     return names.stream().flatMap(name -> keys(append(section, name)).stream()).toList();
@@ -354,7 +330,7 @@ final class GivenSettings {
     }
     List<String> section = key.subList(0, parts);
     if (parts == key.size()) {
-      JsonNode at = takesSections(at(key)) ? at(key).path(0) : at(key);
+      JsonNode at = takesSections(at(key)) ? at(key).path(0) : at(defaults, key);
       String names = String.join(", ", (Iterable<String>) at::fieldNames);
       String what = names.isEmpty() ? "one value" : "keys and values (" + names + ")";
       report(key, place, " takes " + what);
@@ -362,18 +338,8 @@ final class GivenSettings {
       // A variable does not show where a name like bytesInFlight ends.
       String unknown =
           parts == 0 ? key.getFirst() : String.join("", key.subList(parts, key.size()));
-      report(key, place, " is not a setting" + instead(key, nearest(section, unknown)));
+      report(key, place, " is not a setting" + nearest(section, unknown));
     }
-  }
-
-  /** Names the replacement of a removed key, or else the nearest valid key. */
-  private static String instead(List<String> key, String nearest) {
-    String unknown = "." + dotted(key) + ".";
-    return REMOVED.entrySet().stream()
-        .filter(removed -> unknown.contains("." + removed.getKey() + "."))
-        .map(removed -> "; it was removed: " + removed.getValue())
-        .findFirst()
-        .orElse(nearest);
   }
 
   private String nearest(List<String> section, String unknown) {
@@ -403,7 +369,11 @@ final class GivenSettings {
 
   /** The default of a key, which says what it takes; a missing node when there is no such key. */
   private JsonNode at(List<String> key) {
-    JsonNode at = defaults;
+    return at(known, key);
+  }
+
+  private static JsonNode at(JsonNode root, List<String> key) {
+    JsonNode at = root;
     for (String part : key) {
       at = at.isArray() ? at.path(0) : at.path(at.has(NAME) ? NAME : part);
     }
@@ -418,18 +388,8 @@ final class GivenSettings {
     return at.isValueNode() || (at.isArray() && !takesSections(at));
   }
 
-  private static List<String> append(List<String> key, String part) {
-    return Stream.concat(key.stream(), Stream.of(part)).toList();
-  }
-
-  /** Appends a part by its current name. A name of the user's own is never an old name. */
-  private List<String> appendCurrent(List<String> key, String part) {
-    String current = RENAMED.get(part);
-    if (current == null || !at(key).has(current)) {
-      return append(key, part);
-    }
-    oldNames.add(part);
-    return append(key, current);
+  private static List<String> append(List<String> key, String... parts) {
+    return Stream.concat(key.stream(), Stream.of(parts)).toList();
   }
 
   private static String dotted(List<String> key) {
@@ -438,7 +398,7 @@ final class GivenSettings {
 
   /** The keys of a section; where names are the user's own, those that are given. */
   List<String> names(List<String> section) {
-    JsonNode at = at(section);
+    JsonNode at = at(defaults, section);
     if (at.isObject() && !at.has(NAME)) {
       return at.properties().stream().map(Map.Entry::getKey).toList();
     }
@@ -459,7 +419,9 @@ final class GivenSettings {
     JsonNode at = at(key);
     Given here = given.get(key);
     if (takesValue(at)) {
-      return here == null || here.text() == null ? at : value(here.text(), at.isArray());
+      return here == null || here.text() == null
+          ? (at.isBoolean() ? new TextNode(at.asText()) : at)
+          : value(here.text(), at.isArray());
     }
     ArrayNode list = JsonNodeFactory.instance.arrayNode();
     ObjectNode section = JsonNodeFactory.instance.objectNode();

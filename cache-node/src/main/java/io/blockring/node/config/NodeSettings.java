@@ -13,9 +13,9 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** All settings of a node. Each component of the node gets its own section only. */
@@ -23,7 +23,6 @@ public record NodeSettings(
     Member node,
     ClusterSettings cluster,
     PortSettings ports,
-    S3 s3,
     SecuritySettings security,
     BlockStoreSettings store,
     Memory memory,
@@ -60,25 +59,24 @@ public record NodeSettings(
     }
   }
 
-  /** Section {@code s3}: how the S3 port presents itself to clients. */
-  public record S3(String domain, String region) {
-
-    public S3 {
-      check(
-          domain.matches("([A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?)?"),
-          "domain",
-          "'" + domain + "'",
-          "a host name without a port");
-      check(region.matches("[\\w-]+"), "region", "'" + region + "'", "a name such as us-east-1");
-    }
-  }
-
   /** Section {@code memory}: other members' blocks in this process's own memory, off the heap. */
-  public record Memory(Amount size, ByteSize segment) {}
+  public record Memory(Amount size) {}
 
   /** Section {@code timeouts}: deadlines of calls to others, and of a shutdown. */
-  public record Timeouts(
-      Duration peer, Duration control, Duration read, Duration shutdownDelay, Duration shutdown) {}
+  public record Timeouts(Duration peer, Duration shutdownDelay) {
+    /** The time for a whole read whose reader names no deadline. */
+    public static final Duration READ = Duration.ofMinutes(1);
+
+    /** Returns the time for a control call to a peer. */
+    public Duration control() {
+      return peer.plus(peer.dividedBy(3));
+    }
+
+    /** Returns how long responses under way may take after the delay. */
+    public Duration shutdown() {
+      return Duration.ofSeconds(Math.max(20, 4 * shutdownDelay.toSeconds()));
+    }
+  }
 
   /** Section {@code handoff}: how a node gives blocks to their new owners. */
   public record Handoff(Amount rate) {
@@ -106,7 +104,7 @@ public record NodeSettings(
     credentials.forEach(
         (name, entry) ->
             check(
-                entry.entry().isEmpty(),
+                entry.entry().isEmpty() || entry.anonymous(),
                 "credentials." + name + ".entry",
                 "'" + entry.entry() + "'",
                 "allowed: name that entry where you name '" + name + "'"));
@@ -149,6 +147,16 @@ public record NodeSettings(
     return node.host().isEmpty() ? ports.host() : node.host();
   }
 
+  /** The region that the S3 port names, so that clients can keep that of their bucket. */
+  public String region() {
+    return new TreeMap<>(volumes)
+        .values().stream()
+            .map(volume -> volume.origin().options().getOrDefault("region", ""))
+            .filter(region -> !region.isEmpty())
+            .findFirst()
+            .orElse("us-east-1");
+  }
+
   /** The share of the ring that this node asks for. */
   public int weightUnits() {
     return node.weight().equals("auto")
@@ -158,17 +166,11 @@ public record NodeSettings(
 
   /** How many files may be open at the same time. */
   public long openFilesNeeded() {
-    List<VolumeOrigin> origins =
-        volumes.values().stream().flatMap(volume -> volume.places().stream()).toList();
-    // Origins without a limit of their own share the buffers, so only one is at its limit.
-    int usual = OriginLimits.DEFAULT.maxConcurrentRequests();
+    long origins = volumes.values().stream().mapToLong(volume -> volume.places().size()).sum();
+    // The origins share the buffers, so only one is at its limit.
     long requests =
-        origins.stream()
-                .mapToLong(VolumeOrigin::maxConcurrentRequests)
-                .map(set -> set > 0 ? set : usual)
-                .sum()
-            + HostShare.requests(MemoryPlan.of(this).inFlightBytes())
-            - usual;
+        (origins - 1) * OriginLimits.DEFAULT.maxConcurrentRequests()
+            + HostShare.requests(MemoryPlan.of(this).inFlightBytes());
     long disks = store.disksOr(node).size();
     long segments =
         store.disksOr(node).stream()
@@ -199,7 +201,6 @@ public record NodeSettings(
         node,
         cluster,
         ports,
-        s3,
         security,
         store,
         memory,

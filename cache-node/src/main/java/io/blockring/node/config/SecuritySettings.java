@@ -4,20 +4,25 @@ import static io.blockring.node.config.Settings.checkBoth;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Section {@code security}: who may ask, what is encrypted, and what may leave loopback. */
 public record SecuritySettings(
     String keysFile,
-    boolean openMetrics,
     List<String> hostNames,
     String eventsSecretFile,
     TlsSettings tls,
     ClusterSecretSettings cluster,
     MutualTlsSettings mtls,
-    boolean insecure,
-    boolean trustedNetwork,
-    List<String> declaredOrigins,
-    List<String> declaredEndpoints) {
+    Network network,
+    List<String> declaredOrigins) {
+
+  /** What the ports may do without when they leave loopback: nothing, TLS, or credentials too. */
+  public enum Network {
+    UNTRUSTED,
+    TRUSTED,
+    OPEN
+  }
 
   /** Section {@code security.tls}: the S3 and admin ports. */
   public record TlsSettings(String certificate, String key) {
@@ -53,17 +58,41 @@ public record SecuritySettings(
   }
 
   public SecuritySettings {
+    String domains =
+        hostNames.stream()
+            .filter(name -> name.contains("*"))
+            .distinct()
+            .collect(Collectors.joining(" "));
+    Settings.check(
+        domains.matches("(\\*(\\.[A-Za-z0-9-]+)+)?"),
+        "hostNames",
+        domains,
+        "one *.DOMAIN without a port");
     if (mtls.isOn() && cluster.isOn()) {
       throw new IllegalArgumentException(
           "cluster.tokenFile: it and security.mtls are two ways for one purpose, so set one");
     }
   }
 
+  public boolean insecure() {
+    return network == Network.OPEN;
+  }
+
+  /** Returns the domain of the S3 port's virtual hosts; empty if there is none. */
+  public String domain() {
+    return hostNames.stream()
+        .filter(name -> name.startsWith("*."))
+        .findFirst()
+        .orElse("*.")
+        .substring(2);
+  }
+
   /** Returns what this node lacks to listen beyond loopback; empty if it lacks nothing. */
   String missingBeyondLoopback() {
-    if (insecure) {
+    if (insecure()) {
       return "";
     }
+    boolean trustedNetwork = network == Network.TRUSTED;
     List<String> missing = new ArrayList<>();
     if (keysFile.isEmpty()) {
       missing.add("S3 and admin need security.keysFile");

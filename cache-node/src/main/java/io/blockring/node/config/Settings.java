@@ -35,11 +35,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -82,7 +85,12 @@ public final class Settings {
                   .addDeserializer(Secret.class, from(Secret::new)))
           .build();
 
-  private static final ObjectNode DEFAULTS = defaults();
+  private static final ObjectNode DEFAULTS = tree(yaml());
+  private static final ObjectNode KNOWN =
+      merged(DEFAULTS.deepCopy(), tree(resource("retired.yaml")));
+
+  /** The warnings that declarations have caused. Each is logged once. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private Settings() {}
 
@@ -95,23 +103,34 @@ public final class Settings {
     };
   }
 
-  private static ObjectNode defaults() {
-    return RECORDS.valueToTree(new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml()));
+  private static ObjectNode tree(String yaml) {
+    return RECORDS.valueToTree(new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml));
+  }
+
+  private static ObjectNode merged(ObjectNode into, JsonNode more) {
+    more.forEachEntry(
+        (name, value) ->
+            into.set(
+                name, value.isObject() ? merged(into.withObjectProperty(name), value) : value));
+    return into;
+  }
+
+  static String resource(String name) {
+    try (InputStream in = Settings.class.getResourceAsStream(name)) {
+      return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Returns {@code settings.yaml} with the keys of the providers of origins in their places. */
   static String yaml() {
-    try (InputStream in = Settings.class.getResourceAsStream("settings.yaml")) {
-      String own = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
-      return PROVIDER_KEYS
-          .matcher(own)
-          .replaceAll(
-              line ->
-                  Matcher.quoteReplacement(
-                      Origins.yaml(line.group(2)).replaceAll("(?m)^(?=.)", line.group(1))));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return PROVIDER_KEYS
+        .matcher(resource("settings.yaml"))
+        .replaceAll(
+            line ->
+                Matcher.quoteReplacement(
+                    Origins.yaml(line.group(2)).replaceAll("(?m)^(?=.)", line.group(1))));
   }
 
   /**
@@ -130,7 +149,7 @@ public final class Settings {
   /**
    * Reads the settings of a node, as {@link #read(List, Map)} does.
    *
-   * @param warnings gets one sentence for each old name that still works
+   * @param warnings gets one sentence for each retired key
    */
   public static NodeSettings read(
       List<String> arguments, Map<String, String> environment, Consumer<String> warnings)
@@ -160,7 +179,7 @@ public final class Settings {
     }
     given.readEnvironment(environment);
     given.readFlags(flags);
-    given.warnings().forEach(warnings);
+    given.retire().forEach(warnings);
     return bind(given, NodeSettings.class);
   }
 
@@ -191,9 +210,6 @@ public final class Settings {
     if (value.path(0).isObject()) {
       return flags(flag + ".0", value.path(0));
     }
-    if (Origins.isSecret(flag.substring(flag.lastIndexOf('.') + 1))) {
-      return Stream.of(); // Secrets do not belong on a command line.
-    }
     boolean isFile = flag.matches(".*(File|Dir|\\.(file|path|certificate|key|ca))");
     return Stream.of(flag + (isFile ? "=FILE" : "=VALUE"));
   }
@@ -206,11 +222,6 @@ public final class Settings {
   /** Returns whether a key of a volume has its default value. */
   static boolean isDefault(String key, String value) {
     return defaultOfVolume(key).asText().equals(value);
-  }
-
-  /** Returns whether a key of a volume is not a flag, and has another value than its default. */
-  static boolean isTextGiven(String key, String value) {
-    return !defaultOfVolume(key).isBoolean() && !isDefault(key, value);
   }
 
   /** Writes each flag among the providers' keys of a section as true or false, or refuses it. */
@@ -229,11 +240,34 @@ public final class Settings {
 
   /** Returns empty settings for a record whose components are sections. */
   static GivenSettings nothing(Class<? extends Record> type) {
-    return new GivenSettings(
-        DEFAULTS
-            .deepCopy()
-            .retain(
-                Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList()));
+    List<String> sections =
+        Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
+    ObjectNode known = KNOWN.deepCopy();
+    known
+        .properties()
+        .removeIf(one -> DEFAULTS.has(one.getKey()) && !sections.contains(one.getKey()));
+    return new GivenSettings(DEFAULTS.deepCopy().retain(sections), known);
+  }
+
+  /**
+   * Reads what a document declares under one name.
+   *
+   * @param type has one component, which is a section with names
+   * @param texts by keys below the name, such as {@code origin.url}; a list has a text on each line
+   * @param problems what the caller has found wrong
+   */
+  public static <T extends Record> T readDeclared(
+      Class<T> type, String name, Map<String, String> texts, List<String> problems)
+      throws SettingsException {
+    GivenSettings given = nothing(type);
+    given.readDeclared(List.of(type.getRecordComponents()[0].getName(), name), texts);
+    problems.forEach(given::problem);
+    given.retire().stream()
+        .filter(WARNED::add)
+        .forEach(
+            warning ->
+                LoggerFactory.getLogger(Settings.class).warn("declaration {}: {}", name, warning));
+    return bind(given, type);
   }
 
   /** Makes the record, or reports every mistake. */

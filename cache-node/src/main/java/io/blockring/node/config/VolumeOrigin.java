@@ -20,8 +20,6 @@ public record VolumeOrigin(
     String url,
     String endpoint,
     CredentialSettings credentials,
-    int maxConcurrentRequests,
-    Duration connectTimeout,
     Duration requestTimeout,
     Duration hedgeAfter,
     @JsonAnySetter Map<String, String> options) {
@@ -38,12 +36,7 @@ public record VolumeOrigin(
     if (!url.isEmpty()) {
       var _ = settings(url, endpoint, options);
     }
-    Settings.check(
-        maxConcurrentRequests >= 0 && maxConcurrentRequests <= 10_000,
-        "maxConcurrentRequests",
-        maxConcurrentRequests,
-        "between 0 and 10000");
-    var _ = limits(1, connectTimeout, requestTimeout, hedgeAfter);
+    var _ = limits(1, requestTimeout, hedgeAfter);
   }
 
   private static OriginSettings settings(String url, String endpoint, Map<String, String> options) {
@@ -57,9 +50,9 @@ public record VolumeOrigin(
         OriginSettings.NO_MARK);
   }
 
-  private static OriginLimits limits(
-      int requests, Duration connect, Duration request, Duration hedgeAfter) {
+  private static OriginLimits limits(int requests, Duration request, Duration hedgeAfter) {
     OriginLimits.requireTimeout("requestTimeout", request);
+    Duration connect = Duration.ofSeconds(Math.max(3, request.toSeconds() / 10));
     int attempts = OriginLimits.DEFAULT.maxAttempts();
     return new OriginLimits(requests, attempts, connect, request, request, hedgeAfter);
   }
@@ -78,14 +71,11 @@ public record VolumeOrigin(
     return plainSettings()
         .withCredentials(credentials.resolve(node).forProvider())
         .withIdentityMode(volume.identity())
-        .withLimits(limits(requests(node), connectTimeout, requestTimeout, hedgeAfter));
+        .withLimits(limits(requests(node), requestTimeout, hedgeAfter));
   }
 
   /** Returns how many requests a node sends to this origin at the same time. */
   public int requests(NodeSettings node) {
-    if (maxConcurrentRequests > 0) {
-      return maxConcurrentRequests;
-    }
     // Each request to a directory takes a platform thread.
     return location().url().startsWith("file:")
         ? HostShare.scale(OriginLimits.DEFAULT.maxConcurrentRequests(), node.limits().processors())

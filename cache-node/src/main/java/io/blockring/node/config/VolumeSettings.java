@@ -2,6 +2,7 @@ package io.blockring.node.config;
 
 import static io.blockring.node.config.Settings.check;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
@@ -11,7 +12,6 @@ import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginBudget;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.VolumeKeeping.Priority;
-import io.blockring.warmup.CronSchedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -33,29 +33,26 @@ public record VolumeSettings(
     ByteSize blockBytes,
     Compression compression,
     int replicas,
-    String importSchedule,
-    boolean writable,
-    boolean cacheOnWrite,
+    @JsonProperty("writable") Writable writes,
     Share store) {
 
   /** How a volume behaves that has a source region behind it. */
-  public record Mirror(
-      boolean replicate,
-      ByteSize rate,
-      Duration interval,
-      Duration localTimeout,
-      Duration sourceTimeout) {
-
+  public record Mirror(ByteSize rate, Duration interval) {
     public Mirror {
-      check(rate.bytes() >= 1 << 20, "rate", rate, "at least 1MiB");
-      checkTime("interval", interval);
-      checkTime("localTimeout", localTimeout);
-      checkTime("sourceTimeout", sourceTimeout);
+      check(rate.bytes() == 0 || rate.bytes() >= 1 << 20, "rate", rate, "at least 1MiB, or 0");
+      check(interval.toMillis() >= 100, "interval", Durations.format(interval), "at least 100ms");
     }
 
-    private static void checkTime(String key, Duration value) {
-      check(value.toMillis() >= 100, key, Durations.format(value), "at least 100ms");
+    public boolean replicate() {
+      return rate.bytes() > 0;
     }
+  }
+
+  /** Whether the volume takes writes, and whether those of the S3 port are cached at once. */
+  public enum Writable {
+    FALSE,
+    TRUE,
+    CACHED
   }
 
   /** What the volume's blocks may have of the node's disks. */
@@ -86,13 +83,6 @@ public record VolumeSettings(
         "checksPerSecond",
         checksPerSecond,
         "between 0 and 10000");
-    if (!importSchedule.isEmpty()) {
-      try {
-        CronSchedule.parse(importSchedule);
-      } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException("importSchedule: " + e.getMessage(), e);
-      }
-    }
     if (source.isGiven() && origin.isGiven() && !origin.location().provider().takesWrites()) {
       throw new IllegalArgumentException(
           "origin.url: "
@@ -100,12 +90,9 @@ public record VolumeSettings(
               + " cannot be a mirror's own bucket: files have no place for the mark of a copy");
     }
     boolean isReadOnly = origin.isGiven() && !origin.location().provider().takesWrites();
-    if (writable && (source.isGiven() || isReadOnly)) {
+    if (writes != Writable.FALSE && (source.isGiven() || isReadOnly)) {
       throw new IllegalArgumentException(
           "writable: only a volume of a bucket takes writes, not a mirror or a directory");
-    }
-    if (cacheOnWrite && !writable) {
-      throw new IllegalArgumentException("cacheOnWrite: needs writable: true");
     }
     // The endpoints do not count, because two endpoints may lead to one store.
     if (origin.isGiven() && source.isGiven() && origin.location().overlaps(source.location())) {
@@ -125,6 +112,24 @@ public record VolumeSettings(
   static void checkName(String name) {
     boolean isName = name.matches("[a-z0-9][a-z0-9.-]{0,62}");
     check(isName, "volumes." + name, "the name", "1 to 63 of a-z, 0-9, dot and dash");
+  }
+
+  public boolean writable() {
+    return writes != Writable.FALSE;
+  }
+
+  public boolean cacheOnWrite() {
+    return writes == Writable.CACHED;
+  }
+
+  /** Returns the longest silence of a mirror's own bucket until the source is asked instead. */
+  public Duration localTimeout() {
+    return Duration.ofMillis(Math.max(100, origin.requestTimeout().toMillis() / 30));
+  }
+
+  /** Returns the longest wait for a mirror's source to name a version. */
+  public Duration sourceTimeout() {
+    return Duration.ofMillis(Math.max(100, source.requestTimeout().toMillis() / 6));
   }
 
   /** Whether there is a source region behind the volume. */

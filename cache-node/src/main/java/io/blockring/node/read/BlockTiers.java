@@ -15,8 +15,6 @@ import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
-import io.blockring.node.config.VolumeOrigin;
-import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.read.fill.FillTiers;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
@@ -263,22 +261,6 @@ public final class BlockTiers implements FillTiers {
         range,
         sink,
         scope);
-  }
-
-  /**
-   * Hinted fills also run after their reader has left, so only one round of them may wait for the
-   * origin. Without a setting, the origin takes more requests than hints get buffers.
-   */
-  @Override
-  public int maxHints(BlockRange block) {
-    Volume volume = volumes.byId(block.version().name().volume());
-    if (volume == null) {
-      return 0;
-    }
-    VolumeSettings settings = volume.settings();
-    VolumeOrigin nearest = settings.origin().isGiven() ? settings.origin() : settings.source();
-    int requests = nearest.maxConcurrentRequests();
-    return requests == 0 ? Integer.MAX_VALUE : 2 * requests;
   }
 
   @Override

@@ -70,7 +70,7 @@ public final class VolumeFactory {
               name,
               deadlineNanos -> BucketHealth.probe(origin, deadlineNanos),
               counted::progress,
-              set.isMirror() ? set.mirror().sourceTimeout() : BucketHealth.PROBE_TIMEOUT,
+              set.isMirror() ? set.sourceTimeout() : BucketHealth.PROBE_TIMEOUT,
               set.staleIfError(),
               System::nanoTime);
       OriginBudget budget = budget(name, set);
@@ -116,9 +116,9 @@ public final class VolumeFactory {
 
   /** A read asks this bucket once and gives up soon, because it can still ask the source. */
   private LocalBucket localBucket(String name, VolumeSettings set) {
-    Duration timeout = set.mirror().localTimeout();
+    Duration timeout = set.localTimeout();
     OriginSettings usual = settingsOf(set.origin(), set);
-    Duration connect = set.origin().connectTimeout();
+    Duration connect = usual.limits().connectTimeout();
     OriginLimits limits =
         usual
             .limits()

@@ -1,9 +1,8 @@
 package io.blockring.node.warm;
 
-import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.blockring.client.units.ByteSize;
-import io.blockring.client.units.Durations;
 import io.blockring.node.cluster.state.Declarable;
+import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.warmup.WarmSetEntry;
@@ -11,35 +10,34 @@ import io.blockring.warmup.WarmSets;
 import io.blockring.wire.v1.DeclaredObject.Difference;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord.Goal;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows and changes the named warm sets as documents declare them: with the fields of {@link
- * WarmSet} as texts. Times and sizes are written with their units, and so {@code ttlSeconds} is
- * {@code ttl}.
+ * Shows and changes the named warm sets as documents declare them, by the keys of section {@code
+ * warmSets}.
  */
 public final class DeclaredWarmSets implements Declarable {
-  private static final WarmSet DEFAULTS =
-      WarmSet.newBuilder().setReplicas(1).setPriority("normal").setKeep(true).build();
+  private record Document(Map<String, Declared> warmSets) {}
 
-  /** The fields that a document may set, by their keys there. */
-  private static final Map<String, FieldDescriptor> FIELDS = new LinkedHashMap<>();
+  private record Declared(
+      List<String> paths,
+      List<String> include,
+      List<String> exclude,
+      int replicas,
+      boolean pin,
+      String freshness,
+      String priority,
+      ByteSize bytesPerSecond,
+      String schedule,
+      boolean keep) {}
 
-  static {
-    for (FieldDescriptor field : WarmSet.getDescriptor().getFields()) {
-      FIELDS.put(field.getJsonName().replaceFirst("Seconds$", ""), field);
-    }
-    FIELDS.remove("name");
-    FIELDS.remove("dryRun");
-    FIELDS.remove("verify");
-  }
+  private static final Map<String, String> DEFAULTS =
+      texts(WarmSet.newBuilder().setReplicas(1).setPriority("normal").setKeep(true).build());
 
   private final StoredWarmSets sets;
 
@@ -53,7 +51,8 @@ public final class DeclaredWarmSets implements Declarable {
     for (WarmSetEntry entry : sets.all()) {
       WarmSet set = entry.set();
       // A cancelled set counts as absent, so that applying the document again restarts it.
-      boolean isWanted = entry.goal().compareTo(Goal.CANCEL) < 0;
+      // So does one that a command gave a ttl, because a declared set stays.
+      boolean isWanted = entry.goal().compareTo(Goal.CANCEL) < 0 && set.getTtlSeconds() == 0;
       if (entry.id().equals(set.getName()) && isWanted) {
         all.put(set.getName(), settings(set));
       }
@@ -63,50 +62,23 @@ public final class DeclaredWarmSets implements Declarable {
 
   /** Returns the settings that differ from their defaults. */
   private static Map<String, String> settings(WarmSet set) {
-    Map<String, String> settings = new LinkedHashMap<>();
-    FIELDS.forEach(
-        (key, field) -> {
-          Object value = set.getField(field);
-          if (!value.equals(DEFAULTS.getField(field))) {
-            settings.put(key, text(field, value));
-          }
-        });
+    Map<String, String> settings = new TreeMap<>(texts(set));
+    settings.entrySet().removeAll(DEFAULTS.entrySet());
     return settings;
   }
 
-  private static String text(FieldDescriptor field, Object value) {
-    return switch (value) {
-      case List<?> lines -> String.join("\n", lines.stream().map(String::valueOf).toList());
-      case Long seconds when isTime(field) -> Durations.format(Duration.ofSeconds(seconds));
-      case Long bytes -> new ByteSize(bytes).toString();
-      default -> value.toString();
-    };
-  }
-
-  private static Object value(FieldDescriptor field, String text) {
-    if (field.isRepeated()) {
-      return text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
-    }
-    return switch (field.getJavaType()) {
-      case INT -> {
-        if (!text.matches("\\d{1,9}")) {
-          throw new IllegalArgumentException("'" + text + "' is not a whole number");
-        }
-        yield Integer.valueOf(text);
-      }
-      case LONG -> isTime(field) ? Durations.parse(text).toSeconds() : ByteSize.parse(text).bytes();
-      case BOOLEAN -> {
-        if (!text.equals("true") && !text.equals("false")) {
-          throw new IllegalArgumentException("'" + text + "' is not true or false");
-        }
-        yield text.equals("true");
-      }
-      default -> text;
-    };
-  }
-
-  private static boolean isTime(FieldDescriptor field) {
-    return field.getName().endsWith("_seconds");
+  private static Map<String, String> texts(WarmSet set) {
+    return Map.of(
+        "paths", String.join("\n", set.getPathsList()),
+        "include", String.join("\n", set.getIncludeList()),
+        "exclude", String.join("\n", set.getExcludeList()),
+        "replicas", Integer.toString(set.getReplicas()),
+        "pin", Boolean.toString(set.getPin()),
+        "freshness", set.getFreshness(),
+        "priority", set.getPriority(),
+        "bytesPerSecond", new ByteSize(set.getBytesPerSecond()).toString(),
+        "schedule", set.getSchedule(),
+        "keep", Boolean.toString(set.getKeep()));
   }
 
   @Override
@@ -115,30 +87,26 @@ public final class DeclaredWarmSets implements Declarable {
   }
 
   private static WarmSet set(String name, Map<String, String> settings) throws SettingsException {
-    WarmSet.Builder set = DEFAULTS.toBuilder().setName(name);
-    List<String> problems = new ArrayList<>();
-    String at = "warmSets." + name + ".";
-    settings.forEach(
-        (key, text) -> {
-          FieldDescriptor field = FIELDS.get(key);
-          if (field == null) {
-            problems.add("no setting is called " + at + key + "; there is " + FIELDS.keySet());
-            return;
-          }
-          try {
-            set.setField(field, value(field, text));
-          } catch (IllegalArgumentException e) {
-            problems.add(at + key + ": " + e.getMessage());
-          }
-        });
-    if (problems.isEmpty()) {
-      try {
-        return WarmSets.checked(set.build());
-      } catch (IllegalArgumentException e) {
-        problems.add(at + e.getMessage());
-      }
+    Document document = Settings.readDeclared(Document.class, name, settings, List.of());
+    Declared set = Objects.requireNonNull(document.warmSets().get(name));
+    try {
+      return WarmSets.checked(
+          WarmSet.newBuilder()
+              .setName(name)
+              .addAllPaths(set.paths())
+              .addAllInclude(set.include())
+              .addAllExclude(set.exclude())
+              .setReplicas(set.replicas())
+              .setPin(set.pin())
+              .setFreshness(set.freshness())
+              .setPriority(set.priority())
+              .setBytesPerSecond(set.bytesPerSecond().bytes())
+              .setSchedule(set.schedule())
+              .setKeep(set.keep())
+              .build());
+    } catch (IllegalArgumentException e) {
+      throw new SettingsException(List.of("warmSets." + name + "." + e.getMessage()));
     }
-    throw new SettingsException(problems);
   }
 
   @Override
@@ -146,7 +114,8 @@ public final class DeclaredWarmSets implements Declarable {
       String name, @Nullable Map<String, String> before, Map<String, String> after) {
     Map<String, String> then = before == null ? Map.of() : normalized(name, before);
     Map<String, String> now = normalized(name, after);
-    return FIELDS.keySet().stream()
+    return DEFAULTS.keySet().stream()
+        .sorted()
         .map(
             key ->
                 Declarable.difference(key, then.getOrDefault(key, ""), now.getOrDefault(key, "")))

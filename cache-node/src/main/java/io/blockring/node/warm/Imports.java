@@ -15,13 +15,11 @@ import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
-import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.OwnedPages;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
-import io.blockring.warmup.CronSchedule;
 import io.blockring.warmup.ParallelListing;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.ImportRecord;
@@ -61,7 +59,7 @@ public final class Imports implements AutoCloseable {
   private final Cluster cluster;
   private final Map<VolumeId, Job> running = new ConcurrentHashMap<>();
   private final Map<Import.State, Long> ended = new ConcurrentHashMap<>();
-  private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::tick);
+  private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::look);
   private volatile boolean isClosed;
 
   public Imports(
@@ -210,19 +208,13 @@ public final class Imports implements AutoCloseable {
     }
   }
 
-  /** Begins to follow the cluster state: it starts the imports that are due. */
+  /** Begins to follow the cluster state: it starts the imports that were broken off. */
   public void start() {
     ticks.start();
   }
 
-  private void tick() {
-    look(System.currentTimeMillis());
-  }
-
-  /**
-   * Starts the imports that are due or were broken off, and records the progress of running ones.
-   */
-  synchronized void look(long nowEpochMillis) {
+  /** Starts the imports that were broken off, and records the progress of running ones. */
+  synchronized void look() {
     for (Volume open : volumes.all()) {
       VolumeId volume = open.id();
       Job job = running.get(volume);
@@ -231,8 +223,6 @@ public final class Imports implements AutoCloseable {
         job.reportOrStop();
       } else if (isBrokenOff(volume, last)) {
         begin(open, last.getId(), last.getStartedEpochMillis());
-      } else if (isDue(open, last, nowEpochMillis)) {
-        begin(open, newId(), nowEpochMillis);
       }
     }
   }
@@ -251,23 +241,9 @@ public final class Imports implements AutoCloseable {
     return cluster.view().member(node).filter(Member::isAlive).isPresent();
   }
 
-  /** Whether this node starts the volume's scheduled imports, and resumes those of dead nodes. */
+  /** Whether this node resumes the volume's import when its node is dead. */
   private boolean isMine(VolumeId volume) {
     return cluster.view().isOwner(Digest.of("import", volume.toString()).high());
-  }
-
-  /** A missed import starts at once. A failed one waits for the next scheduled time. */
-  private boolean isDue(Volume volume, Import last, long nowEpochMillis) {
-    VolumeSettings settings = volume.settings();
-    if (settings.importSchedule().isEmpty() || isRunning(last) || !isMine(volume.id())) {
-      return false;
-    }
-    return CronSchedule.parse(settings.importSchedule())
-        .isDue(last.getStartedEpochMillis(), nowEpochMillis);
-  }
-
-  private static String newId() {
-    return "i-" + ReadScope.newTraceId();
   }
 
   /** Returns null when too many run already. */
@@ -301,7 +277,7 @@ public final class Imports implements AutoCloseable {
       return last;
     }
     Volume open = Objects.requireNonNull(volumes.byId(volume.id()));
-    Job job = begin(open, newId(), System.currentTimeMillis());
+    Job job = begin(open, "i-" + ReadScope.newTraceId(), System.currentTimeMillis());
     if (job == null) {
       throw new OperationException(
           OperationException.Kind.BUSY,

@@ -39,12 +39,6 @@ cluster:
   # A cluster that has blocks keeps its value, and a node that joins adopts it.
   slotBits: 0                   # 0, or 10 to 24
 
-  # How far a member's slots may exceed its share, in millionths. Equal on all nodes.
-  epsilonPpm: 20000             # 0 to 1000000
-
-  # Seed of placement. Equal on all nodes. Changing it moves every block.
-  seed: 0
-
 # Where the node listens.
 ports:
   # Address on which every port listens. Anything but loopback takes credentials and encryption, see section security.
@@ -66,27 +60,16 @@ ports:
   # it reads the allowed public repositories.
   hub: 7074                     # 0 to 65535
 
-# How the S3 port presents itself to clients.
-s3:
-  # VOLUME.DOMAIN is a virtual-host address of a volume; your DNS must lead *.DOMAIN to the nodes. A host name without
-  # a port. Path-style addresses always work. Empty: path style only.
-  domain: ""
-
-  # The region that HeadBucket and GetBucketLocation name. Signatures of any region are accepted.
-  region: us-east-1
-
 # Who may ask, what is encrypted, what may leave loopback.
 security:
   # File of API keys for the S3 and admin ports, with permissions 0600 or 0640, see section keys.
   # The node reads it again when it changes. Empty: nobody is asked who they are.
   keysFile: ""
 
-  # Give metrics out without a token, also when there are keys.
-  openMetrics: false
-
   # Names under which callers reach the S3, block and admin ports. Only ports without credentials check them. Always
   # allowed: node.host, addresses, names without a dot, and names in .localhost, .internal, .svc and .cluster.local.
   # With security.cluster.tokenFile, also list each proxy or load balancer that callers dial.
+  # With an entry *.DOMAIN, VOLUME.DOMAIN is a virtual-host address of the S3 port; your DNS must lead it to the nodes.
   hostNames: []
 
   # File with the secret that senders of bucket events sign with, at least 32 characters, permissions 0600 or 0640.
@@ -120,22 +103,16 @@ security:
     # a certificate with OU=member is a member, and every other one is a reader.
     ca: ""
 
-  # Listen beyond loopback without credentials and TLS: anyone who reaches the ports reads everything.
-  # The flag --insecure is short for it.
-  insecure: false
-
-  # Nobody on this network listens in or changes what is sent. S3 and admin may then leave loopback without TLS,
-  # and blocks, control and Hazelcast with tokens.
-  # insecure implies it. The flag --trusted-network is short for it.
-  trustedNetwork: false
+  # untrusted: ports leave loopback only with credentials and TLS.
+  # trusted (--trusted-network): nobody listens in or changes what is sent, so credentials and tokens suffice.
+  # open (--insecure): ports need neither, and anyone who reaches them reads everything.
+  network: untrusted
 
   # Places that volumes may read on this node when they are declared for the whole cluster: URLs that theirs must be
   # or lie below. Without a file:///DIR here, no such volume reads files of this host.
+  # Add the endpoints that they and cachectl origin probe may name, as https://minio:9000: any credentials of this node
+  # may go there. A vendor's usual endpoint needs no entry, nor does that of a volume here, with its credentials or none.
   declaredOrigins: ["s3://", "az://", "gs://"]
-
-  # Endpoints that such volumes and cachectl origin probe may name: https://minio:9000. Any credentials of this node may
-  # go there. Always allowed: a vendor's usual one, and the endpoint of a volume in these settings with that volume's credentials or none.
-  declaredEndpoints: []
 
 # Blocks on the node's disks.
 store:
@@ -159,9 +136,6 @@ memory:
   # Bytes of other members' blocks kept in memory, or a share of limits.memory: 25%. 0 keeps none.
   # auto: what heap, JVM and limits.bytesInFlight leave of limits.memory, at most 1/256 of the host's memory (256MiB to 4GiB).
   size: auto
-
-  # Unit in which blocks are kept and evicted there.
-  segment: 256KiB
 
 # What the node may take from its host.
 limits:
@@ -189,20 +163,13 @@ limits:
 # Deadlines.
 timeouts:
   # Longest silence of a peer between two keep-alives. A first byte within a tenth of it is never late.
+  # A control call to a peer may take a third longer.
   peer: 1500ms
-
-  # A control call to a peer, from start to answer.
-  control: 2s
-
-  # A whole read of a reader that names no deadline.
-  read: 60s
 
   # After SIGTERM, how long the node goes on serving while /readyz answers 503.
   # Make it longer than your load balancer needs to notice. 0s: no delay.
+  # S3 responses under way then get four times as long, and at least 20s. The node resets the rest.
   shutdownDelay: 5s
-
-  # After that delay, how long S3 responses under way may take. The node resets the rest.
-  shutdown: 20s
 
 # Blocks that move to other members.
 handoff:
@@ -215,12 +182,9 @@ handoff:
 # the whole cluster carry no credentials: each node has its own here. Without any key: the vendor's default chain.
 credentials:
   NAME: &credentials
-    # Name of an entry of this node's section credentials, used instead of the other keys. Only volumes have it. A volume
-    # that is declared for the whole cluster may say nothing else besides anonymous.
+    # Instead of the other keys: the name of an entry of this node's section credentials, or anonymous, which sends unsigned
+    # requests to a public bucket. A volume that is declared for the whole cluster may say nothing else.
     entry: ""
-
-    # Send unsigned requests, for public buckets.
-    anonymous: false
 
     # The keys of every provider of origins: credentials.yaml
 
@@ -245,14 +209,8 @@ volumes:
       # How to sign requests: the keys of section credentials.
       credentials: *credentials
 
-      # Requests to this place at the same time, from each node. 0: one for each 4MiB of limits.bytesInFlight; for a
-      # directory, 8 for each processor of limits.cpu; in both cases at least 64.
-      maxConcurrentRequests: 0  # 0 to 10000
-
-      # Longest wait for a connection.
-      connectTimeout: 3s        # 1ms to 10m
-
-      # One request, from start to its last byte.
+      # Longest silence of a request, before its first byte and between two. A connection gets a tenth, and at least 3s.
+      # A mirror asks the source region after 1/30 of its own bucket's, and waits 1/6 of the source's for a version.
       requestTimeout: 30s       # 1ms to 10m
 
       # A request without an answer is sent again after this time, and once more after twice this time. The first answer
@@ -265,21 +223,11 @@ volumes:
 
     # How a volume with a source mirrors it.
     mirror:
-      # Copy what the volume's own bucket lacks from the source region. One node does it.
-      replicate: true
-
-      # Bytes a second that are copied at most.
+      # Bytes a second at which one node copies what the volume's own bucket lacks from the source region. 0 copies nothing.
       rate: 50MiB               # at least 1MiB
 
       # Pause between the end of one comparison of both buckets and the next.
       interval: 5m              # at least 100ms
-
-      # Longest silence of the volume's own bucket, before its first byte and between two, until the source region is
-      # asked instead.
-      localTimeout: 1s           # at least 100ms
-
-      # Longest wait for the source region to name a version.
-      sourceTimeout: 5s        # at least 100ms
 
     # What distinguishes two contents of a key: version-id, etag, or auto. Auto takes the version id, else the strong
     # ETag, else weak ETag, size and modification time once the object is 10 s old.
@@ -300,6 +248,7 @@ volumes:
     checksPerSecond: 100        # 0 to 10000
 
     # What the cluster may take from the bucket; of a mirror, from the source region. Each node has a share, by weight.
+    # Read-ahead, warm-ups and replication leave a quarter of it, and of the requests at once, to reads.
     budget:
       # Bytes a second on average. Requests wait for their turn. 0: no limit.
       bytesPerSecond: 0
@@ -307,10 +256,6 @@ volumes:
       # Bytes a day (UTC). When a node has spent its share, hits go on, and what it lacks is refused until midnight.
       # 0: no limit.
       bytesPerDay: 0
-
-      # Percent of both, and of the requests at once, that only reads may use. Read-ahead, warm-ups and replication do
-      # with the rest.
-      readerReserve: 25         # 0 to 90
 
     # Size of a block, a power of two.
     blockBytes: 4MiB            # 256KiB to 4MiB
@@ -323,16 +268,9 @@ volumes:
     # With fewer nodes than this each node has every block. Equal on all nodes.
     replicas: 1                 # 1 to 3
 
-    # When one node of the cluster imports the volume into the metadata cache: minute, hour, day of the month, month,
-    # weekday, in UTC, such as 0 3 * * *. Empty: only when cachectl import asks for it.
-    importSchedule: ""
-
     # Whether the S3 port passes writes on to the bucket, with the volume's credentials. Not for mirrors and directories.
-    # Equal on all nodes.
+    # cached: as true, and such an object is brought to the disks of its owners at once. Equal on all nodes.
     writable: false
-
-    # Whether a written object is brought to the disks of its owners at once. Needs writable.
-    cacheOnWrite: false
 
     # What the volume's blocks may have of the node's disks.
     store:
@@ -369,9 +307,6 @@ warmSets:
     # Never evict its blocks while the set exists.
     pin: false
 
-    # The set is removed after this long. 0s: never.
-    ttl: 0s
-
     # For how long all names at and below the paths are trusted: a time, as 24h, or immutable.
     # Empty: as the volume says.
     freshness: ""
@@ -381,9 +316,6 @@ warmSets:
 
     # Bytes a second from the bucket, at most. 0: no limit.
     bytesPerSecond: 0
-
-    # Requests to the bucket at once, at most. 0: 8192.
-    maxOriginRequests: 0
 
     # When it runs again: minute, hour, day of the month, month, weekday, in UTC. Empty: never.
     schedule: ""

@@ -84,7 +84,7 @@ class DeclaredVolumeTest {
         new AllowedOrigins(
             Settings.read(
                 List.of(
-                    "--security.declaredEndpoints=https://ours/",
+                    "--security.declaredOrigins=s3://,https://ours/",
                     "--volumes.m.origin.url=s3://acme",
                     "--volumes.m.origin.endpoint=https://partner",
                     "--volumes.m.origin.credentials.entry=partner"),
@@ -92,10 +92,10 @@ class DeclaredVolumeTest {
     assertThat(allowed.refusal(place("", "entry", ""))).isNull();
     assertThat(allowed.refusal(place("https://ours", "entry", ""))).isNull();
     assertThat(allowed.refusal(place("https://partner", "entry", "partner"))).isNull();
-    assertThat(allowed.refusal(place("https://partner", "anonymous", "true"))).isNull();
+    assertThat(allowed.refusal(place("https://partner", "entry", "anonymous"))).isNull();
     assertThat(allowed.refusal(place("https://partner", "entry", ""))).isNotNull();
     assertThat(allowed.refusal(place("http://ours", "entry", ""))).isNotNull();
-    assertThat(allowed.refusal(place("https://ours.evil.example", "anonymous", "true")))
+    assertThat(allowed.refusal(place("https://ours.evil.example", "entry", "anonymous")))
         .isNotNull();
   }
 

@@ -101,7 +101,7 @@ class MemoryPlanTest {
             Amount.parse(memory), Amount.parse(inFlight), 0, 100, ByteSize.parse("1GiB"));
     return MemoryPlan.divide(
         limits,
-        new NodeSettings.Memory(Amount.parse(size), new ByteSize(256 << 10)),
+        new NodeSettings.Memory(Amount.parse(size)),
         new HostShare(hostMib == TWO_TIB ? 128 : 2, hostMib * MIB),
         heapMib * MIB,
         isHeapGiven);

@@ -33,9 +33,8 @@ final class SettingsReference {
 
       - **Sizes** are whole numbers of bytes, or of KB, MB, GB, TB (powers of 1000) or KiB, MiB, GiB, TiB (powers of 1024).
       - **Durations** are whole numbers with `ms`, `s`, `m`, `h` or `d`.
-      - **Secrets** come from the environment or from files of their own, never from this file or from flags.
-      - **Old names** still work, in the file, in flags and in the environment, and cost one warning each at the start:
-        `mounts` (now `volumes`), `listingIndex` (`metadata`), `ownPatience` (`localTimeout`) and `sourcePatience` (`sourceTimeout`). One file cannot have both names of a key.
+      - **Secrets** stand in files of their own or in the vendors' variables, never in a node's settings.
+      - **Keys of version 0.3** that are gone cost a warning at the start. [The upgrade page](../operate/upgrade.md#from-version-03-fewer-settings) lists them.
       """;
 
   private static final String THREADS =
@@ -49,7 +48,7 @@ final class SettingsReference {
 
       Other threads mostly sleep: about twenty of Hazelcast; three of each disk (flush, scrub, pages); one each for the
       admin port, membership, the cluster state, alarms of peers, and files of the state directory. A volume on a
-      directory has as many threads as `origin.maxConcurrentRequests`, which wait for its file system. All other origins share half as
+      directory has 8 threads for each processor and at least 64, which wait for its file system. All other origins share half as
       many event loops as there are processors.
       """;
 

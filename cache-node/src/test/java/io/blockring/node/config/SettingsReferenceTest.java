@@ -8,11 +8,16 @@ import io.blockring.client.units.Durations;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
 
 class SettingsReferenceTest {
   private static final Path PAGE = Path.of("../docs/reference/settings.md");
@@ -28,6 +33,27 @@ class SettingsReferenceTest {
     assertThat(Files.readString(PAGE))
         .as("run the cache-node tests with -Dblockring.pages.write=true and commit the page")
         .isEqualTo(SettingsReference.page());
+  }
+
+  /** Each key of the page that takes a value counts once. Version 0.3.0 had 114. */
+  @Test
+  void there_are_at_most_90_settings() {
+    Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    assertThat(count(new Yaml().load(Settings.yaml()), seen))
+        .as("a new setting must take the place of another")
+        .isBetween(80, 90);
+  }
+
+  private static int count(@Nullable Object value, Set<Object> seen) {
+    if (value instanceof List<?> list && !list.isEmpty()) {
+      return count(list.getFirst(), seen);
+    }
+    if (value instanceof Map<?, ?> section) {
+      return seen.add(section)
+          ? section.values().stream().mapToInt(one -> count(one, seen)).sum()
+          : 0;
+    }
+    return 1;
   }
 
   @Test

@@ -136,18 +136,6 @@ class SettingsTest {
   }
 
   @Test
-  void says_what_takes_the_place_of_a_key_of_the_version_before() throws Exception {
-    Path file =
-        yaml(
-            "limits: {nic: 1Gbit}\nvolumes:\n  sd:\n    placement: zone\n"
-                + "    origin: {url: s3://bb, linkCompression: auto}\n");
-    assertThat(refused(List.of("--config=" + file), Map.of()).problems())
-        .anyMatch(problem -> problem.contains("limits.nic is not a setting; it was removed"))
-        .anyMatch(problem -> problem.contains("sd.placement is not a setting; it was removed"))
-        .anyMatch(problem -> problem.contains("linkCompression is not a setting; it was removed"));
-  }
-
-  @Test
   void names_the_nearest_key_and_the_place_of_an_unknown_one() throws Exception {
     Path file =
         yaml(
@@ -187,9 +175,9 @@ class SettingsTest {
             ports: {s3: 99999, admin: 7071}
             memory: {size: 3 XB}
             volumes:
-              m: {origin: {url: ftp://x}, blockBytes: 3MiB, replicas: 4, importSchedule: 0 25 * * *}
+              m: {origin: {url: ftp://x}, blockBytes: 3MiB, replicas: 4, writable: maybe}
               n: {freshness: always, blockBytes: 8MiB}
-              o: {origin: {region: eu}, source: {url: s3://dd, maxConcurrentRequests: -1}}
+              o: {origin: {region: eu}, source: {url: s3://dd, hedgeAfter: 1h}}
               p: {origin: {url: s3://bb}, source: {url: "s3://bb/"}}
               q: {origin: s3://bb}
               r: {origin: {url: file:///bb}, source: {url: s3://cc}, mirror: {rate: 1KiB}}
@@ -209,12 +197,11 @@ class SettingsTest {
         .anySatisfy(p -> assertThat(p).contains(":5: volumes.m.origin.url: 'ftp://x' is neither"))
         .anySatisfy(p -> assertThat(p).contains(":5: volumes.m.blockBytes: 3MiB is not a power"))
         .anySatisfy(p -> assertThat(p).contains(":5: volumes.m.replicas: 4 is not between 1 and 3"))
-        .anySatisfy(p -> assertThat(p).contains("m.importSchedule: schedule '0 25 * * *' is not"))
+        .anySatisfy(p -> assertThat(p).contains("m.writable: 'maybe' is not one of"))
         .anySatisfy(p -> assertThat(p).contains(":6: volumes.n.blockBytes: 8MiB", "and 4MiB"))
         .anySatisfy(p -> assertThat(p).contains(":6: volumes.n.origin.url: is not set, nor"))
         .anySatisfy(p -> assertThat(p).contains(":7: volumes.o.origin.url: is not set, but other"))
-        .anySatisfy(
-            p -> assertThat(p).contains("o.source.maxConcurrentRequests: -1 is not between"))
+        .anySatisfy(p -> assertThat(p).contains("o.source.hedgeAfter: PT1H is not between"))
         .anySatisfy(p -> assertThat(p).contains(":8: volumes.p.origin.url: s3://bb", "overlap"))
         .anySatisfy(p -> assertThat(p).contains(":9: volumes.q.origin takes keys and values (url,"))
         .anySatisfy(p -> assertThat(p).contains("file:///bb cannot be a mirror's own bucket"))
@@ -232,11 +219,11 @@ class SettingsTest {
   @Test
   void takes_no_empty_text_for_a_number_or_a_switch() {
     SettingsException refused =
-        refused(List.of("--security.openMetrics="), Map.of("BLOCKRING_PORTS_S3", ""));
+        refused(List.of("--security.network="), Map.of("BLOCKRING_PORTS_S3", ""));
 
     assertThat(refused.problems())
         .anySatisfy(p -> assertThat(p).contains("_S3: ports.s3: '' is not a whole number"))
-        .anySatisfy(p -> assertThat(p).contains("security.openMetrics: '' is not true or false"))
+        .anySatisfy(p -> assertThat(p).contains("security.network: '' is not one of"))
         .hasSize(2);
   }
 
@@ -308,29 +295,6 @@ class SettingsTest {
                     "--security.cluster.tokenFile=t"),
                 Map.of()))
         .hasMessageContaining("two ways for one purpose");
-  }
-
-  @Test
-  void takes_secrets_from_the_environment_only_and_never_prints_them() throws Exception {
-    Path file =
-        yaml("volumes: {m: {origin: {url: s3://bb, credentials: {secretAccessKey: hunter2}}}}");
-    SettingsException refused =
-        refused(
-            List.of("--config=" + file, "--volumes.m.origin.credentials.sessionToken=hunter3"),
-            Map.of());
-    assertThat(refused)
-        .hasMessageContaining("BLOCKRING_VOLUMES_M_ORIGIN_CREDENTIALS_SECRET_ACCESS_KEY")
-        .hasMessageContaining("BLOCKRING_VOLUMES_M_ORIGIN_CREDENTIALS_SESSION_TOKEN");
-    assertThat(refused.getMessage()).doesNotContain("hunter");
-
-    NodeSettings settings =
-        Settings.read(
-            List.of(
-                "--volumes.m.origin.url=s3://bb", "--volumes.m.origin.credentials.accessKeyId=AK"),
-            Map.of("BLOCKRING_VOLUMES_M_ORIGIN_CREDENTIALS_SECRET_ACCESS_KEY", "hunter2"));
-    assertThat(volume(settings, "m").origin().credentials().options())
-        .containsEntry("secretAccessKey", "hunter2");
-    assertThat(settings.toString()).doesNotContain("hunter2");
   }
 
   @Test
@@ -419,9 +383,7 @@ class SettingsTest {
                     plain.blockBytes(),
                     mirror.compression(),
                     mirror.replicas(),
-                    mirror.importSchedule(),
-                    false,
-                    false,
+                    mirror.writes(),
                     mirror.store())
                 .id())
         .isEqualTo(plain.id());

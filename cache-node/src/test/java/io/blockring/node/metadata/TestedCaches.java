@@ -185,7 +185,7 @@ final class TestedCaches implements AutoCloseable {
               .toList();
       cluster =
           new Cluster(
-              new ClusterSettings("test", List.of(), 1, Duration.ofHours(1), 10, 20_000, 0),
+              new ClusterSettings("test", List.of(), 1, Duration.ofHours(1), 10),
               state,
               new StateAlone(),
               control::exchange,

@@ -63,7 +63,7 @@ class BudgetsTest {
             "models",
             ID,
             BLOCK,
-            new OriginBudget.Limits(new ByteSize(0), new ByteSize(2_500), 0),
+            new OriginBudget.Limits(new ByteSize(0), new ByteSize(2_500)),
             new OriginCounters());
     return new BudgetedOrigin(bucket, budget);
   }

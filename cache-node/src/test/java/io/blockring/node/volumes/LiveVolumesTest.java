@@ -63,7 +63,7 @@ class LiveVolumesTest {
 
   private static Cluster cluster(ClusterState clusterState, MemberClient control) {
     return new Cluster(
-        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0),
+        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10),
         clusterState,
         new StateAlone(),
         control::exchange,

@@ -45,8 +45,7 @@ class MirrorsTest {
   }
 
   private static Cluster cluster(ClusterState clusterState, MemberClient client) {
-    ClusterSettings settings =
-        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
+    ClusterSettings settings = new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10);
     Cluster cluster =
         new Cluster(
             settings,

@@ -37,7 +37,7 @@ class DeclaredWarmSetsTest {
     ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0),
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10),
             clusterState,
             new StateAlone(),
             client::exchange,
@@ -64,7 +64,7 @@ class DeclaredWarmSetsTest {
         .isEqualTo(Change.CREATED);
     assertThat(declared.one(Kind.WARM_SET, "sd").getState()).isEqualTo(State.AS_APPLIED);
     assertThat(sets.all().get("sd"))
-        .isEqualTo(Map.of("paths", "/models/\n/data/a, b", "ttl", "1d", "pin", "true"));
+        .isEqualTo(Map.of("paths", "/models/\n/data/a, b", "pin", "true"));
     assertThat(declared.put(Kind.WARM_SET, "sd", "platform", said, false).getChange())
         .isEqualTo(Change.UNCHANGED);
     declared.remove(Kind.WARM_SET, "sd", "platform", false);
@@ -97,10 +97,11 @@ class DeclaredWarmSetsTest {
     assertThat(problems(Map.of("path", "/models"))).contains("warmSets.sd.path").contains("paths");
     assertThat(problems(Map.of("paths", "/m", "priority", "urgent")))
         .contains("warmSets.sd.priority is 'urgent'");
-    assertThat(problems(Map.of("paths", "/m", "ttl", "soon"))).contains("warmSets.sd.ttl: 'soon'");
+    assertThat(problems(Map.of("paths", "/m", "bytesPerSecond", "soon")))
+        .contains("warmSets.sd.bytesPerSecond: 'soon'");
     assertThat(problems(Map.of("paths", "/m", "pin", "yes"))).contains("warmSets.sd.pin: 'yes'");
     assertThat(problems(Map.of("paths", "/m", "replicas", "-1")))
-        .contains("warmSets.sd.replicas: '-1' is not a whole number");
+        .contains("warmSets.sd.replicas is '-1'");
     assertThat(problems(Map.of())).contains("warmSets.sd.paths");
   }
 

@@ -74,8 +74,7 @@ class ImportsTest {
             Settings.read(
                     List.of(
                         "--volumes.models.origin.url=file://" + files,
-                        "--volumes.models.freshness=immutable",
-                        "--volumes.models.importSchedule=0 3 * * *"),
+                        "--volumes.models.freshness=immutable"),
                     Map.of())
                 .volumes()
                 .get("models"));
@@ -86,7 +85,7 @@ class ImportsTest {
     client = new MemberClient(PeerCredentials.none());
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0),
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10),
             clusterState,
             new StateAlone(),
             client::exchange,
@@ -227,20 +226,9 @@ class ImportsTest {
     Import broken =
         Import.newBuilder().setId("i-1").setNode("a").setStartedEpochMillis(NOW).build();
     imports.edit(id, record -> record.toBuilder().setLastImport(broken).build());
-    imports.look(NOW);
+    imports.look();
     awaitState(Import.State.DONE);
     assertThat(imports.all().getFirst().getId()).isEqualTo("i-1");
-  }
-
-  @Test
-  void a_schedule_starts_what_was_never_listed_and_then_each_time_once() throws Exception {
-    imports.look(NOW);
-    awaitState(Import.State.DONE);
-    String first = imports.all().getFirst().getId();
-    imports.look(NOW + 14 * 60 * MINUTE);
-    assertThat(imports.all().getFirst().getId()).isEqualTo(first);
-    imports.look(NOW + 15 * 60 * MINUTE);
-    assertThat(imports.all().getFirst().getId()).isNotEqualTo(first);
   }
 
   @Test

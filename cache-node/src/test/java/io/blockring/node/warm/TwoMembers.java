@@ -33,7 +33,7 @@ public final class TwoMembers implements AutoCloseable {
 
   private Cluster cluster(String id, Path folder, List<ControlAddress> seeds) {
     return new Cluster(
-        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0),
+        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10),
         ClusterState.open(folder.resolve(id), id),
         new StateAlone(),
         control::exchange,

@@ -56,7 +56,7 @@ class WarmupsTest {
     clusterState = ClusterState.open(folder.resolve("cluster-state"), "a");
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0),
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10),
             clusterState,
             new StateAlone(),
             control::exchange,

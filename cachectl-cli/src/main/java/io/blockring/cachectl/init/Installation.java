@@ -184,7 +184,7 @@ public record Installation(
       yaml.append("  tls:\n" + identity + "  mtls:\n" + identity + "    ca: " + ETC + "/ca.pem\n");
     } else {
       yaml.append("  cluster:\n    tokenFile: " + ETC + "/member.token\n");
-      yaml.append(isNetworkTrusted ? "  trustedNetwork: true\n" : "");
+      yaml.append(isNetworkTrusted ? "  network: trusted\n" : "");
     }
     yaml.append(disks.isEmpty() ? "" : "store:\n  disks:\n");
     disks.forEach(
@@ -199,8 +199,7 @@ public record Installation(
         + (bucket == null ? "" : bucket.settings(bucket.volume(), bucket.url(), keyDirectory))
         + (bucket == null || writable.isEmpty()
             ? ""
-            : bucket.settings(WRITABLE_VOLUME, writable, keyDirectory)
-                + "    writable: true\n    cacheOnWrite: true\n")
+            : bucket.settings(WRITABLE_VOLUME, writable, keyDirectory) + "    writable: cached\n")
         + (hub.isEmpty()
             ? ""
             : "  hub:\n    origin:\n      url: hf://\n      repositories: " + quoted(hub) + "\n");

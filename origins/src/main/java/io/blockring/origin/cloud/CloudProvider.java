@@ -69,8 +69,7 @@ public abstract class CloudProvider implements OriginProvider {
               + settings.location()
               + ", where each write has an ETag of its own");
     }
-    settings.requireUnset("credentials.roleArn", settings.credentials().text("roleArn").isEmpty());
-    for (String key : List.of("encryption", "kmsKey", "storageClass")) {
+    for (String key : List.of("encryption", "storageClass")) {
       settings.requireUnset(key, settings.options().text(key).isEmpty());
     }
   }

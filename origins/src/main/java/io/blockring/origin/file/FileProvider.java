@@ -41,7 +41,6 @@ public final class FileProvider implements OriginProvider {
     IdentityMode mode = settings.identityMode();
     settings.requireUnset("endpoint", settings.endpoint().isEmpty());
     settings.requireUnset("region", settings.options().text("region").isEmpty());
-    settings.requireUnset("credentials.roleArn", settings.credentials().text("roleArn").isEmpty());
     settings.requireUnset("identity", mode == IdentityMode.AUTO || mode == IdentityMode.NONE);
   }
 

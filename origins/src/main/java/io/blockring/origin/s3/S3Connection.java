@@ -71,7 +71,6 @@ final class S3Connection implements AutoCloseable {
   final String route;
 
   private final Http http;
-  private final AwsCredentialsProvider base;
   private final AwsCredentialsProvider credentials;
   private final SigV4AuthScheme scope;
 
@@ -87,10 +86,7 @@ final class S3Connection implements AutoCloseable {
     String profile = settings.credentials().text("profile");
     HostNetwork network = HostNetwork.of(settings, caBundle(profile));
     this.http = new Http(network, settings.limits());
-    this.base = S3Credentials.of(settings.credentials());
-    String role = settings.credentials().text("roleArn");
-    this.credentials =
-        role.isEmpty() ? base : S3Credentials.assuming(role, base, region, new SdkTransport(http));
+    this.credentials = S3Credentials.of(settings.credentials());
     Endpoint endpoint = endpoint(settings, region, profileName(profile));
     // Outposts name SigV4a before SigV4.
     this.scope = (SigV4AuthScheme) endpoint.attribute(AwsEndpointAttribute.AUTH_SCHEMES).getLast();
@@ -271,7 +267,6 @@ final class S3Connection implements AutoCloseable {
   @Override
   public void close() {
     IoUtils.closeIfCloseableV2(credentials, null);
-    IoUtils.closeIfCloseableV2(base, null);
     http.close();
   }
 }

@@ -17,12 +17,7 @@ import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
-import software.amazon.awssdk.http.SdkHttpClient;
-import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.services.sts.StsClient;
-import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider;
 import software.amazon.awssdk.utils.Lazy;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
@@ -52,7 +47,6 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   static AwsCredentialsProvider of(OriginOptions given) {
     String profile = given.text("profile");
     String file = given.text("file");
-    String id = given.text("accessKeyId");
     if (given.flag("anonymous")) {
       return AnonymousCredentialsProvider.create();
     }
@@ -64,27 +58,10 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
       Path path = Path.of(file);
       return new S3Credentials("key file", true, () -> ofFile(path, System::nanoTime));
     }
-    if (!id.isEmpty()) {
-      String secret = given.text("secretAccessKey");
-      String token = given.text("sessionToken");
-      return new S3Credentials(
-          "given keys",
-          true,
-          () -> StaticCredentialsProvider.create(credentials(id, secret, token)));
-    }
     return new S3Credentials(
         HostNetwork.firstVariable(CHAIN_VARIABLES, "the SDK's default chain"),
         false,
         () -> DefaultCredentialsProvider.builder().build());
-  }
-
-  /** Assumes a role, and renews it before it expires. The caller closes the base and the client. */
-  static AwsCredentialsProvider assuming(
-      String roleArn, AwsCredentialsProvider base, Region region, SdkHttpClient http) {
-    var sts = StsClient.builder().region(region).credentialsProvider(base).httpClient(http);
-    var role = StsAssumeRoleCredentialsProvider.builder();
-    role.refreshRequest(request -> request.roleArn(roleArn).roleSessionName("blockring"));
-    return new S3Credentials("role " + roleArn, false, () -> role.stsClient(sts.build()).build());
   }
 
   @Override

@@ -1,12 +1,10 @@
 package io.blockring.origin.s3;
 
 import io.blockring.origin.OriginCounters;
-import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.cloud.CloudProvider;
 import io.blockring.origin.remote.BucketOrigin;
 import io.blockring.origin.remote.Http;
-import java.util.Set;
 
 /** Provides {@code s3://}: Amazon S3 and the stores that speak its protocol. */
 public final class S3Provider extends CloudProvider {
@@ -32,27 +30,6 @@ public final class S3Provider extends CloudProvider {
       throw new IllegalArgumentException(
           "region: '" + region + "' is not a region (at most 64 letters, digits, dashes)");
     }
-    String role = settings.credentials().text("roleArn");
-    if (!role.matches("(arn:[^\\s]{1,2000})?")) {
-      throw new IllegalArgumentException(
-          "credentials.roleArn: '" + role + "' does not look like arn:aws:iam::…:role/…");
-    }
-  }
-
-  @Override
-  public void checkCredentials(OriginOptions credentials) {
-    boolean hasId = !credentials.text("accessKeyId").isEmpty();
-    if (hasId == credentials.text("secretAccessKey").isEmpty()) {
-      throw new IllegalArgumentException(
-          hasId
-              ? "secretAccessKey: is not set, but accessKeyId is"
-              : "accessKeyId: is not set, but secretAccessKey is");
-    }
-  }
-
-  @Override
-  public Set<String> secretKeys() {
-    return Set.of("secretAccessKey", "sessionToken");
   }
 
   @Override

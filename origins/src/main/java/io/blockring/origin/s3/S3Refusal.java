@@ -104,7 +104,7 @@ final class S3Refusal extends StoreRefusal {
     return switch (code) {
       case "AccessDenied" ->
           question.what().matches("(?s)(PUT|POST) .*")
-              ? " (a bucket's policy may demand the settings encryption, kmsKey or storageClass)"
+              ? " (a bucket's policy may demand the settings encryption or storageClass)"
               : " (a missing key looks like this too where s3:ListBucket is not allowed;"
                   + " a requester-pays bucket needs the setting requesterPays)";
       case "NoSuchKey" -> question.isPinned() ? " (the key was deleted)" : "";

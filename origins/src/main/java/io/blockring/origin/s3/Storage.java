@@ -20,19 +20,16 @@ record Storage(String encryption, String kmsKey, String storageClass) {
 
   /** Reads a volume's settings, and refuses wrong ones. */
   static Storage of(OriginOptions options) {
-    String key = text(options, "kmsKey", "[!-~]{1,2048}", "the id, alias or ARN of a key");
-    String encryption =
-        key.isEmpty()
-            ? text(
-                options, "encryption", "AES256|aws:kms(:dsse)?", "AES256, aws:kms or aws:kms:dsse")
-            : text(
+    String[] encryption =
+        text(
                 options,
                 "encryption",
-                "aws:kms(:dsse)?",
-                "aws:kms or aws:kms:dsse, as kmsKey needs");
+                "AES256|aws:kms(:dsse)?(=[!-~]{1,2048})?",
+                "AES256, aws:kms[=KEY] or aws:kms:dsse[=KEY]")
+            .split("=", 2);
     return new Storage(
-        encryption.isEmpty() && !key.isEmpty() ? "aws:kms" : encryption,
-        key,
+        encryption[0],
+        encryption.length == 1 ? "" : encryption[1],
         text(
             options,
             "storageClass",

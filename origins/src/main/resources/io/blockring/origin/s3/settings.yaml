@@ -12,11 +12,8 @@ requesterPays: false
 unorderedListing: false
 
 # For s3://: the encryption of new objects whose writer names none: AES256, aws:kms or aws:kms:dsse.
-# Empty: aws:kms if there is a kmsKey, else the bucket's default.
+# The id, alias or ARN of a KMS key may follow, as in aws:kms=alias/team. Empty: the bucket's default.
 encryption: ""
-
-# For s3://: the id, alias or ARN of the KMS key for new objects. Empty: the store's default.
-kmsKey: ""
 
 # For s3://: the storage class of new objects, such as INTELLIGENT_TIERING. Empty: the store's default.
 storageClass: ""

@@ -76,19 +76,11 @@ class S3CredentialsTest {
   }
 
   @Test
-  void keys_can_be_given() throws Exception {
-    assertSignedBy("AKIAGIVEN", "", ScriptedBucketTests.keys("AKIAGIVEN", SECRET));
-  }
-
-  @Test
   void a_role_is_assumed_with_the_credentials_and_signs_from_then_on() throws Exception {
     try (ScriptedBucket sts = new ScriptedBucket()) {
       sts.then(stsAnswer("AssumeRole"));
       System.setProperty("aws.endpointUrlSts", sts.endpoint());
-      try (Origin origin =
-          open(
-              ScriptedBucketTests.keys("AKIABASE", SECRET),
-              "arn:aws:iam::123456789012:role/models")) {
+      try (Origin origin = open(role())) {
         origin.head("key", in(10_000));
         origin.head("key", in(10_000));
       } finally {
@@ -120,12 +112,7 @@ class S3CredentialsTest {
                   .write(request, out));
       System.setProperty("aws.endpointUrlSts", sts.endpoint());
       try {
-        assertNoKeys(
-            Kind.DENIED,
-            ScriptedBucketTests.keys("AKIABASE", SECRET),
-            "arn:aws:iam::123456789012:role/models",
-            "role arn:aws:iam::123456789012:role/models",
-            "sts:AssumeRole");
+        assertNoKeys(Kind.DENIED, role(), "profile 'models'", "sts:AssumeRole");
       } finally {
         System.clearProperty("aws.endpointUrlSts");
       }
@@ -135,17 +122,16 @@ class S3CredentialsTest {
   @Test
   void a_missing_source_is_denied_and_named() throws Exception {
     Path missing = directory.resolve("missing");
-    assertNoKeys(Kind.DENIED, keyFile(missing), "", missing.toString(), "does not exist");
+    assertNoKeys(Kind.DENIED, keyFile(missing), missing.toString(), "does not exist");
     assertNoKeys(
         Kind.DENIED,
         keyFile(file("one", "AKIAONE\n")),
-        "",
         directory.resolve("one").toString(),
         "1 lines");
-    assertNoKeys(Kind.DENIED, keyFile(file("empty", " \n")), "", "is empty");
+    assertNoKeys(Kind.DENIED, keyFile(file("empty", " \n")), "is empty");
 
     assertNoKeys(
-        Kind.DENIED, profile("nobody", file("credentials", "[default]\n")), "", "profile 'nobody'");
+        Kind.DENIED, profile("nobody", file("credentials", "[default]\n")), "profile 'nobody'");
     assertThat(bucket.requests()).isEmpty();
   }
 
@@ -154,7 +140,7 @@ class S3CredentialsTest {
     Path missing = directory.resolve("missing");
     S3Relay.Request put =
         new S3Relay.Request("PUT", "key", Map.of(), Map.of(), InputStream.nullInputStream(), 0);
-    try (Origin origin = open(keyFile(missing), "")) {
+    try (Origin origin = open(keyFile(missing))) {
       S3Relay relay = Objects.requireNonNull(origin.unwrap(S3Origin.class)).relay();
       assertThatThrownBy(() -> relay.send(put, _ -> {}))
           .isInstanceOf(ConnectException.class)
@@ -166,7 +152,7 @@ class S3CredentialsTest {
   @Test
   void what_a_key_file_holds_is_never_in_a_message() throws Exception {
     OriginOptions credentials = keyFile(file("keys", SECRET + "\n" + SECRET + "\na\nb\n"));
-    try (Origin origin = open(credentials, "")) {
+    try (Origin origin = open(credentials)) {
       assertThatThrownBy(() -> origin.head("key", in(10_000)))
           .isInstanceOf(OriginException.class)
           .satisfies(
@@ -261,7 +247,7 @@ class S3CredentialsTest {
 
   private void assertSignedBy(String accessKey, String token, OriginOptions credentials)
       throws OriginException {
-    try (Origin origin = open(credentials, "")) {
+    try (Origin origin = open(credentials)) {
       origin.head("key", in(10_000));
     }
     ScriptedBucket.Request request = bucket.requests().getLast();
@@ -270,9 +256,8 @@ class S3CredentialsTest {
     assertThat(request.header("X-Amz-Security-Token")).isEqualTo(token);
   }
 
-  private void assertNoKeys(
-      Kind kind, OriginOptions credentials, String role, String... messageParts) {
-    try (Origin origin = open(credentials, role)) {
+  private void assertNoKeys(Kind kind, OriginOptions credentials, String... messageParts) {
+    try (Origin origin = open(credentials)) {
       OriginException e =
           catchThrowableOfType(OriginException.class, () -> origin.head("key", in(10_000)));
       assertThat(e).isNotNull();
@@ -281,13 +266,13 @@ class S3CredentialsTest {
     }
   }
 
-  private Origin open(OriginOptions credentials, String role) {
+  private Origin open(OriginOptions credentials) {
     OriginSettings settings =
         OriginSettings.at("s3://bucket")
             .withEndpoint(bucket.endpoint())
             .withOption("region", "eu-test-1")
             .withOption("pathStyle", true)
-            .withCredentials(credentials.with("roleArn", role));
+            .withCredentials(credentials);
     return new S3Origin(settings, new OriginCounters());
   }
 
@@ -328,5 +313,19 @@ class S3CredentialsTest {
 
   private static long in(long millis) {
     return System.nanoTime() + millis * 1_000_000;
+  }
+
+  private OriginOptions role() throws IOException {
+    String profiles =
+        """
+        [base]
+        aws_access_key_id = AKIABASE
+        aws_secret_access_key = x
+        [models]
+        source_profile = base
+        role_arn = arn:aws:iam::123456789012:role/models
+        region = eu-test-1
+        """;
+    return profile("models", file("credentials", profiles));
   }
 }

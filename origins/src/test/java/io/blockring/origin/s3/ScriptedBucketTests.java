@@ -15,7 +15,10 @@ import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -76,7 +79,13 @@ abstract class ScriptedBucketTests {
   }
 
   static OriginOptions keys(String id, String secret) {
-    return OriginOptions.NONE.with("accessKeyId", id).with("secretAccessKey", secret);
+    try {
+      Path file = Files.writeString(Files.createTempFile("bucket", ".key"), id + "\n" + secret);
+      file.toFile().deleteOnExit();
+      return OriginOptions.NONE.with("file", file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   static ScriptedBucket.Reply range(int offset, int length) {

@@ -28,7 +28,8 @@ class StorageTest extends ScriptedBucketTests {
     origin.close();
     origin =
         new S3Origin(
-            settings().withOption("kmsKey", "team").withOption("storageClass", "COLD"), counters);
+            settings().withOption("encryption", "aws:kms=team").withOption("storageClass", "COLD"),
+            counters);
     return Objects.requireNonNull(origin.writer());
   }
 
@@ -92,9 +93,9 @@ class StorageTest extends ScriptedBucketTests {
   }
 
   @ParameterizedTest
-  @CsvSource({"encryption, AES256", "kmsKey, two words", "storageClass, GLACIER"})
+  @CsvSource({"encryption, AES256=team", "encryption, aws:kms=two words", "storageClass, GLACIER"})
   void a_wrong_setting_is_refused(String key, String value) {
-    assertThatThrownBy(() -> Storage.of(OriginOptions.NONE.with("kmsKey", "team").with(key, value)))
+    assertThatThrownBy(() -> Storage.of(OriginOptions.NONE.with(key, value)))
         .hasMessageContainingAll(key, value);
   }
 }

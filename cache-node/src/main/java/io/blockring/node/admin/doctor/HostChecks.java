@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -93,16 +92,6 @@ public final class HostChecks {
               ByteSize.rounded(memory.inFlightBytes()) + " in flight",
               ByteSize.rounded(whole.bufferBytes())));
     }
-    int requests = HostShare.requests(whole.bufferBytes());
-    new TreeMap<>(settings.volumes())
-        .forEach(
-            (name, volume) -> {
-              int set = volume.authoritativeOrigin().maxConcurrentRequests();
-              if (set > 0 && set <= requests / 2) {
-                String limit = "maxConcurrentRequests of /" + name;
-                findings.add(heldBack(limit, set + " requests to the origin", requests));
-              }
-            });
     return findings;
   }
 

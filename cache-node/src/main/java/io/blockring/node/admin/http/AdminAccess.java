@@ -56,18 +56,15 @@ public final class AdminAccess {
   private static final String FOR_READERS = "/api/v1/warmups";
 
   private final Supplier<ApiKeys> keys;
-  private final boolean areMetricsOpen;
   private final HostNames hostNames;
   private final FailedLogins failedLogins = new FailedLogins("admin", System::nanoTime);
 
   /**
    * @param keys gives the current keys; without any, everybody may do everything
-   * @param areMetricsOpen whether metrics need no token
    * @param hostNames checked while there are no keys
    */
-  public AdminAccess(Supplier<ApiKeys> keys, boolean areMetricsOpen, HostNames hostNames) {
+  public AdminAccess(Supplier<ApiKeys> keys, HostNames hostNames) {
     this.keys = keys;
-    this.areMetricsOpen = areMetricsOpen;
     this.hostNames = hostNames;
   }
 
@@ -117,9 +114,7 @@ public final class AdminAccess {
 
   /** Whether {@link #admit} checks the request's token or, without keys, its {@code Host}. */
   boolean needsLogin(HttpServerRequest request, Route route) {
-    boolean isOpenMetrics =
-        route.template().equals("/metrics") && areMetricsOpen && !keys.get().isEmpty();
-    return !isPublic(route) && !isOpenMetrics && eventProof(request, route) == null;
+    return !isPublic(route) && eventProof(request, route) == null;
   }
 
   /**

@@ -64,7 +64,8 @@ final class SlotBitsRecord {
       }
       bits = agreed;
     }
-    return new RingParameters(bits, settings.epsilonPpm(), settings.seed());
+    return new RingParameters(
+        bits, RingParameters.DEFAULT.epsilonPpm(), RingParameters.DEFAULT.seed());
   }
 
   /** Defends the value against later proposals, once this node has blocks. */

@@ -41,6 +41,7 @@ public record NodeSecurity(
     }
     String[] names =
         Stream.concat(Stream.of(advertisedHost), settings.hostNames().stream())
+            .filter(name -> !name.startsWith("*."))
             .toArray(String[]::new);
     String keys = settings.keysFile();
     String events = settings.eventsSecretFile();

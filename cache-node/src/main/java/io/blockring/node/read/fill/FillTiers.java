@@ -16,9 +16,6 @@ public interface FillTiers {
   /** Whether this node is the first that should fill a block. */
   boolean isFirst(BlockRange block);
 
-  /** How many hinted fills one holder may have at a time, when it hints this block. */
-  int maxHints(BlockRange block);
-
   /** Whether this node is among the members that own a block now. */
   boolean isOwner(BlockRange block);
 }

@@ -226,7 +226,7 @@ public final class Fills {
     if (!store.isWritable() || !tiers.isFirst(wanted)) {
       return Hint.TAKEN;
     }
-    Permits.Permit turn = budget.tryHinted(scope.holder(), tiers.maxHints(wanted));
+    Permits.Permit turn = budget.tryHinted(scope.holder());
     if (turn == null) {
       // The blocks of a slow reader must not keep another file's hints out.
       awaitingReaders.stream()

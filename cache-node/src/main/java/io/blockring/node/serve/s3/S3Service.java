@@ -181,7 +181,9 @@ final class S3Service {
     if (refusal != null) {
       throw new S3Exception(
           S3Code.ACCESS_DENIED,
-          "Access Denied: " + refusal + ". Addresses such as BUCKET.DOMAIN need s3.domain instead");
+          "Access Denied: "
+              + refusal
+              + ". Addresses such as BUCKET.DOMAIN need the entry *.DOMAIN");
     }
     return ApiKey.ANYONE;
   }

@@ -41,7 +41,7 @@ class RingHandlerTest {
   void start() {
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 0, Duration.ofMinutes(10), 12, 20_000, 0),
+            new ClusterSettings("test", List.of(), 0, Duration.ofMinutes(10), 12),
             ClusterState.open(directory.resolve("cluster-state"), "a"),
             new StateAlone(),
             (peer, message, deadline) -> {

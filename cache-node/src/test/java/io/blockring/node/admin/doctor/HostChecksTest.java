@@ -31,22 +31,12 @@ class HostChecksTest {
   void each_low_setting_is_named_with_the_share_of_the_host() throws SettingsException {
     assertThat(
             heldBack(
-                SERVER,
-                SERVER,
-                256,
-                "--limits.cpu=8",
-                "--limits.bytesInFlight=256MiB",
-                VOLUME,
-                "--volumes.m.origin.maxConcurrentRequests=64"))
+                SERVER, SERVER, 256, "--limits.cpu=8", "--limits.bytesInFlight=256MiB", VOLUME))
         .satisfiesExactly(
             cpu -> assertThat(cpu).startsWith("limits.cpu allows threads for 8 ").endsWith(" 32"),
             bytes ->
                 assertThat(bytes)
-                    .matches("limits.bytesInFlight allows 256.*MiB in flight.* 4.*GiB"),
-            origin ->
-                assertThat(origin)
-                    .startsWith("maxConcurrentRequests of /m allows 64 ")
-                    .endsWith(" 1024"));
+                    .matches("limits.bytesInFlight allows 256.*MiB in flight.* 4.*GiB"));
   }
 
   @Test

@@ -77,7 +77,7 @@ class AdminAccessTest {
             "127.0.0.1",
             0,
             tls,
-            new AdminAccess(() -> keys, false, new HostNames(List.of("cache.example.org"))),
+            new AdminAccess(() -> keys, new HostNames(List.of("cache.example.org"))),
             node.routes,
             () -> "reads_total 42\n",
             recorded::add);

@@ -90,7 +90,7 @@ final class LoneNode implements AutoCloseable {
     clusterState.put(new RecordKey("member", "gpu-03"), silent.toByteString());
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12, 20_000, 0),
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12),
             clusterState,
             new StateAlone(),
             control::exchange,
@@ -196,7 +196,7 @@ final class LoneNode implements AutoCloseable {
         "127.0.0.1",
         port,
         null,
-        new AdminAccess(ApiKeys::none, false, HostNames.PRIVATE_ONLY),
+        new AdminAccess(ApiKeys::none, HostNames.PRIVATE_ONLY),
         all,
         () -> "reads_total 42\n",
         _ -> {});

@@ -165,7 +165,7 @@ class MetricsTest {
                 "--volumes.models.source.url=file://" + directory,
                 "--volumes.models.origin.url=s3://near",
                 "--volumes.models.origin.region=us-east-1",
-                "--volumes.models.origin.credentials.anonymous=true"),
+                "--volumes.models.origin.credentials.entry=anonymous"),
             Map.of());
     VolumeTable table = new VolumeTable(List.of());
     Mirrors mirrors = TestVolumes.mirrors(cluster, clusterState);
@@ -306,8 +306,7 @@ class MetricsTest {
   }
 
   private static Cluster cluster(ClusterState clusterState, MemberClient client) {
-    ClusterSettings settings =
-        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
+    ClusterSettings settings = new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10);
     Cluster cluster =
         new Cluster(
             settings,

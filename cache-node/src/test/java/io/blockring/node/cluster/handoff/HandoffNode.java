@@ -102,7 +102,7 @@ final class HandoffNode implements AutoCloseable {
     int blockPort = port.bind("127.0.0.1", 0);
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12, 20_000, 0),
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12),
             ClusterState.open(folder.resolve("cluster-state"), plan.id()),
             new StateAlone(),
             client::exchange,

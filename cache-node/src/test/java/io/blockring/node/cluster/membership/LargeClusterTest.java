@@ -70,7 +70,7 @@ class LargeClusterTest {
     state.merge(Map.of(), records);
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 0, Duration.ofMinutes(10), 14, 20_000, 0),
+            new ClusterSettings("test", List.of(), 0, Duration.ofMinutes(10), 14),
             state,
             new AllPresent(),
             (peer, question, _) -> {

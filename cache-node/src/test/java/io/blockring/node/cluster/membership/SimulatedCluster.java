@@ -63,7 +63,7 @@ final class SimulatedCluster {
           ClusterState.open(directory.resolve(number + ".cluster-state"), id, () -> nanos);
       cluster =
           new Cluster(
-              new ClusterSettings("test", List.of(), 0, GRACE, slotBits, 20_000, 0),
+              new ClusterSettings("test", List.of(), 0, GRACE, slotBits),
               clusterState,
               new StateAlone(),
               (peer, message, deadline) -> carry(number, peer, message),

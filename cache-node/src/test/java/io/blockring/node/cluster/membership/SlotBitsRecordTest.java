@@ -21,7 +21,7 @@ class SlotBitsRecordTest {
   @TempDir Path directory;
 
   private static ClusterSettings settings(int slotBits) {
-    return new ClusterSettings("test", List.of(), 0, Duration.ofMinutes(1), slotBits, 20_000, 0);
+    return new ClusterSettings("test", List.of(), 0, Duration.ofMinutes(1), slotBits);
   }
 
   private ClusterState state() {

@@ -40,7 +40,7 @@ public final class TestNode implements AutoCloseable {
     PeerCredentials token = PeerCredentials.ofToken(directory.resolve("member.token"));
     client = new MemberClient(token);
     ClusterSettings settings =
-        new ClusterSettings("test", join, hazelcastPort, Duration.ofMinutes(10), 12, 20_000, 0);
+        new ClusterSettings("test", join, hazelcastPort, Duration.ofMinutes(10), 12);
     joinList = new JoinList(join, controlPort);
     joinList.start();
     membership =

@@ -5,15 +5,7 @@ import io.blockring.client.read.Tier;
 import java.util.List;
 
 /** The same tiers for every block. A node that asks nobody first is the first. */
-public record FixedTiers(List<Tier> fillers, List<Tier> own, int maxHints) implements FillTiers {
-  public FixedTiers(List<Tier> fillers, List<Tier> own) {
-    this(fillers, own, Integer.MAX_VALUE);
-  }
-
-  @Override
-  public int maxHints(BlockRange block) {
-    return maxHints;
-  }
+public record FixedTiers(List<Tier> fillers, List<Tier> own) implements FillTiers {
 
   @Override
   public List<Tier> fillers(BlockRange block) {

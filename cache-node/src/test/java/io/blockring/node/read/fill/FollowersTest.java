@@ -240,32 +240,6 @@ class FollowersTest {
   }
 
   @Test
-  void a_holder_gets_no_more_hints_than_the_origin_allows() throws Exception {
-    CountDownLatch gate = new CountDownLatch(1);
-    origin.gate = gate;
-    origin.put("k", "\"2\"", FakeOrigin.content(6, 4 * BLOCK));
-    Version large = origin.version(name, BLOCK);
-    Tier bucket = new Tier("bucket", new OriginSource(origin, TierName.ORIGIN));
-    Fills narrow =
-        new Fills(
-            new ByteBudget(16L * BLOCK, BLOCK),
-            store,
-            new FixedTiers(List.of(), List.of(bucket), 1),
-            new Fills.Limits(Duration.ofSeconds(1), Duration.ofMinutes(1), Duration.ZERO),
-            counters,
-            List.of());
-    ReadScope other = scope.ahead().heldBy(new Permits.Holder("another key", "another host"));
-
-    assertThat(narrow.hint(BlockRange.whole(large, 1), scope.ahead())).isEqualTo(Hint.TAKEN);
-    assertThat(narrow.hint(BlockRange.whole(large, 2), scope.ahead())).isEqualTo(Hint.REFUSED);
-    assertThat(narrow.hint(BlockRange.whole(large, 3), other)).isEqualTo(Hint.TAKEN);
-
-    gate.countDown();
-    FillsTest.await(() -> narrow.hint(BlockRange.whole(large, 2), scope.ahead()) == Hint.TAKEN);
-    FillsTest.await(() -> store.contains(large.block(2)));
-  }
-
-  @Test
   void hints_fill_with_half_of_the_buffers_and_leave_one_for_a_reader() throws Exception {
     CountDownLatch gate = new CountDownLatch(1);
     origin.gate = gate;

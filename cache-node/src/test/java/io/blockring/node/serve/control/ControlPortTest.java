@@ -127,8 +127,7 @@ class ControlPortTest {
 
   @BeforeEach
   void start() throws Exception {
-    ClusterSettings settings =
-        new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10, 20_000, 0);
+    ClusterSettings settings = new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10);
     state = ClusterState.open(directory.resolve("cluster-state"), "gpu-01");
     cluster =
         new Cluster(

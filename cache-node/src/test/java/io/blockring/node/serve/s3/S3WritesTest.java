@@ -170,16 +170,16 @@ class S3WritesTest {
         Files.writeString(
             SecretFile.recreate(folder.resolve(id + ".yaml")),
             """
-        security: {keysFile: %1$s/keys, openMetrics: true}
-        timeouts: {peer: 30s, control: 30s}
+        security: {keysFile: %1$s/keys}
+        timeouts: {peer: 30s}
         store: {disks: [{path: %1$s/%2$s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
         credentials: {own: {file: %1$s/credentials}}
         volumes:
           data: {origin: {url: 's3://bucket/prod', %3$s}, freshness: immutable, writable: true}
           inner: {origin: {url: 's3://bucket/prod/ann/inner', %3$s}, writable: true}
           all: {origin: {url: 's3://bucket', %3$s}, freshness: immutable}
-          kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: true,
-                 cacheOnWrite: true, blockBytes: 512KiB}
+          kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: cached,
+                 blockBytes: 512KiB}
         """
                 .formatted(folder, id, origin));
     Stream<String> flags = Stream.of("--config=" + settings, "--node.id=" + id);
@@ -1139,7 +1139,8 @@ class S3WritesTest {
   }
 
   private static String metrics(TestedNode node) throws IOException {
-    return new String(node.get(node.address.adminPort(), "/metrics"), StandardCharsets.UTF_8);
+    return new String(
+        node.get(node.address.adminPort(), "/metrics", SECRET), StandardCharsets.UTF_8);
   }
 
   private static void awaitTrue(Callable<Boolean> condition) throws Exception {

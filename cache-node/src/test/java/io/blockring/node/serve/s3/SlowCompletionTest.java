@@ -44,11 +44,11 @@ class SlowCompletionTest {
                 "--store.disks.0.path=" + folder.resolve("disk"),
                 "--store.disks.0.budget=64MiB",
                 "--store.disks.0.freeSpaceFloor=0",
-                "--timeouts.control=30s",
+                "--timeouts.peer=30s",
                 "--volumes.data.writable=true",
                 "--volumes.data.origin.url=s3://bucket/prod",
                 "--volumes.data.origin.pathStyle=true",
-                "--volumes.data.origin.credentials.anonymous=true",
+                "--volumes.data.origin.credentials.entry=anonymous",
                 "--volumes.data.origin.endpoint=http://127.0.0.1:"
                     + bucket.getAddress().getPort());
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
