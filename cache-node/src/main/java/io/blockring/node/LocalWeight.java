@@ -4,8 +4,9 @@ import io.blockring.node.config.NodeSettings;
 import io.blockring.store.BlockStore;
 import io.blockring.store.StoreStatistics;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -17,7 +18,6 @@ import java.util.function.Supplier;
  * such nodes still has owners. One thread asks it every few seconds.
  */
 final class LocalWeight implements IntSupplier {
-  private static final long WELL = Long.MIN_VALUE;
 
   private final int whole;
   private final long[] budgets;
@@ -26,8 +26,8 @@ final class LocalWeight implements IntSupplier {
   private final LongSupplier nanoTime;
   private final boolean[] isOut;
 
-  /** For each disk, the time since which its state differs from how it counts, or {@link #WELL}. */
-  private final long[] otherSince;
+  /** For each disk, the time since which its state differs from how it counts. */
+  private final Map<Integer, Long> otherSince = new HashMap<>();
 
   /**
    * @param whole the weight with all disks
@@ -47,8 +47,6 @@ final class LocalWeight implements IntSupplier {
     this.timeoutNanos = timeout.toNanos();
     this.nanoTime = nanoTime;
     this.isOut = new boolean[budgets.length];
-    this.otherSince = new long[budgets.length];
-    Arrays.fill(otherSince, WELL);
   }
 
   static LocalWeight of(NodeSettings settings, BlockStore store) {
@@ -75,13 +73,9 @@ final class LocalWeight implements IntSupplier {
 
   private void look(int disk, boolean isDown) {
     long now = nanoTime.getAsLong();
-    if (isDown == isOut[disk]) {
-      otherSince[disk] = WELL;
-    } else if (otherSince[disk] == WELL) {
-      otherSince[disk] = now;
-    } else if (now - otherSince[disk] >= timeoutNanos) {
+    if (isDown == isOut[disk] || now - otherSince.computeIfAbsent(disk, _ -> now) >= timeoutNanos) {
       isOut[disk] = isDown;
-      otherSince[disk] = WELL;
+      otherSince.remove(disk);
     }
   }
 }

@@ -11,7 +11,6 @@ import io.blockring.node.warm.Background;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,12 +64,8 @@ public final class Node {
       Settings.flags().forEach(System.out::println);
       return;
     }
-    if (System.getProperty("logback.configurationFile") == null) {
-      System.setProperty("logback.configurationFile", "blockring-logback.xml");
-    }
+    setIfUnset("logback.configurationFile", "blockring-logback.xml");
     Logger log = LoggerFactory.getLogger(Node.class);
-    CountDownLatch stop = new CountDownLatch(1);
-    CountDownLatch stopped = new CountDownLatch(1);
     try {
       List<String> given = new ArrayList<>(List.of(arguments));
       boolean isCheck = given.remove("--check");
@@ -80,27 +75,21 @@ public final class Node {
       }
       boundSharedPools(settings.limits());
       // Netty would follow every 128th buffer, and compile each hit for two kinds of buffers.
-      System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
+      setIfUnset("io.netty.leakDetection.level", "disabled");
       // Hazelcast logs its first lines before it reads its configuration.
-      System.getProperties().putIfAbsent("hazelcast.logging.type", "slf4j");
+      setIfUnset("hazelcast.logging.type", "slf4j");
       settings.checkOpenFiles();
-      try (RunningNode node = RunningNode.start(settings)) {
-        Runtime.getRuntime()
-            .addShutdownHook(new Thread(() -> stopAndWait(stop, stopped), "shutdown"));
-        log.info("{}", node.greeting());
-        notifySystemd(log);
-        HeapShrinker.start();
-        Background.includeHelpers();
-        stop.await();
-        log.info("stopping; slots and blocks stay this node's");
-      }
-      log.info("stopped");
-      stopped.countDown();
-    } catch (SettingsException e) {
-      fail(String.valueOf(e.getMessage()), BAD_SETTINGS);
+      RunningNode node = RunningNode.start(settings);
+      Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, log), "shutdown"));
+      log.info("{}", node.greeting());
+      notifySystemd(log);
+      HeapShrinker.start();
+      Background.includeHelpers();
+      Thread.currentThread().join(); // Only a signal ends a node.
     } catch (StartException e) {
       log.debug("start failed", e);
-      fail(String.valueOf(e.getMessage()), CANNOT_START);
+      System.err.println("blockring node: " + e.getMessage());
+      System.exit(e instanceof SettingsException ? BAD_SETTINGS : CANNOT_START);
     }
   }
 
@@ -125,29 +114,15 @@ public final class Node {
     setIfUnset("io.netty.availableProcessors", limits.processors());
   }
 
-  private static void setIfUnset(String property, int value) {
-    if (System.getProperty(property) == null) {
-      System.setProperty(property, Integer.toString(value));
-    }
+  private static void setIfUnset(String property, Object value) {
+    System.getProperties().putIfAbsent(property, value.toString());
   }
 
-  /**
-   * The JVM ends when its hooks do, so the hook waits for the parts to be closed. Left to itself it
-   * would then exit with status 143, as if the signal had broken something off.
-   */
-  private static void stopAndWait(CountDownLatch stop, CountDownLatch stopped) {
-    stop.countDown();
-    try {
-      stopped.await();
-      Runtime.getRuntime().halt(STOPPED);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private static void fail(String message, int status) {
-    System.err.println("blockring node: " + message);
-    // No shutdown hook is registered yet: nothing waits for anything.
-    System.exit(status);
+  /** Left to itself the JVM would exit with 143, as if the signal had broken something off. */
+  private static void stop(RunningNode node, Logger log) {
+    log.info("stopping; slots and blocks stay this node's");
+    node.close();
+    log.info("stopped");
+    Runtime.getRuntime().halt(STOPPED);
   }
 }

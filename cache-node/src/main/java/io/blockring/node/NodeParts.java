@@ -54,7 +54,6 @@ import io.blockring.node.volumes.Mirrors;
 import io.blockring.node.volumes.VolumeFactory;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Background;
-import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.HashChecks;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.OwnerClient;
@@ -199,16 +198,9 @@ final class NodeParts {
     liveVolumes = closing(liveVolumes(factory));
     hashes =
         new HashChecks(namespace, volumes, metadata.notes, clusterState, cluster::view, control);
-    owners =
-        new OwnerClient(
-            cluster,
-            control,
-            namespace,
-            metadata.listings,
-            new ChecksumComparison(namespace, volumes),
-            hashes);
+    owners = new OwnerClient(cluster, control, namespace, metadata.listings, volumes, hashes);
     warmSets = new StoredWarmSets(cluster, clusterState);
-    closing(WarmSetFreshness.follow(warmSets, pathFreshness, System::currentTimeMillis));
+    closing(new WarmSetFreshness(warmSets, pathFreshness, System::currentTimeMillis).follow());
     warmups = closing(new Warmups(cluster, control, warmSets, owners));
     imports = closing(new Imports(metadata.listings, volumes, cluster, clusterState));
     pendingBlocks = closing(new PendingBlocks(store, buffers, tiers, fills));
@@ -271,7 +263,6 @@ final class NodeParts {
   }
 
   private MetadataCache metadata() {
-    state.removeObsolete("versions", "listing-indexes"); // Version 0.2 kept names there.
     EvidenceClock clock = new EvidenceClock(System::nanoTime, System::currentTimeMillis);
     FirstBlocks.Blocks blocks =
         new FirstBlocks.Blocks(key -> store.contains(key) || fills.isRunning(key), fills::adopt);

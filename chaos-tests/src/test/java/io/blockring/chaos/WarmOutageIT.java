@@ -207,6 +207,14 @@ class WarmOutageIT {
     assertThat(inEnglish("ls", mounted.path(COLD)).output()).contains("Input/output error");
   }
 
+  @Test
+  @Order(7)
+  void a_warm_up_of_a_warm_folder_and_a_warm_file_succeeds() throws Exception {
+    String warm = "/" + Stage.VOLUME + "/" + WARM;
+    CachectlRun.at(stage.node(1), "warmup", warm + "tree", warm + "large/0001", "--wait")
+        .assertSuccess();
+  }
+
   private static List<SampleFile> warmFiles() throws IOException {
     List<SampleFile> warm = new ArrayList<>();
     int divisor = Boolean.getBoolean("long") ? 1 : 10;

@@ -14,13 +14,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 
 /**
  * Makes the calls of one run within the limits of its set, and retries them when that may help.
  * Safe for many threads.
  */
-final class BoundedCalls {
+public final class BoundedCalls {
   /** The bytes in flight at an owner that has not said how many it fills at once. */
   private static final long DEFAULT_BYTES_AT_OWNER = 64 << 20;
 
@@ -46,6 +45,11 @@ final class BoundedCalls {
   private final LongAdder sent = new LongAdder();
   private final Map<String, Share> shares = new ConcurrentHashMap<>();
   private final TokenBucket rate;
+
+  /** Makes calls with the default limits. */
+  public BoundedCalls() {
+    this(WarmSet.getDefaultInstance(), WarmupClock.SYSTEM);
+  }
 
   BoundedCalls(WarmSet set, WarmupClock clock) {
     this.clock = clock;
@@ -86,7 +90,7 @@ final class BoundedCalls {
   }
 
   /** A call to the cluster. */
-  interface Call<T> {
+  public interface Call<T> {
     T run(ReadScope scope) throws ReadException;
   }
 
@@ -108,37 +112,27 @@ final class BoundedCalls {
    *
    * @param wanted the number of requests that the call may cause at the bucket
    */
-  <T> T ask(int wanted, Call<T> call) throws ReadException, InterruptedException {
-    return ask(wanted, call, true);
+  public <T> T ask(int wanted, Call<T> call) throws ReadException, InterruptedException {
+    return ask(wanted, call, true, false);
   }
 
   /** Does what {@link #ask} does, but gives up after a few seconds. */
   <T> T askBriefly(int wanted, Call<T> call) throws ReadException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + BRIEF_TIMEOUT.toNanos();
-    Retry retry = retry().maxAttempts(2).maxRetryAfter(BRIEF_PAUSE);
-    return ask(wanted, call, true, retry, () -> deadlineNanos);
+    return ask(wanted, call, true, true);
   }
 
-  private Retry retry() {
-    return new Retry(BACKOFF, clock::nanoTime, clock::sleepNanos);
-  }
-
-  private <T> T ask(int wanted, Call<T> call, boolean retriesUnavailable)
+  private <T> T ask(int wanted, Call<T> call, boolean retriesUnavailable, boolean isBrief)
       throws ReadException, InterruptedException {
-    Retry retry = retry().maxAttempts(MAX_ATTEMPTS).maxRetryAfter(TIMEOUT);
-    return ask(
-        wanted, call, retriesUnavailable, retry, () -> System.nanoTime() + TIMEOUT.toNanos());
-  }
-
-  private <T> T ask(
-      int wanted, Call<T> call, boolean retriesUnavailable, Retry retry, LongSupplier deadlineNanos)
-      throws ReadException, InterruptedException {
+    long briefEndNanos = System.nanoTime() + BRIEF_TIMEOUT.toNanos();
+    Retry retry = new Retry(BACKOFF, clock::nanoTime, clock::sleepNanos);
+    retry.maxAttempts(isBrief ? 2 : MAX_ATTEMPTS).maxRetryAfter(isBrief ? BRIEF_PAUSE : TIMEOUT);
     requests.acquire(wanted);
     try {
       while (true) {
         try {
           sent.add(wanted);
-          return call.run(new ReadScope(traceId, TrafficClass.WARM_UP, deadlineNanos.getAsLong()));
+          long deadlineNanos = isBrief ? briefEndNanos : System.nanoTime() + TIMEOUT.toNanos();
+          return call.run(new ReadScope(traceId, TrafficClass.WARM_UP, deadlineNanos));
         } catch (ReadException e) {
           boolean mayHelp =
               switch (e.kind()) {
@@ -170,7 +164,7 @@ final class BoundedCalls {
     share.free().acquire(taken);
     try {
       clock.sleepNanos(rate.reserve(bytes));
-      return ask(wanted, call, false);
+      return ask(wanted, call, false, false);
     } finally {
       share.free().release(taken);
     }

@@ -13,11 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.concurrent.CompletionService;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorCompletionService;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,26 +117,18 @@ public final class ParallelListing {
    * @throws InterruptedException when the caller is interrupted, which cancels the listing
    */
   public void run() throws ReadException, InterruptedException {
-    try (ExecutorService threads =
-        Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("listing-", 0).factory())) {
-      try {
-        CompletionService<Boolean> workers = new ExecutorCompletionService<>(threads);
-        for (int i = 0; i < CONCURRENT_REQUESTS; i++) {
-          workers.submit(this::work);
-        }
-        // A worker ends when all names are listed. Others may still be looking for places.
-        workers.take().get();
-      } catch (ExecutionException e) {
-        if (e.getCause() instanceof ReadException refusal) {
-          throw refusal;
-        }
-        if (e.getCause() instanceof InterruptedException cancelled) {
-          throw cancelled;
-        }
-        throw new IllegalStateException("the listing broke: " + e.getCause(), e);
-      } finally {
-        threads.shutdownNow();
+    CompletableFuture<Boolean> end = new CompletableFuture<>();
+    try (BoundedThreads threads = new BoundedThreads(CONCURRENT_REQUESTS)) {
+      for (int i = 0; i < CONCURRENT_REQUESTS; i++) {
+        threads.submit(() -> work(end));
       }
+      // A worker ends when all names are listed. Others may still be looking for places.
+      end.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof ReadException refusal) {
+        throw refusal;
+      }
+      throw new IllegalStateException("the listing broke: " + e.getCause(), e);
     }
   }
 
@@ -153,13 +142,17 @@ public final class ParallelListing {
     return bytes;
   }
 
-  private boolean work() throws ReadException, InterruptedException {
-    for (Range range = take(); range != null; range = take()) {
-      while (!range.isOver) {
-        count(range, source.list(prefix, "", range.last, PAGE));
+  private void work(CompletableFuture<Boolean> end) {
+    try {
+      for (Range range = take(); range != null; range = take()) {
+        while (!range.isOver) {
+          count(range, source.list(prefix, "", range.last, PAGE));
+        }
       }
+      end.complete(true);
+    } catch (Throwable e) {
+      end.completeExceptionally(e);
     }
-    return true;
   }
 
   /** Counts the names of a page that lie in its range, and moves the range on. */

@@ -44,6 +44,11 @@ final class PinnedVersions {
     this.others = others;
   }
 
+  /** Returns a test for the paths that the other sets pin now. */
+  Predicate<String> pathsOfOthers() {
+    return others.get().stream().map(WarmSets::taken).reduce(_ -> false, Predicate::or);
+  }
+
   /** Forgets which versions are current, because the next pass finds that out again. */
   synchronized void beginPass() {
     current.clear();
@@ -59,7 +64,7 @@ final class PinnedVersions {
     if (othersHashes == null) {
       Set<Identity> hashes = new HashSet<>();
       for (WarmSet other : others.get()) {
-        addHashes(other, new SetListing(cluster, other, calls, false), cluster, hashes);
+        addHashes(other, new SetListing(cluster, other, calls), cluster, hashes);
       }
       othersHashes = hashes;
     }

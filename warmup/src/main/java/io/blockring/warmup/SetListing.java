@@ -51,18 +51,18 @@ final class SetListing {
 
   private final WarmupCluster cluster;
   private final BoundedCalls calls;
-  private final boolean isGate;
+
   private final boolean isFiltered;
   private final Map<String, Root> roots = new ConcurrentHashMap<>();
   private final Map<String, ParallelListing> listings = new ConcurrentHashMap<>();
 
-  /**
-   * @param isGate whether the known names suffice when the bucket does not answer soon
-   */
-  SetListing(WarmupCluster cluster, WarmSet set, BoundedCalls calls, boolean isGate) {
+  /** A gate does not wait until an outage is certain: it takes the known names soon. */
+  boolean isGate;
+
+  SetListing(WarmupCluster cluster, WarmSet set, BoundedCalls calls) {
     this.cluster = cluster;
     this.calls = calls;
-    this.isGate = isGate;
+
     this.isFiltered = set.getIncludeCount() + set.getExcludeCount() > 0;
   }
 
@@ -96,7 +96,9 @@ final class SetListing {
       throws ReadException, InterruptedException {
     BoundedCalls.Call<ListPage> call =
         scope -> cluster.list(prefix, delimiter, after, maxKeys, scope);
-    return isGate ? calls.askBriefly(1, call) : calls.ask(1, call);
+    return isGate || cluster.servesKnownNames(prefix)
+        ? calls.askBriefly(1, call)
+        : calls.ask(1, call);
   }
 
   /**
@@ -111,7 +113,7 @@ final class SetListing {
     if (failure == null) {
       return read(root, pages);
     }
-    if (!isGate || !isOutage(failure)) {
+    if (!isOutage(failure) || !(isGate || cluster.servesKnownNames(path))) {
       throw failure;
     }
     cluster.originIsAway();
@@ -121,12 +123,11 @@ final class SetListing {
       }
     } catch (ReadException e) {
       // Nobody knows an object of this name. That matters only if the path is no folder either.
-      if (!read(root, pages)) {
-        throw e;
-      }
-      return true;
     }
-    return read(root, pages);
+    if (!read(root, pages)) {
+      throw failure; // Old names do not show that a path is empty.
+    }
+    return true;
   }
 
   private static boolean isOutage(ReadException e) {

@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -93,12 +92,7 @@ public final class WarmSetRunner implements AutoCloseable {
    * @param ended receives every run that ends here
    */
   public WarmSetRunner(WarmSetRecords records, WarmupCluster cluster, Consumer<Warmup> ended) {
-    this(
-        records,
-        cluster,
-        ended,
-        WarmupClock.SYSTEM,
-        task -> Thread.ofVirtual().name("warm-set").start(task));
+    this(records, cluster, ended, WarmupClock.SYSTEM, Thread.ofVirtual().name("warm-set")::start);
   }
 
   WarmSetRunner(
@@ -197,12 +191,12 @@ public final class WarmSetRunner implements AutoCloseable {
     PinnedVersions pins = noted.pins;
     if (isCheck) {
       set = set.toBuilder().setDryRun(true).clearVerify().build();
-      pins = new PinnedVersions(); // A check must not unpin anything.
+      // A check must not unpin anything.
+      pins = new PinnedVersions(() -> pinnedSetsBeside(entry.id()));
     } else {
       noted.lastCheck = LastCheck.NONE; // One-time sets use the same ids again.
     }
-    WarmupRun run =
-        new WarmupRun(cluster, set, pins, pinnedBeside(entry.id()), keptAhead(entry), clock);
+    WarmupRun run = new WarmupRun(cluster, set, pins, keptAhead(entry), clock);
     Running one = new Running(entry, owners, run, due);
     running.put(entry.id(), one);
     return one;
@@ -210,11 +204,6 @@ public final class WarmSetRunner implements AutoCloseable {
 
   private static boolean isLow(WarmSetEntry entry, Due due) {
     return due != Due.CHECK && entry.set().getPriority().equals("low");
-  }
-
-  /** Returns a test for the paths that other sets pin. */
-  private Predicate<String> pinnedBeside(String id) {
-    return pinnedSetsBeside(id).stream().map(WarmSets::taken).reduce(_ -> false, Predicate::or);
   }
 
   private List<WarmSet> pinnedSetsBeside(String id) {

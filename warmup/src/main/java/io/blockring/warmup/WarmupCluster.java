@@ -33,6 +33,11 @@ public interface WarmupCluster {
     return this;
   }
 
+  /** Whether the origin of a path has an outage, in which readers get the last known names. */
+  default boolean servesKnownNames(String path) {
+    return false;
+  }
+
   /** Tells a {@link #forGate} view that the origin did not list the path. */
   default void originIsAway() {}
 

@@ -16,10 +16,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -27,8 +25,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over all objects of a warm set. It reads their names page by page, and gives each to the
- * {@link Step} of its kind. It holds a bounded number of objects, so a set may have any number of
+ * One pass over all objects of a warm set. It reads their names page by page, and treats each as
+ * its {@link Kind} says. It holds a bounded number of objects, so a set may have any number of
  * them.
  */
 final class WarmupPass {
@@ -54,17 +52,12 @@ final class WarmupPass {
     FETCH,
     VERIFY,
     HASH,
-    UNPIN
-  }
+    UNPIN;
 
-  /** What one kind of pass does with each object. */
-  private interface Step {
-    void object(ListPage.Entry listed, Version version) throws ReadException, InterruptedException;
-  }
-
-  /** A step that takes small objects in batches: a call for each would cost more than its bytes. */
-  private interface BatchStep extends Step {
-    void batch(String owner, List<Small> objects) throws ReadException, InterruptedException;
+    /** Whether small objects go in batches: a call for each would cost more than its bytes. */
+    boolean hasBatches() {
+      return this == LOOK || this == RENEW || this == FETCH;
+    }
   }
 
   /** An object of one block, whose version the listing names. */
@@ -74,7 +67,7 @@ final class WarmupPass {
   private record Batch(String owner, List<Integer> blocks) {}
 
   private final Kind kind;
-  private final Step step;
+
   private final WarmupCluster cluster;
   private final WarmSet set;
   private final Predicate<String> filter;
@@ -118,14 +111,6 @@ final class WarmupPass {
     this.progress = progress;
     this.pins = pins;
     this.isKeptBeside = isKeptBeside;
-    this.step =
-        switch (kind) {
-          case LOOK -> new Look();
-          case RENEW -> new Renew();
-          case FETCH -> new Fetch();
-          case VERIFY, HASH -> this::verify;
-          case UNPIN -> this::unpin;
-        };
   }
 
   /** Returns the room on disk that the set takes, by owner. Only a LOOK pass adds it up. */
@@ -213,7 +198,7 @@ final class WarmupPass {
       listingHash = 31 * listingHash + entry.hashCode();
 
       // Objects are pinned one by one, so a set with pins has no batches.
-      Version version = step instanceof BatchStep && !set.getPin() ? cluster.listed(entry) : null;
+      Version version = kind.hasBatches() && !set.getPin() ? cluster.listed(entry) : null;
       boolean hasHash = entry.identity() != null && entry.identity().isContent();
       hasHashes |= hasHash;
       String rejection = hasHash && kind != Kind.UNPIN ? cluster.rejection(entry) : null;
@@ -266,13 +251,17 @@ final class WarmupPass {
 
   private void batch(String owner, List<Small> objects) throws InterruptedException {
     try {
-      ((BatchStep) step).batch(owner, objects);
+      switch (kind) {
+        case LOOK -> look(owner, objects);
+        case RENEW -> renew(owner, objects);
+        default -> fetch(owner, objects);
+      }
     } catch (ReadException | RuntimeException e) {
       objects.forEach(one -> count(one.listed(), one.listed().size(), WarmupResult.of(e)));
     }
   }
 
-  /** Finds the current version of an object, and gives it to the step. */
+  /** Finds the current version of an object, and treats it. */
   private void object(ListPage.Entry listed) throws InterruptedException {
     Version version = null;
     try {
@@ -282,7 +271,13 @@ final class WarmupPass {
         count(listed, listed.size(), new WarmupResult(Outcome.REFUSED, reason));
       } else {
         progress.found(0, version.size() - listed.size());
-        step.object(listed, version);
+        switch (kind) {
+          case LOOK -> look(listed, version);
+          case RENEW -> renew(version);
+          case FETCH -> fetch(listed, version);
+          case VERIFY, HASH -> verify(listed, version);
+          case UNPIN -> unpin(listed, version);
+        }
       }
     } catch (ReadException | RuntimeException e) {
       if (version != null) {
@@ -336,175 +331,154 @@ final class WarmupPass {
   }
 
   /** Asks the owners what they have, and adds up the room that the set needs. */
-  private final class Look implements BatchStep {
-    @Override
-    public void object(ListPage.Entry listed, Version version)
-        throws ReadException, InterruptedException {
-      if (set.getPin()) {
-        addNeeds(calls.ask(0, scope -> cluster.needsToPin(version, scope)));
-      } else if (cluster.listed(listed) == null) {
-        addNeeds(listed, version); // A small object was added with its batch.
-      }
-      count(listed, 0, missing(version).isEmpty() ? WarmupResult.OK : WarmupResult.MISSING);
+  private void look(ListPage.Entry listed, Version version)
+      throws ReadException, InterruptedException {
+    if (set.getPin()) {
+      addNeeds(calls.ask(0, scope -> cluster.needsToPin(version, scope)));
+    } else if (cluster.listed(listed) == null) {
+      addNeeds(listed, version); // A small object was added with its batch.
     }
+    count(listed, 0, missing(version).isEmpty() ? WarmupResult.OK : WarmupResult.MISSING);
+  }
 
-    @Override
-    public void batch(String owner, List<Small> objects)
-        throws ReadException, InterruptedException {
-      objects.forEach(one -> addNeeds(one.listed(), one.version()));
-      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions(objects), scope));
-      if (held.get(0)) {
-        firstFound.putIfAbsent(owner, objects.getFirst().version());
-      }
-      int first = held.nextClearBit(0);
-      // Only a dry run needs this: a fetch learns the true versions anyway.
-      boolean needsStats =
-          set.getDryRun() && first < objects.size() && isNamedOtherwise(objects.get(first));
-      for (int i = 0; i < objects.size(); i++) {
-        ListPage.Entry listed = objects.get(i).listed();
-        if (needsStats) {
-          WarmupPass.this.object(listed);
-        } else {
-          count(listed, listed.size(), held.get(i) ? WarmupResult.OK : WarmupResult.MISSING);
-        }
+  private void look(String owner, List<Small> objects) throws ReadException, InterruptedException {
+    objects.forEach(one -> addNeeds(one.listed(), one.version()));
+    BitSet held = calls.ask(0, scope -> cluster.held(owner, versions(objects), scope));
+    if (held.get(0)) {
+      firstFound.putIfAbsent(owner, objects.getFirst().version());
+    }
+    int first = held.nextClearBit(0);
+    // Only a dry run needs this: a fetch learns the true versions anyway.
+    boolean needsStats =
+        set.getDryRun() && first < objects.size() && isNamedOtherwise(objects.get(first));
+    for (int i = 0; i < objects.size(); i++) {
+      ListPage.Entry listed = objects.get(i).listed();
+      if (needsStats) {
+        object(listed);
+      } else {
+        count(listed, listed.size(), held.get(i) ? WarmupResult.OK : WarmupResult.MISSING);
       }
     }
+  }
 
-    /** Whether the bucket's versions have another kind of identity than its listing shows. */
-    private boolean isNamedOtherwise(Small small) throws InterruptedException {
-      try {
-        Version current = stat(small.listed());
-        return current != null && current.identity().kind() != small.version().identity().kind();
-      } catch (ReadException e) {
-        return false; // It was deleted, or the next pass reports the failure.
-      }
+  /** Whether the bucket's versions have another kind of identity than its listing shows. */
+  private boolean isNamedOtherwise(Small small) throws InterruptedException {
+    try {
+      Version current = stat(small.listed());
+      return current != null && current.identity().kind() != small.version().identity().kind();
+    } catch (ReadException e) {
+      return false; // It was deleted, or the next pass reports the failure.
     }
+  }
 
-    /** Resident blocks need room as well: the rest of the set could evict them. */
-    private void addNeeds(ListPage.Entry listed, Version version) {
-      if (!isKeptBeside.test(listed.name())) {
-        addNeeds(cluster.needs(version));
-      }
+  /** Resident blocks need room as well: the rest of the set could evict them. */
+  private void addNeeds(ListPage.Entry listed, Version version) {
+    if (!isKeptBeside.test(listed.name())) {
+      addNeeds(cluster.needs(version));
     }
+  }
 
-    private void addNeeds(Map<String, Long> more) {
-      more.forEach((owner, bytes) -> needs.merge(owner, bytes, Long::sum));
-    }
+  private void addNeeds(Map<String, Long> more) {
+    more.forEach((owner, bytes) -> needs.merge(owner, bytes, Long::sum));
   }
 
   /** Fills the resident blocks again, which makes them the last that their owners evict. */
-  private final class Renew implements BatchStep {
-    @Override
-    public void object(ListPage.Entry listed, Version version)
-        throws ReadException, InterruptedException {
-      List<Integer> resident = residency(version).stream().boxed().toList();
-      for (Batch batch : batches(version, resident, OBJECTS_IN_CALL)) {
-        calls.ask(0, scope -> cluster.fill(batch.owner(), version, batch.blocks(), scope));
-      }
-    }
-
-    @Override
-    public void batch(String owner, List<Small> objects)
-        throws ReadException, InterruptedException {
-      List<Version> versions = versions(objects);
-      BitSet held = calls.ask(0, scope -> cluster.held(owner, versions, scope));
-      List<Version> resident = held.stream().mapToObj(versions::get).toList();
-      calls.ask(0, scope -> cluster.fillObjects(owner, resident, scope));
+  private void renew(Version version) throws ReadException, InterruptedException {
+    List<Integer> resident = residency(version).stream().boxed().toList();
+    for (Batch batch : batches(version, resident, OBJECTS_IN_CALL)) {
+      calls.ask(0, scope -> cluster.fill(batch.owner(), version, batch.blocks(), scope));
     }
   }
 
+  private void renew(String owner, List<Small> objects) throws ReadException, InterruptedException {
+    List<Version> versions = versions(objects);
+    BitSet held = calls.ask(0, scope -> cluster.held(owner, versions, scope));
+    List<Version> resident = held.stream().mapToObj(versions::get).toList();
+    calls.ask(0, scope -> cluster.fillObjects(owner, resident, scope));
+  }
+
   /** Has the owners fetch what they lack. */
-  private final class Fetch implements BatchStep {
-    @Override
-    public void object(ListPage.Entry listed, Version version)
-        throws ReadException, InterruptedException {
-      // Pinning comes first, so that no block that is found afterwards can be evicted again.
-      if (set.getPin()) {
-        pins.add(version, listed.name()); // Some owners may pin theirs before another refuses.
-        WarmupResult pinned = calls.ask(0, scope -> cluster.pin(version, scope));
-        if (!pinned.equals(WarmupResult.OK)) {
-          count(listed, version.size(), pinned);
-          return;
-        }
+  private void fetch(ListPage.Entry listed, Version version)
+      throws ReadException, InterruptedException {
+    // Pinning comes first, so that no block that is found afterwards can be evicted again.
+    if (set.getPin()) {
+      pins.add(version, listed.name()); // Some owners may pin theirs before another refuses.
+      WarmupResult pinned = calls.ask(0, scope -> cluster.pin(version, scope));
+      if (!pinned.equals(WarmupResult.OK)) {
+        count(listed, version.size(), pinned);
+        return;
       }
-      List<Integer> missing = missing(version);
-      Queue<WarmupResult> results = new ConcurrentLinkedQueue<>();
-      int inCall = calls.blocksInCall();
-      try (BoundedThreads threads =
-          new BoundedThreads(Math.max(MIN_CALLS_FOR_OBJECT, blocksInFlight / inCall))) {
-        for (Batch batch : batches(version, missing, inCall)) {
-          threads.submit(() -> results.add(fill(batch.owner(), version, batch.blocks())));
-        }
-        threads.join();
-      }
-      count(listed, 0, results.stream().reduce(WarmupResult.OK, WarmupResult::orWorse));
     }
+    List<Integer> missing = missing(version);
+    int inCall = calls.blocksInCall();
+    List<WarmupResult> results =
+        BoundedThreads.map(
+            Math.max(MIN_CALLS_FOR_OBJECT, blocksInFlight / inCall),
+            batches(version, missing, inCall),
+            batch -> fill(batch.owner(), version, batch.blocks()));
+    count(listed, 0, results.stream().reduce(WarmupResult.OK, WarmupResult::orWorse));
+  }
 
-    /** Has an owner fetch blocks, and counts their bytes. Returns the worst result. */
-    private WarmupResult fill(String owner, Version version, List<Integer> blocks)
-        throws InterruptedException {
-      Set<Integer> unanswered = new HashSet<>(blocks);
-      WarmupResult worst = WarmupResult.OK;
-      String silence = owner + " did not say how it ended";
-      try {
-        List<FillResult> filled =
-            calls.fetch(
-                owner,
-                blocks.size(),
-                bytes(version, blocks),
-                scope -> cluster.fill(owner, version, blocks, scope));
-        for (FillResult block : filled) {
-          if (unanswered.remove(block.getBlock())) {
-            long length = version.blockLength(block.getBlock());
-            WarmupResult result = settle(owner, block, length);
-            progress.add(result.outcome(), 0, length);
-            worst = worst.orWorse(result);
-          }
-        }
-      } catch (ReadException | RuntimeException e) {
-        silence = owner + ": " + e.getMessage();
-      }
-      if (unanswered.isEmpty()) {
-        return worst;
-      }
-      progress.add(Outcome.FAILED, 0, bytes(version, unanswered));
-      return worst.orWorse(new WarmupResult(Outcome.FAILED, silence));
-    }
-
-    @Override
-    public void batch(String owner, List<Small> objects)
-        throws ReadException, InterruptedException {
-      List<Version> versions = versions(objects);
-      long bytes = versions.stream().mapToLong(Version::size).sum();
-      List<FillResult> fills =
+  /** Has an owner fetch blocks, and counts their bytes. Returns the worst result. */
+  private WarmupResult fill(String owner, Version version, List<Integer> blocks)
+      throws InterruptedException {
+    Set<Integer> unanswered = new HashSet<>(blocks);
+    WarmupResult worst = WarmupResult.OK;
+    String silence = owner + " did not say how it ended";
+    try {
+      List<FillResult> filled =
           calls.fetch(
-              owner, versions.size(), bytes, scope -> cluster.fillObjects(owner, versions, scope));
-      for (int i = 0; i < objects.size(); i++) {
-        ListPage.Entry listed = objects.get(i).listed();
-        FillResult fill = fills.get(i);
-        if (!fill.hasVersion()) {
-          WarmupPass.this.object(listed);
-          continue;
+              owner,
+              blocks.size(),
+              bytes(version, blocks),
+              scope -> cluster.fill(owner, version, blocks, scope));
+      for (FillResult block : filled) {
+        if (unanswered.remove(block.getBlock())) {
+          long length = version.blockLength(block.getBlock());
+          WarmupResult result = settle(owner, block, length);
+          progress.add(result.outcome(), 0, length);
+          worst = worst.orWorse(result);
         }
-        if (ControlWire.isResident(fill)) {
-          firstFound.computeIfAbsent(owner, _ -> ControlWire.version(fill.getVersion()));
-        }
-        long size = fill.getVersion().getSize();
-        progress.found(0, size - listed.size());
-        count(listed, size, settle(owner, fill, size));
       }
+    } catch (ReadException | RuntimeException e) {
+      silence = owner + ": " + e.getMessage();
     }
+    if (unanswered.isEmpty()) {
+      return worst;
+    }
+    progress.add(Outcome.FAILED, 0, bytes(version, unanswered));
+    return worst.orWorse(new WarmupResult(Outcome.FAILED, silence));
+  }
 
-    /**
-     * Returns the result of a fill. Bytes that were resident do not count against the set's rate.
-     */
-    private WarmupResult settle(String owner, FillResult fill, long bytes) {
-      WarmupResult result = WarmupResult.of(owner, fill);
-      if (result.outcome() == Outcome.RESIDENT) {
-        calls.notFetched(bytes);
+  private void fetch(String owner, List<Small> objects) throws ReadException, InterruptedException {
+    List<Version> versions = versions(objects);
+    long bytes = versions.stream().mapToLong(Version::size).sum();
+    List<FillResult> fills =
+        calls.fetch(
+            owner, versions.size(), bytes, scope -> cluster.fillObjects(owner, versions, scope));
+    for (int i = 0; i < objects.size(); i++) {
+      ListPage.Entry listed = objects.get(i).listed();
+      FillResult fill = fills.get(i);
+      if (!fill.hasVersion()) {
+        object(listed);
+        continue;
       }
-      return result;
+      if (ControlWire.isResident(fill)) {
+        firstFound.computeIfAbsent(owner, _ -> ControlWire.version(fill.getVersion()));
+      }
+      long size = fill.getVersion().getSize();
+      progress.found(0, size - listed.size());
+      count(listed, size, settle(owner, fill, size));
     }
+  }
+
+  /** Returns the result of a fill. Bytes that were resident do not count against the set's rate. */
+  private WarmupResult settle(String owner, FillResult fill, long bytes) {
+    WarmupResult result = WarmupResult.of(owner, fill);
+    if (result.outcome() == Outcome.RESIDENT) {
+      calls.notFetched(bytes);
+    }
+    return result;
   }
 
   /** Compares an object with the bucket's checksum, if all of its blocks are resident. */

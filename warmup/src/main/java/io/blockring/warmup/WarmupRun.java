@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +33,10 @@ final class WarmupRun {
   /** A run gives up if objects are evicted or overwritten after each of this many passes. */
   private static final int MAX_PASSES = 3;
 
+  /** A run gives up after so many failed passes, but not before a node could have restarted. */
   private static final int MAX_FAILED_PASSES = 6;
+
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
 
   private final WarmupCluster cluster;
   private final WarmSet set;
@@ -61,33 +65,15 @@ final class WarmupRun {
 
   /**
    * @param pins what earlier runs have pinned
-   * @param isPinnedBeside accepts the paths that other sets pin
    * @param keptAhead the kept sets whose room comes first; shared objects count as theirs
    */
   WarmupRun(
       WarmupCluster cluster,
       WarmSet set,
       PinnedVersions pins,
-      Predicate<String> isPinnedBeside,
       List<Warmup> keptAhead,
       WarmupClock clock) {
-    this(cluster, set, pins, isPinnedBeside, keptAhead, clock, false);
-  }
-
-  /** Returns a dry run that goes on with the known names when the bucket does not answer. */
-  static WarmupRun ofGate(WarmupCluster cluster, WarmSet set, WarmupClock clock) {
-    WarmSet dry = set.toBuilder().setDryRun(true).build();
-    return new WarmupRun(cluster, dry, new PinnedVersions(), _ -> false, List.of(), clock, true);
-  }
-
-  private WarmupRun(
-      WarmupCluster cluster,
-      WarmSet set,
-      PinnedVersions pins,
-      Predicate<String> isPinnedBeside,
-      List<Warmup> keptAhead,
-      WarmupClock clock,
-      boolean isGate) {
+    this.isPinnedBeside = pins.pathsOfOthers();
     this.reservedBytes = keptAhead.stream().mapToLong(Warmup::getNeededBytes).sum();
     this.isKeptBeside =
         keptAhead.stream()
@@ -98,12 +84,20 @@ final class WarmupRun {
     this.cluster = cluster.withReplicas(set.getReplicas());
     this.set = set;
     this.pins = pins;
-    this.isPinnedBeside = isPinnedBeside;
+
     this.clock = clock;
     this.calls = new BoundedCalls(set, clock);
-    this.listing = new SetListing(this.cluster, set, calls, isGate);
+    this.listing = new SetListing(this.cluster, set, calls);
     this.startedEpochMillis = clock.epochMillis();
     this.startNanos = clock.nanoTime();
+  }
+
+  /** Returns a dry run that soon goes on with the known names when the bucket does not answer. */
+  static WarmupRun ofGate(WarmupCluster cluster, WarmSet set, WarmupClock clock) {
+    WarmSet dry = set.toBuilder().setDryRun(true).build();
+    WarmupRun run = new WarmupRun(cluster, dry, new PinnedVersions(), List.of(), clock);
+    run.listing.isGate = true;
+    return run;
   }
 
   /** Does all the work, and returns how it ended. A run can be run only once. */
@@ -125,20 +119,15 @@ final class WarmupRun {
         });
   }
 
-  /** The work of a run. It returns the final state. */
-  private interface Work {
-    State run() throws InterruptedException;
-  }
-
-  private Warmup run(Work work) {
+  private Warmup run(Callable<State> work) {
     State end = State.CANCELLED;
     try {
       if (begin()) {
-        end = work.run();
+        end = work.call();
       }
     } catch (InterruptedException e) {
       end = State.CANCELLED; // Only cancel() interrupts the thread of a run.
-    } catch (RuntimeException e) {
+    } catch (Exception e) {
       LOG.error("a run of warm set {} broke", set.getName(), e);
       progress.failure(set.getName(), "the warm-up broke: " + e);
       end = State.INCOMPLETE;
@@ -313,6 +302,7 @@ final class WarmupRun {
     long listingBefore = 0;
     int passes = 0;
     int failedPasses = 0;
+    long giveUpNanos = 0;
     while (true) {
       WarmupPass pass = pass(Kind.FETCH);
       isListed |= pass.run(listing);
@@ -323,8 +313,9 @@ final class WarmupRun {
         return end(pass);
       }
       if (progress.has(Outcome.FAILED)) {
-        failedPasses++;
-        if (failedPasses == MAX_FAILED_PASSES) {
+        if (++failedPasses == 1) {
+          giveUpNanos = clock.nanoTime() + PATIENCE.toNanos();
+        } else if (failedPasses >= MAX_FAILED_PASSES && clock.nanoTime() - giveUpNanos >= 0) {
           return State.INCOMPLETE;
         }
         calls.pause(failedPasses);

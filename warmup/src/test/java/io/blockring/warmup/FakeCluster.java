@@ -55,6 +55,7 @@ class FakeCluster implements WarmupCluster {
   int pageSize = 4;
   Faults faults = new Faults();
   volatile boolean wasToldOfOutage;
+  volatile boolean hasOutage;
 
   /** Whether listings name versions, so that small objects are brought in many at a time. */
   boolean isListingVersions;
@@ -382,5 +383,10 @@ class FakeCluster implements WarmupCluster {
       }
     }
     return held;
+  }
+
+  @Override
+  public boolean servesKnownNames(String path) {
+    return hasOutage;
   }
 }

@@ -65,12 +65,7 @@ class SmallObjectsTest {
   private static Warmup run(FakeCluster cluster) {
     WarmSet set = WarmSet.newBuilder().setName("test").addPaths("/models").build();
     return new WarmupRun(
-            cluster,
-            WarmSets.checked(set),
-            new PinnedVersions(),
-            path -> false,
-            List.of(),
-            new FakeClock())
+            cluster, WarmSets.checked(set), new PinnedVersions(), List.of(), new FakeClock())
         .run();
   }
 
@@ -213,12 +208,7 @@ class SmallObjectsTest {
 
     Warmup end =
         new WarmupRun(
-                versioned,
-                WarmSets.checked(set),
-                new PinnedVersions(),
-                path -> false,
-                List.of(),
-                new FakeClock())
+                versioned, WarmSets.checked(set), new PinnedVersions(), List.of(), new FakeClock())
             .run();
 
     assertThat(end.getState()).isEqualTo(State.COMPLETE);

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(120)
@@ -52,12 +53,7 @@ class WarmupRunTest {
 
   private WarmupRun run(WarmSet.Builder set) {
     return new WarmupRun(
-        cluster,
-        WarmSets.checked(set.build()),
-        new PinnedVersions(),
-        path -> false,
-        List.of(),
-        clock);
+        cluster, WarmSets.checked(set.build()), new PinnedVersions(), List.of(), clock);
   }
 
   private Warmup warm(String... paths) {
@@ -170,6 +166,44 @@ class WarmupRunTest {
   }
 
   @Test
+  void in_an_outage_only_a_warm_path_is_complete() {
+    warm("/models/sd");
+    cluster.faults =
+        new Faults() {
+          @Override
+          void onList(String prefix, String startAfter) throws ReadException {
+            throw new ReadException(Kind.UNAVAILABLE, "502");
+          }
+
+          @Override
+          FillResult onFill(String member, Version version, int block) {
+            return result(block, Outcome.FAILED, "502");
+          }
+        };
+    assertThat(warm("/models/sd").getState()).as("only listings fail").isEqualTo(State.INCOMPLETE);
+
+    cluster.hasOutage = true;
+    assertThat(warm("/models/sd").getState()).isEqualTo(State.COMPLETE);
+    assertThat(run(set("/models/sd").setPin(true)).run().getState()).isEqualTo(State.COMPLETE);
+    assertThat(warm("/models/sdxl").getState()).isEqualTo(State.INCOMPLETE);
+    assertThat(warm("/models/new").getState()).isEqualTo(State.INCOMPLETE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"55, COMPLETE", "75, INCOMPLETE"})
+  void a_run_outlasts_a_fault_of_up_to_a_minute(int seconds, State end) {
+    long mendedNanos = clock.nanoTime() + Duration.ofSeconds(seconds).toNanos();
+    cluster.faults =
+        new Faults() {
+          @Override
+          @Nullable FillResult onFill(String member, Version version, int block) {
+            return clock.nanoTime() < mendedNanos ? result(block, Outcome.FAILED, "502") : null;
+          }
+        };
+    assertThat(warm("/models/sd").getState()).isEqualTo(end);
+  }
+
+  @Test
   void failed_blocks_are_tried_again_after_a_pause() {
     Set<String> failed = ConcurrentHashMap.newKeySet();
     cluster.faults =
@@ -213,7 +247,7 @@ class WarmupRunTest {
           }
         };
     WarmSet set = WarmSets.checked(set("/models/a").build());
-    run.set(new WarmupRun(losing, set, new PinnedVersions(), _ -> false, List.of(), watching));
+    run.set(new WarmupRun(losing, set, new PinnedVersions(), List.of(), watching));
 
     Warmup end = Objects.requireNonNull(run.get()).run();
 
@@ -572,7 +606,6 @@ class WarmupRunTest {
                 dying,
                 WarmSets.checked(set("/models").build()),
                 new PinnedVersions(),
-                path -> false,
                 List.of(),
                 clock)
             .run();

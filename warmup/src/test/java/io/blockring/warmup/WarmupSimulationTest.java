@@ -148,9 +148,7 @@ class WarmupSimulationTest {
   }
 
   private static Warmup run(FakeCluster cluster) {
-    return new WarmupRun(
-            cluster, TREE, new PinnedVersions(), path -> false, List.of(), new FakeClock())
-        .run();
+    return new WarmupRun(cluster, TREE, new PinnedVersions(), List.of(), new FakeClock()).run();
   }
 
   @Test

@@ -125,16 +125,23 @@ final class GivenSettings {
         if (RetiredSettings.REFUSED.contains(key.getLast())) {
           report(key, old.place(), ": " + lines(at(key)));
         }
-        RetiredSettings.carryOver(
-            key,
-            old.text(),
-            (section, name, change) -> {
-              List<String> to = append(section, name);
-              given.put(to, new Given(change.apply(lines(overDefaults(to))), old.place()));
-            });
+        RetiredSettings.carryOver(key, old.text(), this);
       }
     }
     return warnings;
+  }
+
+  /** Changes the text of a key for a retired one. A list has a text on each line. */
+  void edit(List<String> section, String name, UnaryOperator<String> change) {
+    List<String> key = append(section, name);
+    given.put(key, new Given(change.apply(lines(overDefaults(key))), placeOf(section)));
+  }
+
+  /** Returns all present keys that take a value, with dots. */
+  Stream<String> keys() {
+    return keys(List.of()).stream()
+        .filter(key -> !at(defaults, key).isMissingNode())
+        .map(GivenSettings::dotted);
   }
 
   private static String lines(JsonNode value) {
@@ -277,7 +284,12 @@ final class GivenSettings {
    * @param separator of texts, where the key takes a list
    */
   private void put(List<String> key, String text, String separator, String place) {
-    given.put(key, new Given(at(key).isArray() ? text.replace(separator, "\n") : text, place));
+    String value = at(key).isBoolean() ? text.strip().toLowerCase(Locale.ROOT) : text;
+    if (at(key).isBoolean() && !value.matches("true|false")) {
+      report(key, place, ": '" + text + "' is not true or false");
+    } else {
+      given.put(key, new Given(at(key).isArray() ? text.replace(separator, "\n") : value, place));
+    }
   }
 
   /** {@code block-bytes} for {@code blockBytes}: a variable shows neither capitals nor dots. */
@@ -419,9 +431,7 @@ final class GivenSettings {
     JsonNode at = at(key);
     Given here = given.get(key);
     if (takesValue(at)) {
-      return here == null || here.text() == null
-          ? (at.isBoolean() ? new TextNode(at.asText()) : at)
-          : value(here.text(), at.isArray());
+      return here == null || here.text() == null ? at : value(here.text(), at.isArray());
     }
     ArrayNode list = JsonNodeFactory.instance.arrayNode();
     ObjectNode section = JsonNodeFactory.instance.objectNode();

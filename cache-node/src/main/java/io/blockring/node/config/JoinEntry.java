@@ -1,5 +1,8 @@
 package io.blockring.node.config;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
 /**
  * One place to look for other members.
  *
@@ -7,6 +10,10 @@ package io.blockring.node.config;
  * @param port the control port there; 0: this node's own {@code ports.control}
  */
 public record JoinEntry(Kind kind, String name, int port) {
+
+  /** An IPv6 address can have a port only if it stands in brackets. */
+  private static final Pattern ADDRESS =
+      Pattern.compile("(dns:)?+([\\w.%-]+|\\[[\\w.:%-]+]|(?=.*:.*:)[\\w.:%-]+)(?::(\\d{1,9}))?");
 
   /** How the name is looked up. */
   public enum Kind {
@@ -23,37 +30,17 @@ public record JoinEntry(Kind kind, String name, int port) {
     if (text.startsWith("file:") && text.length() > "file:".length()) {
       return new JoinEntry(Kind.FILE, text.substring("file:".length()), 0);
     }
-    return text.startsWith("dns:")
-        ? withPort(Kind.DNS, text.substring("dns:".length()), text)
-        : withPort(Kind.HOST, text, text);
-  }
-
-  private static JoinEntry withPort(Kind kind, String address, String text) {
-    String host = address;
-    int port = 0;
-    int colon = address.lastIndexOf(':');
-    boolean isBareIpV6 = address.indexOf(':') != colon && !address.startsWith("[");
-    if (colon >= 0 && !isBareIpV6 && !address.endsWith("]")) {
-      host = address.substring(0, colon);
-      port = port(address.substring(colon + 1), text);
-    }
-    if (host.startsWith("[") && host.endsWith("]")) {
-      host = host.substring(1, host.length() - 1);
-    }
-    if (!host.matches("[A-Za-z0-9._:%-]+")) {
+    Matcher parts = ADDRESS.matcher(text);
+    if (!parts.matches()) {
       throw new IllegalArgumentException(
           "'" + text + "' is none of dns:NAME, file:PATH, HOST, HOST:PORT");
     }
-    return new JoinEntry(kind, host, port);
-  }
-
-  private static int port(String digits, String text) {
-    int port = digits.matches("\\d{1,5}") ? Integer.parseInt(digits) : 0;
-    if (port < 1 || port > 65_535) {
-      throw new IllegalArgumentException(
-          "'" + text + "': port '" + digits + "' is not between 1 and 65535");
+    int port = parts.group(3) == null ? 0 : Integer.parseInt(parts.group(3));
+    if (parts.group(3) != null && (port < 1 || port > 65_535)) {
+      throw new IllegalArgumentException("'" + text + "': its port is not between 1 and 65535");
     }
-    return port;
+    String host = parts.group(2).replaceAll("[\\[\\]]", "");
+    return new JoinEntry(parts.group(1) == null ? Kind.HOST : Kind.DNS, host, port);
   }
 
   @Override

@@ -4,7 +4,6 @@ import static io.blockring.node.config.Settings.check;
 
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.units.ByteSize;
-import java.util.function.IntUnaryOperator;
 
 /** Section {@code limits}: what this node may take from its host. */
 public record LimitSettings(
@@ -40,7 +39,16 @@ public record LimitSettings(
 
   /** How many threads a pool has. */
   public int threads(Pool pool) {
-    return Math.max(cpu > 0 ? 1 : pool.leastUnlimited, pool.threads(processors()));
+    int cpus = processors();
+    int least = cpu > 0 ? 1 : 2; // A stream of blocks must not hold up small reads.
+    return switch (pool) {
+      case REQUESTS -> cpus;
+      case BACKGROUND -> Math.max(1, cpus / 2);
+      case BLOCK_LOOPS, S3_LOOPS -> Math.max(least, cpus / 2);
+      case CONTROL_LOOPS, COMMON -> Math.clamp(cpus / 4, 1, 8);
+      case DISK_READS -> Math.clamp(cpus / 2, 2 * least, 16);
+      case DISK_WRITES -> Math.clamp(cpus / 4, least, 4);
+    };
   }
 
   /** Processors to size pools for, at least 1. */
@@ -59,50 +67,16 @@ public record LimitSettings(
    * here. {@link LimitSettings#threads} says how many threads a pool has.
    */
   public enum Pool {
-    REQUESTS("requests and fills (carriers of virtual threads)", "as many", 1, cpus -> cpus),
-    BACKGROUND("warm-ups (nice carriers of virtual threads)", "half", 1, cpus -> cpus / 2),
-    BLOCK_LOOPS("event loops of the block port", "half", 2, cpus -> cpus / 2),
-    S3_LOOPS("event loops of the S3 port", "half", 2, cpus -> cpus / 2),
+    REQUESTS,
+    BACKGROUND,
+    BLOCK_LOOPS,
+    S3_LOOPS,
     /** The server has this many threads, and all its clients share as many again. */
-    CONTROL_LOOPS("event loops of the control port", "a quarter, at most 8", 1, atMost(8)),
+    CONTROL_LOOPS,
     /** These threads mostly wait for the device. With two, one long read blocks no other. */
-    DISK_READS("reads of each disk", "half, 2 to 16", 4, cpus -> Math.clamp(cpus / 2, 2, 16)),
-    DISK_WRITES("writes of each disk", "a quarter, at most 4", 2, atMost(4)),
+    DISK_READS,
+    DISK_WRITES,
     /** This is the JVM's pool. The node's own code uses it only for timeouts. */
-    COMMON("the JVM's common pool", "a quarter, at most 8", 1, atMost(8));
-
-    private final String work;
-    private final String rule;
-
-    /** The minimum without limits.cpu: a stream of blocks must not hold up small reads. */
-    private final int leastUnlimited;
-
-    private final IntUnaryOperator share;
-
-    Pool(String work, String rule, int leastUnlimited, IntUnaryOperator share) {
-      this.work = work;
-      this.rule = rule;
-      this.leastUnlimited = leastUnlimited;
-      this.share = share;
-    }
-
-    /** Returns what the threads do, as the reference page says it. */
-    public String work() {
-      return work;
-    }
-
-    /** Returns the rule for the pool's size, as the reference page says it. */
-    String rule() {
-      return rule;
-    }
-
-    /** Threads for this number of processors, at least 1. */
-    int threads(int processors) {
-      return Math.max(1, share.applyAsInt(processors));
-    }
-
-    private static IntUnaryOperator atMost(int most) {
-      return cpus -> Math.min(most, cpus / 4);
-    }
+    COMMON
   }
 }

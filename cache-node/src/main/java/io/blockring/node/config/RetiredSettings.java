@@ -2,7 +2,6 @@ package io.blockring.node.config;
 
 import java.util.List;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 
 /**
  * Lets a node start with the settings of version 0.3, so that a rolling upgrade needs no new files.
@@ -12,15 +11,10 @@ final class RetiredSettings {
   /** Without these a node would sign as somebody else, who may have more rights. */
   static final Set<String> REFUSED = Set.of("roleArn", "accessKeyId");
 
-  /** Changes the text of a key. A list has a text on each line. */
-  interface Edits {
-    void edit(List<String> section, String name, UnaryOperator<String> change);
-  }
-
   private RetiredSettings() {}
 
   /** Gives the value of a retired key to the key that has taken its place. */
-  static void carryOver(List<String> key, String text, Edits to) {
+  static void carryOver(List<String> key, String text, GivenSettings to) {
     List<String> section = key.subList(0, key.size() - 1);
     boolean isOn = text.strip().equalsIgnoreCase("true");
     switch (key.getLast()) {

@@ -30,7 +30,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -41,7 +40,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
@@ -115,7 +113,7 @@ public final class Settings {
     return into;
   }
 
-  static String resource(String name) {
+  private static String resource(String name) {
     try (InputStream in = Settings.class.getResourceAsStream(name)) {
       return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
@@ -159,17 +157,15 @@ public final class Settings {
     if (!flags.isEmpty() && !flags.getFirst().startsWith("-") && !flags.getFirst().contains("=")) {
       flags.addFirst("--config");
     }
-    int config = flags.indexOf("--config");
-    if (config >= 0 && config + 1 < flags.size()) {
-      flags.set(config, CONFIG_FLAG + flags.remove(config + 1));
+    String file = environment.get("BLOCKRING_CONFIG");
+    for (int i = flags.size() - 1; i >= 0; i--) {
+      if (flags.get(i).equals("--config") && i + 1 < flags.size()) {
+        flags.remove(i);
+        file = flags.remove(i);
+      } else if (flags.get(i).startsWith(CONFIG_FLAG)) {
+        file = flags.remove(i).substring(CONFIG_FLAG.length());
+      }
     }
-    String file =
-        flags.stream()
-            .filter(flag -> flag.startsWith(CONFIG_FLAG))
-            .map(flag -> flag.substring(CONFIG_FLAG.length()))
-            .findFirst()
-            .orElse(environment.get("BLOCKRING_CONFIG"));
-    flags.removeIf(flag -> flag.startsWith(CONFIG_FLAG));
     if (file != null) {
       try {
         given.readYaml(file, Files.readString(Path.of(file)));
@@ -197,21 +193,12 @@ public final class Settings {
 
   /** The flag of each setting, such as {@code --volumes.NAME.replicas=VALUE}, for completion. */
   public static List<String> flags() {
-    return Arrays.stream(NodeSettings.class.getRecordComponents())
-        .flatMap(section -> flags("--" + section.getName(), DEFAULTS.path(section.getName())))
+    String ofFile = ".*(File|Dir|\\.(file|path|certificate|key|ca))";
+    return nothing(NodeSettings.class)
+        .keys()
+        .map(key -> "--" + key.replace("disks.NAME", "disks.0"))
+        .map(flag -> flag + (flag.matches(ofFile) ? "=FILE" : "=VALUE"))
         .toList();
-  }
-
-  private static Stream<String> flags(String flag, JsonNode value) {
-    if (value.isObject()) {
-      return value.properties().stream()
-          .flatMap(key -> flags(flag + "." + key.getKey(), key.getValue()));
-    }
-    if (value.path(0).isObject()) {
-      return flags(flag + ".0", value.path(0));
-    }
-    boolean isFile = flag.matches(".*(File|Dir|\\.(file|path|certificate|key|ca))");
-    return Stream.of(flag + (isFile ? "=FILE" : "=VALUE"));
   }
 
   /** Returns the default of a key of every volume, such as {@code origin.url}. */
@@ -219,27 +206,8 @@ public final class Settings {
     return DEFAULTS.path("volumes").path("NAME").at("/" + key.replace('.', '/'));
   }
 
-  /** Returns whether a key of a volume has its default value. */
-  static boolean isDefault(String key, String value) {
-    return defaultOfVolume(key).asText().equals(value);
-  }
-
-  /** Writes each flag among the providers' keys of a section as true or false, or refuses it. */
-  static Map<String, String> withPlainFlags(Map<String, String> options, String section) {
-    Map<String, String> plain = new HashMap<>(options);
-    options.forEach(
-        (key, value) -> {
-          if (defaultOfVolume(section + key).isBoolean()) {
-            String flag = value.strip().toLowerCase(Locale.ROOT);
-            check(flag.matches("true|false"), key, "'" + value + "'", "true or false");
-            plain.put(key, flag);
-          }
-        });
-    return Map.copyOf(plain);
-  }
-
   /** Returns empty settings for a record whose components are sections. */
-  static GivenSettings nothing(Class<? extends Record> type) {
+  private static GivenSettings nothing(Class<? extends Record> type) {
     List<String> sections =
         Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
     ObjectNode known = KNOWN.deepCopy();
@@ -271,7 +239,8 @@ public final class Settings {
   }
 
   /** Makes the record, or reports every mistake. */
-  static <T extends Record> T bind(GivenSettings given, Class<T> type) throws SettingsException {
+  private static <T extends Record> T bind(GivenSettings given, Class<T> type)
+      throws SettingsException {
     while (true) {
       try {
         T settings = RECORDS.treeToValue(given.overDefaults(List.of()), type);
@@ -313,7 +282,7 @@ public final class Settings {
       String allowed =
           type.isEnum()
               ? "one of " + Arrays.toString(type.getEnumConstants()).toLowerCase(Locale.ROOT)
-              : type == boolean.class ? "true or false" : "a whole number, or is too large";
+              : "a whole number, or is too large";
       return "'" + wrong.getValue() + "' is not " + allowed;
     }
     Throwable cause = e;

@@ -127,20 +127,15 @@ public final class StateDirectory implements AutoCloseable {
     return path;
   }
 
-  /** Removes files and folders that an earlier version has left. A failure only costs room. */
-  public void removeObsolete(String... names) {
-    for (String name : names) {
-      try (Stream<Path> files =
-          Files.exists(path.resolve(name)) ? Files.walk(path.resolve(name)) : Stream.empty()) {
-        for (Path file : files.toList().reversed()) {
-          Files.delete(file);
-        }
-      } catch (IOException | UncheckedIOException e) {
-        LOG.warn(
-            "{} is no longer needed, and could not be removed: {}",
-            path.resolve(name),
-            e.toString());
+  /** Removes a folder that the version before has left. A failure only costs room. */
+  public void removeObsolete(String name) {
+    Path folder = path.resolve(name);
+    try (Stream<Path> files = Files.exists(folder) ? Files.walk(folder) : Stream.empty()) {
+      for (Path file : files.toList().reversed()) {
+        Files.delete(file);
       }
+    } catch (IOException | UncheckedIOException e) {
+      LOG.warn("{} is no longer needed, and could not be removed: {}", folder, e.toString());
     }
   }
 
@@ -150,11 +145,7 @@ public final class StateDirectory implements AutoCloseable {
 
   /** Lets another process use the directory. */
   @Override
-  public void close() {
-    try {
-      lockFile.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  public void close() throws IOException {
+    lockFile.close();
   }
 }

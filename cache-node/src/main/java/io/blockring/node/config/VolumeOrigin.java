@@ -25,10 +25,7 @@ public record VolumeOrigin(
     @JsonAnySetter Map<String, String> options) {
 
   public VolumeOrigin {
-    options = Settings.withPlainFlags(options, "origin.");
-    boolean hasOption =
-        options.entrySet().stream()
-            .anyMatch(one -> !Settings.isDefault("origin." + one.getKey(), one.getValue()));
+    boolean hasOption = options.values().stream().anyMatch(value -> !value.matches("|false"));
     if (url.isEmpty() && (hasOption || !endpoint.isEmpty())) {
       throw new IllegalArgumentException("url: is not set, but other keys of the place are");
     }

@@ -1,15 +1,17 @@
 package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.TierName;
-import io.blockring.node.config.PeriodicSave;
+import io.blockring.node.config.DurableFile;
 import io.blockring.origin.OriginBudget;
 import io.blockring.origin.OriginCounters;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +20,16 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps each volume's budget and request counters. A node has a share of the cluster's budget. The
  * day's count is saved every few seconds, so a node that is killed forgets only those seconds.
  */
 public final class Budgets implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Budgets.class);
+
   record Budgeted(VolumeId id, int blockBytes, OriginBudget budget) {}
 
   // The count of a removed volume goes on, because it may come back today.
@@ -37,7 +42,9 @@ public final class Budgets implements AutoCloseable {
   private final Map<Map.Entry<String, TierName>, OriginCounters> counters =
       new ConcurrentHashMap<>();
   private final DoubleSupplier share;
-  private final PeriodicSave save;
+  private final Path file;
+  private final PeriodicTask saves =
+      PeriodicTask.onPlatformThread("keep-budgets", Duration.ofSeconds(5), this::save);
   private String written = "";
 
   /**
@@ -47,8 +54,13 @@ public final class Budgets implements AutoCloseable {
    */
   public Budgets(Path file, DoubleSupplier share) {
     this.share = share;
-    this.save =
-        new PeriodicSave(file, this::restore, this::snapshot, "today's origin bytes count from 0");
+    this.file = file;
+    try {
+      restore(file);
+    } catch (IOException e) {
+      log.warn("{}; today's origin bytes count from 0", e.getMessage());
+    }
+    saves.start();
   }
 
   /**
@@ -128,22 +140,29 @@ public final class Budgets implements AutoCloseable {
     }
   }
 
-  private synchronized byte @Nullable [] snapshot() {
+  private void save() {
     StringBuilder lines = new StringBuilder();
     for (Budgeted one : all()) {
       OriginBudget.Day spent = one.budget().spent();
       lines.append(one.id()).append(' ').append(spent.epochDay()).append(' ');
       lines.append(spent.bytes()).append('\n');
     }
-    if (written.contentEquals(lines)) {
-      return null;
+    // This is not the lock of the budgets, which must not wait for a disk.
+    synchronized (saves) {
+      try {
+        if (!written.contentEquals(lines)) {
+          DurableFile.replace(file, lines.toString().getBytes(StandardCharsets.US_ASCII));
+          written = lines.toString();
+        }
+      } catch (IOException e) {
+        log.warn("{} could not be written: {}", file, e.getMessage());
+      }
     }
-    written = lines.toString();
-    return written.getBytes(StandardCharsets.US_ASCII);
   }
 
   @Override
   public void close() {
-    save.close();
+    saves.stop();
+    save();
   }
 }

@@ -10,7 +10,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.Volume;
-import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.ContentHash;
 import io.blockring.origin.ObjectChecksum;
@@ -28,10 +27,7 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
 
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(2);
 
-  WarmupResult of(String path, String traceId) throws ReadException {
-    VolumePath at = VolumePath.of(namespace, path);
-    OpenObject object =
-        namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, scope(traceId));
+  WarmupResult of(OpenObject object, String traceId) throws ReadException {
     Version version = object.version();
     ContentHash hash = version == null ? null : ContentHash.begin(version);
     if (hash != null) {
@@ -58,7 +54,7 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
 
   private void read(OpenObject object, Consumer<ByteBuffer> sum, String traceId)
       throws ReadException {
-    Summing sink = new Summing(sum);
+    Summing sink = new Summing(sum, ByteBuffer.allocate(256 << 10));
     for (long offset = 0; offset < object.size(); offset += READ_BYTES) {
       long length = Math.min(READ_BYTES, object.size() - offset);
       try {
@@ -88,14 +84,7 @@ public record ChecksumComparison(Namespace namespace, VolumeTable volumes) {
   }
 
   /** Feeds the bytes that it receives into a checksum. */
-  private static final class Summing implements ByteSink {
-    private final Consumer<ByteBuffer> sum;
-    private final ByteBuffer buffer = ByteBuffer.allocate(256 << 10);
-
-    Summing(Consumer<ByteBuffer> sum) {
-      this.sum = sum;
-    }
-
+  private record Summing(Consumer<ByteBuffer> sum, ByteBuffer buffer) implements ByteSink {
     @Override
     public ByteBuffer claim(int maxBytes) {
       return buffer.slice(0, Math.min(maxBytes, buffer.capacity()));

@@ -3,10 +3,9 @@ package io.blockring.node.warm;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.BoundedThreads;
-import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -16,7 +15,6 @@ import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.metadata.Notes;
-import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.WarmupResult;
@@ -24,10 +22,8 @@ import io.blockring.warmup.WarmupResult.Outcome;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,40 +71,20 @@ public final class HashChecks {
             .collect(Collectors.toSet()));
   }
 
-  /** Whether hashes name the files of a path's volume. */
-  boolean applyTo(String path) {
-    Volume volume = volumes.byName(path.split("/", 3)[1]);
-    return volume != null && volume.registry() != null;
-  }
-
-  /** See {@link io.blockring.warmup.WarmupCluster#checkHash}. */
-  WarmupResult check(ListPage.Entry entry, boolean mayCompute, ReadScope scope)
-      throws ReadException {
-    Version version = version(entry);
+  boolean hasMatched(Version version, ReadScope scope) throws ReadException {
     Notes.Note note = notes.get(version.digest(), scope);
-    if (note != null && note.text().equals(MATCHED)) {
-      return WarmupResult.OK;
-    }
-    if (!mayCompute) {
-      return new WarmupResult(Outcome.REFUSED, "no warm-up has verified " + entry.name());
-    }
-    return record(
-        entry.name(),
-        new ChecksumComparison(namespace, volumes).of(entry.name(), scope.traceId()),
-        scope);
+    return note != null && note.text().equals(MATCHED);
   }
 
-  /** Draws the consequences of a comparison, if a hash names the object. Returns its result. */
-  WarmupResult record(String path, WarmupResult result, ReadScope scope) throws ReadException {
-    if (!applyTo(path)) {
+  /** Compares an object, and draws the consequences if a hash names it. */
+  WarmupResult compare(String path, ReadScope scope) throws ReadException {
+    VolumePath at = VolumePath.of(namespace, path);
+    OpenObject object = namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, scope);
+    WarmupResult result = new ChecksumComparison(namespace, volumes).of(object, scope.traceId());
+    Version version = object.version();
+    if (version == null || !version.identity().isContent()) {
       return result;
     }
-    VolumePath at = VolumePath.of(namespace, path);
-    // The comparison has outlasted its scope.
-    ReadScope after = ReadScope.of(scope.trafficClass(), TIMEOUT);
-    Version version =
-        Objects.requireNonNull(
-            namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, after).version());
     if (result.outcome() == Outcome.DIFFERENT) {
       log.error("{} is not served any more: {}. See docs/operate/hub.md", path, result.reason());
       state.put(key(version), ControlWire.wire(version).toByteString());
@@ -138,15 +114,6 @@ public final class HashChecks {
     }
   }
 
-  /** See {@link io.blockring.warmup.WarmupCluster#rejection}. */
-  @Nullable String rejection(ListPage.Entry entry) {
-    try {
-      return volumes.rejection(version(entry));
-    } catch (ReadException e) {
-      return null; // The volume went meanwhile: opening the object reports that.
-    }
-  }
-
   /** Forgets the verdicts on purged versions, because their next bytes may be others. */
   public void forget(Collection<Version> purged) {
     for (Version version : purged) {
@@ -159,14 +126,5 @@ public final class HashChecks {
 
   private static RecordKey key(Version version) {
     return new RecordKey(REJECTED, version.digest().toString());
-  }
-
-  private Version version(ListPage.Entry entry) throws ReadException {
-    VolumePath path = VolumePath.of(namespace, entry.name());
-    return new Version(
-        new ObjectName(path.volume().id(), path.key()),
-        Objects.requireNonNull(entry.identity()),
-        entry.size(),
-        path.volume().blockBytes());
   }
 }

@@ -1,15 +1,12 @@
 package io.blockring.node.warm;
 
-import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.client.flow.Retry;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
@@ -20,6 +17,7 @@ import io.blockring.node.metadata.OwnedPages;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.warmup.BoundedCalls;
 import io.blockring.warmup.ParallelListing;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.ImportRecord;
@@ -46,9 +44,6 @@ public final class Imports implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
   private static final String KIND = "listing-index";
   private static final int MAX_RUNNING = 4;
-  private static final int ATTEMPTS = 5;
-  private static final Backoff PAUSES = new Backoff(Duration.ofMillis(200), Duration.ofSeconds(10));
-  private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration TICK = Duration.ofSeconds(2);
   private static final Duration GOSSIP_TIME = Duration.ofMillis(200);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
@@ -102,6 +97,7 @@ public final class Imports implements AutoCloseable {
     private final ParallelListing listing = new ParallelListing(this::page, "");
     private final AtomicReference<PageChanges> changes =
         new AtomicReference<>(PageChanges.getDefaultInstance());
+    private final BoundedCalls calls = new BoundedCalls();
     private final Thread thread;
 
     Job(Volume open, Import order) {
@@ -113,30 +109,14 @@ public final class Imports implements AutoCloseable {
 
     private ListPage page(String prefix, String delimiter, String startAfter, int maxKeys)
         throws ReadException, InterruptedException {
-      // A budget that is spent for the day asks for hours: it is better to fail and name it.
-      Retry retry = new Retry(PAUSES).maxAttempts(ATTEMPTS).maxRetryAfter(PAGE_TIMEOUT);
       Listings.Query query = new Listings.Query(prefix, delimiter, startAfter, maxKeys);
-      while (true) {
-        try {
-          Listings.Loaded loaded =
-              listings.load(info, query, ReadScope.of(TrafficClass.WARM_UP, PAGE_TIMEOUT));
-          changes.accumulateAndGet(loaded.changes(), OwnedPages::sum);
-          return loaded.page();
-        } catch (ReadException e) {
-          boolean mayPass =
-              e.kind() == ReadException.Kind.UNAVAILABLE
-                  || e.kind() == ReadException.Kind.THROTTLED;
-          if (!mayPass || !retry.pause(e.retryAfter())) {
-            if (Thread.interrupted()) {
-              throw new InterruptedException("cancelled while listing after '" + startAfter + "'");
-            }
-            throw new ReadException(
-                e.kind(),
-                "the bucket refused the page after '%s': %s".formatted(startAfter, e.getMessage()),
-                e.retryAfter(),
-                e);
-          }
-        }
+      try {
+        Listings.Loaded loaded = calls.ask(1, scope -> listings.load(info, query, scope));
+        changes.accumulateAndGet(loaded.changes(), OwnedPages::sum);
+        return loaded.page();
+      } catch (ReadException e) {
+        String why = "the bucket refused the page after '" + startAfter + "': " + e.getMessage();
+        throw new ReadException(e.kind(), why, e.retryAfter(), e);
       }
     }
 
@@ -147,14 +127,12 @@ public final class Imports implements AutoCloseable {
     }
 
     private Import now(Import.State state, String reason) {
-      Import.Builder now =
-          order.toBuilder()
-              .setState(state)
-              .setReason(reason)
-              .setElapsedMillis(
-                  Math.max(0, System.currentTimeMillis() - order.getStartedEpochMillis()));
       PageChanges changed = changes.get();
-      return now.setListed(listing.names())
+      return order.toBuilder()
+          .setState(state)
+          .setReason(reason)
+          .setElapsedMillis(Math.max(0, System.currentTimeMillis() - order.getStartedEpochMillis()))
+          .setListed(listing.names())
           .setBytes(listing.bytes())
           .setAdded(changed.getAdded())
           .setChanged(changed.getChanged())
@@ -171,14 +149,11 @@ public final class Imports implements AutoCloseable {
         if (isClosed) {
           return; // The import starts again with the node.
         }
-        boolean isCancelled = record(volume).getLastImport().getState() == Import.State.CANCELLED;
-        if (!isCancelled) {
+        end = now(Import.State.CANCELLED, "");
+        if (record(volume).getLastImport().getState() != Import.State.CANCELLED) {
           log.warn("import {} of {} failed: {}", order.getId(), order.getPath(), e.toString());
+          end = now(Import.State.FAILED, String.valueOf(e.getMessage()));
         }
-        end =
-            isCancelled
-                ? now(Import.State.CANCELLED, "")
-                : now(Import.State.FAILED, String.valueOf(e.getMessage()));
       }
       report(end);
       running.remove(volume);

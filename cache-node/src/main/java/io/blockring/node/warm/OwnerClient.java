@@ -18,10 +18,13 @@ import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.Listings;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumePath;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.StoreStatistics;
 import io.blockring.warmup.WarmupCluster;
 import io.blockring.warmup.WarmupResult;
+import io.blockring.warmup.WarmupResult.Outcome;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
@@ -52,7 +55,7 @@ public record OwnerClient(
     MemberClient control,
     Namespace namespace,
     Listings listings,
-    ChecksumComparison comparison,
+    VolumeTable volumes,
     HashChecks hashes,
     int replicas,
     @Nullable Absences absences)
@@ -70,28 +73,21 @@ public record OwnerClient(
       MemberClient control,
       Namespace namespace,
       Listings listings,
-      ChecksumComparison comparison,
+      VolumeTable volumes,
       HashChecks hashes) {
-    this(cluster, control, namespace, listings, comparison, hashes, 1, null);
+    this(cluster, control, namespace, listings, volumes, hashes, 1, null);
   }
 
   @Override
   public OwnerClient withReplicas(int wanted) {
     return new OwnerClient(
-        cluster, control, namespace, listings, comparison, hashes, wanted, absences);
+        cluster, control, namespace, listings, volumes, hashes, wanted, absences);
   }
 
   @Override
   public OwnerClient forGate() {
-    return new OwnerClient(
-        cluster,
-        control,
-        namespace,
-        listings,
-        comparison,
-        hashes,
-        replicas,
-        new Absences(cluster.view()));
+    Absences now = new Absences(cluster.view());
+    return new OwnerClient(cluster, control, namespace, listings, volumes, hashes, replicas, now);
   }
 
   @Override
@@ -173,23 +169,41 @@ public record OwnerClient(
 
   @Override
   public WarmupResult compare(String path, ReadScope scope) throws ReadException {
-    return hashes.record(path, comparison.of(path, scope.traceId()), scope);
+    return hashes.compare(path, scope);
   }
 
   @Override
   public WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope)
       throws ReadException {
-    return hashes.check(entry, mayCompute, scope);
+    Version version = version(entry);
+    if (version != null && hashes.hasMatched(version, scope)) {
+      return WarmupResult.OK;
+    }
+    return mayCompute
+        ? compare(entry.name(), scope)
+        : new WarmupResult(Outcome.REFUSED, "no warm-up has verified " + entry.name());
   }
 
   @Override
   public boolean hasHashes(String path) {
-    return hashes.applyTo(path);
+    Volume volume = volumeOf(path);
+    return volume != null && volume.registry() != null;
+  }
+
+  @Override
+  public boolean servesKnownNames(String path) {
+    Volume volume = volumeOf(path);
+    return volume != null && volume.health().outage() != null && volume.health().isStaleAllowed();
+  }
+
+  private @Nullable Volume volumeOf(String path) {
+    return volumes.byName(path.split("/", 3)[1]);
   }
 
   @Override
   public @Nullable String rejection(ListPage.Entry entry) {
-    return hashes.rejection(entry);
+    Version version = version(entry);
+    return version == null ? null : volumes.rejection(version);
   }
 
   @Override
@@ -233,8 +247,10 @@ public record OwnerClient(
       String owner, Version version, List<FillResult> filled, ReadScope scope) {
     Map<String, List<Integer>> copies = new TreeMap<>();
     for (FillResult one : filled) {
-      if (ControlWire.isResident(one)) {
-        addOthers(owner, version, one.getBlock(), one.getBlock(), copies);
+      for (String id : owners(version, one.getBlock())) {
+        if (!id.equals(owner) && ControlWire.isResident(one)) {
+          copies.computeIfAbsent(id, _ -> new ArrayList<>()).add(one.getBlock());
+        }
       }
     }
     if (copies.isEmpty()) {
@@ -242,16 +258,6 @@ public record OwnerClient(
     }
     ReadScope copying = new ReadScope(scope.traceId(), TrafficClass.REPAIR, scope.deadlineNanos());
     return ReplicaFills.fill(filled, copies, (id, its) -> fillOne(id, version, its, copying));
-  }
-
-  /** Adds a number to the list of each owner of a block but the first. */
-  private void addOthers(
-      String owner, Version version, int block, int noted, Map<String, List<Integer>> byMember) {
-    for (String id : owners(version, block)) {
-      if (!id.equals(owner)) {
-        byMember.computeIfAbsent(id, _ -> new ArrayList<>()).add(noted);
-      }
-    }
   }
 
   private List<FillResult> fillOne(
@@ -326,7 +332,7 @@ public record OwnerClient(
       KeepBlocksReply kept = keep(one.getKey(), version, one.getValue(), Action.PIN, scope);
       if (kept.getRefused() > 0) {
         return new WarmupResult(
-            WarmupResult.Outcome.NO_SPACE,
+            Outcome.NO_SPACE,
             "is not pinned: %s has no room for %d pins: %s"
                 .formatted(one.getKey(), kept.getRefused(), kept.getReason()));
       }
@@ -408,20 +414,18 @@ public record OwnerClient(
 
   @Override
   public @Nullable Version listed(ListPage.Entry entry) {
-    Identity identity = entry.identity();
-    if (entry.size() == 0 || identity == null) {
-      return null;
-    }
+    Version version = entry.size() == 0 ? null : version(entry);
+    return version != null && version.blockCount() == 1 ? version : null;
+  }
+
+  private @Nullable Version version(ListPage.Entry entry) {
     try {
       VolumePath path = VolumePath.of(namespace, entry.name());
-      if (entry.size() > path.volume().blockBytes()) {
-        return null;
-      }
-      return new Version(
-          new ObjectName(path.volume().id(), path.key()),
-          identity,
-          entry.size(),
-          path.volume().blockBytes());
+      ObjectName name = new ObjectName(path.volume().id(), path.key());
+      Identity identity = entry.identity();
+      return identity == null
+          ? null
+          : new Version(name, identity, entry.size(), path.volume().blockBytes());
     } catch (ReadException e) {
       return null; // The volume went meanwhile: opening the object reports that.
     }

@@ -14,30 +14,17 @@ import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 
 /** Keeps this node's {@link PathFreshness} in step with the stored warm sets. */
-public final class WarmSetFreshness implements AutoCloseable {
+public record WarmSetFreshness(StoredWarmSets sets, PathFreshness paths, LongSupplier epochMillis) {
   /** The end of a ttl changes no record until the set's pins are released, which may take long. */
   private static final Duration TICK = Duration.ofSeconds(5);
 
-  private final StoredWarmSets sets;
-  private final PathFreshness paths;
-  private final LongSupplier epochMillis;
-  private final PeriodicTask ticks;
-
-  private WarmSetFreshness(StoredWarmSets sets, PathFreshness paths, LongSupplier epochMillis) {
-    this.sets = sets;
-    this.paths = paths;
-    this.epochMillis = epochMillis;
-    this.ticks = PeriodicTask.onVirtualThread("freshness", TICK, this::update);
-  }
-
-  /** Sets the paths before it returns, and again after each change until it is closed. */
-  public static WarmSetFreshness follow(
-      StoredWarmSets sets, PathFreshness paths, LongSupplier epochMillis) {
-    WarmSetFreshness follower = new WarmSetFreshness(sets, paths, epochMillis);
-    sets.onChange(follower::update);
-    follower.update();
-    follower.ticks.startAfter(TICK);
-    return follower;
+  /** Sets the paths before it returns, and again after each change. The caller closes the task. */
+  public PeriodicTask follow() {
+    sets.onChange(this::update);
+    update();
+    PeriodicTask ticks = PeriodicTask.onVirtualThread("freshness", TICK, this::update);
+    ticks.start();
+    return ticks;
   }
 
   /** The lock keeps a slow thread from putting older sets in the place of newer ones. */
@@ -61,10 +48,5 @@ public final class WarmSetFreshness implements AutoCloseable {
     if (!byPath.equals(paths.paths())) {
       paths.replace(byPath);
     }
-  }
-
-  @Override
-  public void close() {
-    ticks.stop();
   }
 }

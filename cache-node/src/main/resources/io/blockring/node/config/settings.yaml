@@ -270,7 +270,7 @@ volumes:
 
     # Whether the S3 port passes writes on to the bucket, with the volume's credentials. Not for mirrors and directories.
     # cached: as true, and such an object is brought to the disks of its owners at once. Equal on all nodes.
-    writable: false
+    writable: "false"
 
     # What the volume's blocks may have of the node's disks.
     store:

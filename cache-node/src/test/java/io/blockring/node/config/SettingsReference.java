@@ -1,7 +1,8 @@
 package io.blockring.node.config;
 
 import io.blockring.node.config.LimitSettings.Pool;
-import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -57,7 +58,7 @@ final class SettingsReference {
   private SettingsReference() {}
 
   /** The page, in Markdown. */
-  static String page() throws IOException {
+  static String page() throws SettingsException {
     StringBuilder page = new StringBuilder(HEAD);
     Matcher section = SECTION.matcher(Settings.yaml());
     while (section.find()) {
@@ -71,12 +72,27 @@ final class SettingsReference {
     }
     page.append("\n|---|---|").append("---:|".repeat(CPUS.length)).append('\n');
     for (Pool pool : Pool.values()) {
-      page.append("| ").append(pool.work()).append(" | ").append(pool.rule()).append(" |");
+      page.append("| ").append(row(pool)).append(" |");
       for (int cpus : CPUS) {
-        page.append(' ').append(pool.threads(cpus)).append(" |");
+        page.append(' ')
+            .append(Settings.read(List.of("--limits.cpu=" + cpus), Map.of()).limits().threads(pool))
+            .append(" |");
       }
       page.append('\n');
     }
     return page.toString();
+  }
+
+  private static String row(Pool pool) {
+    return switch (pool) {
+      case REQUESTS -> "requests and fills (carriers of virtual threads) | as many";
+      case BACKGROUND -> "warm-ups (nice carriers of virtual threads) | half";
+      case BLOCK_LOOPS -> "event loops of the block port | half";
+      case S3_LOOPS -> "event loops of the S3 port | half";
+      case CONTROL_LOOPS -> "event loops of the control port | a quarter, at most 8";
+      case DISK_READS -> "reads of each disk | half, 2 to 16";
+      case DISK_WRITES -> "writes of each disk | a quarter, at most 4";
+      case COMMON -> "the JVM's common pool | a quarter, at most 8";
+    };
   }
 }

@@ -116,6 +116,14 @@ class SettingsTest {
   }
 
   @Test
+  void completion_offers_the_present_keys() {
+    assertThat(Settings.flags())
+        .contains("--store.disks.0.path=FILE", "--volumes.NAME.replicas=VALUE")
+        .doesNotContain("--cluster.seed=VALUE", "--s3.domain=VALUE")
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
   void the_first_argument_may_name_the_file() throws Exception {
     String file = yaml("ports: {s3: 1, blocks: 2}").toString();
 
@@ -219,11 +227,11 @@ class SettingsTest {
   @Test
   void takes_no_empty_text_for_a_number_or_a_switch() {
     SettingsException refused =
-        refused(List.of("--security.network="), Map.of("BLOCKRING_PORTS_S3", ""));
+        refused(List.of("--volumes.m.origin.pathStyle="), Map.of("BLOCKRING_PORTS_S3", ""));
 
     assertThat(refused.problems())
         .anySatisfy(p -> assertThat(p).contains("_S3: ports.s3: '' is not a whole number"))
-        .anySatisfy(p -> assertThat(p).contains("security.network: '' is not one of"))
+        .anySatisfy(p -> assertThat(p).contains("origin.pathStyle: '' is not true or false"))
         .hasSize(2);
   }
 

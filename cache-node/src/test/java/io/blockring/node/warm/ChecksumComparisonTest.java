@@ -56,14 +56,12 @@ class ChecksumComparisonTest {
                 new Class<?>[] {Namespace.class},
                 (_, method, given) ->
                     switch (method.getName()) {
-                      case "volume" -> MODELS;
-                      case "open" -> object();
                       case "read" -> read((long) given[1], (long) given[2], (ByteSink) given[3]);
                       default -> throw new AssertionError(method);
                     });
     VolumeTable volumes =
         new VolumeTable(List.of(TestVolumes.of(MODELS, origin, Duration.ofSeconds(30))));
-    return new ChecksumComparison(namespace, volumes).of("/models/a", "test");
+    return new ChecksumComparison(namespace, volumes).of(object(), "test");
   }
 
   private static OpenObject object() {

@@ -111,7 +111,7 @@ class OwnerClientTest {
             members.control,
             NAMESPACE,
             metadata.listings,
-            new ChecksumComparison(NAMESPACE, volumes),
+            volumes,
             new HashChecks(
                 NAMESPACE, volumes, metadata.notes, state, members.a::view, members.control));
   }

@@ -137,7 +137,7 @@ class WarmupsTest {
   void paths_have_the_shortest_freshness_of_the_sets_that_are_wanted() throws Exception {
     warmups.put(fresh("day", "/models/sd", "24h"), false);
     PathFreshness paths = new PathFreshness();
-    try (var _ = WarmSetFreshness.follow(sets, paths, System::currentTimeMillis)) {
+    try (var _ = new WarmSetFreshness(sets, paths, System::currentTimeMillis).follow()) {
       assertThat(paths.paths()).isEqualTo(Map.of("/models/sd", Duration.ofDays(1)));
 
       warmups.put(fresh("hour", "/models/sd/", "1h"), false);
@@ -161,7 +161,8 @@ class WarmupsTest {
     warmups.put(fresh("a", "/models", "1h").toBuilder().setTtlSeconds(3_600).build(), false);
     PathFreshness paths = new PathFreshness();
     AtomicLong now = new AtomicLong(System.currentTimeMillis());
-    try (WarmSetFreshness follower = WarmSetFreshness.follow(sets, paths, now::get)) {
+    WarmSetFreshness follower = new WarmSetFreshness(sets, paths, now::get);
+    try (var _ = follower.follow()) {
       assertThat(paths.paths()).hasSize(1);
       now.addAndGet(3_601_000);
       follower.update();

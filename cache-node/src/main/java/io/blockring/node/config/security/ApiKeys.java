@@ -7,10 +7,9 @@ import io.blockring.node.config.KeysFileSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +20,8 @@ import org.jspecify.annotations.Nullable;
 public final class ApiKeys {
   private static final ApiKeys NONE = new ApiKeys(List.of());
 
-  private record Bearer(byte[] tokenDigest, ApiKey key) {}
-
   private final Map<String, ApiKey> byAccessKeyId = new HashMap<>();
-  private final List<Bearer> bearers = new ArrayList<>();
+  private final Map<ByteBuffer, ApiKey> byTokenDigest = new HashMap<>();
   private final boolean isEmpty;
 
   private ApiKeys(List<ApiKey> keys) {
@@ -34,7 +31,7 @@ public final class ApiKeys {
         byAccessKeyId.put(key.accessKeyId(), key);
       }
       if (key.token().isGiven()) {
-        bearers.add(new Bearer(digest(key.token().reveal()), key));
+        byTokenDigest.put(digest(key.token().reveal()), key);
       }
     }
   }
@@ -89,19 +86,12 @@ public final class ApiKeys {
     return byAccessKeyId.get(id);
   }
 
-  /** Takes as long for a token that is nearly right as for any other. */
+  /** Takes as long for a token that is nearly right as for any other: it compares digests. */
   public @Nullable ApiKey ofToken(String token) {
-    byte[] given = digest(token);
-    ApiKey found = null;
-    for (Bearer bearer : bearers) {
-      if (MessageDigest.isEqual(bearer.tokenDigest, given)) {
-        found = bearer.key;
-      }
-    }
-    return found;
+    return byTokenDigest.get(digest(token));
   }
 
-  private static byte[] digest(String text) {
-    return Digest.newSha256().digest(text.getBytes(StandardCharsets.UTF_8));
+  private static ByteBuffer digest(String text) {
+    return ByteBuffer.wrap(Digest.newSha256().digest(text.getBytes(StandardCharsets.UTF_8)));
   }
 }

@@ -1,14 +1,16 @@
 package io.blockring.node.config.security;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.credentials.WatchedFiles;
 import io.blockring.client.names.Digest;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Supplier;
 
 /** The secret that senders of bucket notifications prove themselves with. */
@@ -58,19 +60,13 @@ public final class EventSecret {
    */
   public boolean isSigned(byte[] body, String signature) {
     String key = secret.get();
-    if (!key.isEmpty() && signature.startsWith(PLAIN)) {
-      return MessageDigest.isEqual(
-          signature.getBytes(StandardCharsets.UTF_8),
-          (PLAIN + key).getBytes(StandardCharsets.UTF_8));
-    }
-    if (key.isEmpty() || !signature.startsWith(SCHEME)) {
+    if (key.isEmpty()) {
       return false;
     }
-    try {
-      byte[] given = HexFormat.of().parseHex(signature.substring(SCHEME.length()));
-      return MessageDigest.isEqual(Digest.hmac(key.getBytes(StandardCharsets.UTF_8), body), given);
-    } catch (IllegalArgumentException e) {
-      return false; // not hex
-    }
+    boolean isPlain = signature.startsWith(PLAIN);
+    String given = isPlain ? signature : signature.toLowerCase(Locale.ROOT);
+    String mac = HexFormat.of().formatHex(Digest.hmac(key.getBytes(UTF_8), body));
+    String right = isPlain ? PLAIN + key : SCHEME + mac;
+    return MessageDigest.isEqual(given.getBytes(UTF_8), right.getBytes(UTF_8));
   }
 }

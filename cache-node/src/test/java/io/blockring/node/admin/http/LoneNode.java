@@ -35,7 +35,6 @@ import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
-import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.warm.HashChecks;
 import io.blockring.node.warm.OwnerClient;
@@ -127,7 +126,7 @@ final class LoneNode implements AutoCloseable {
             control,
             namespace,
             metadata.listings,
-            new ChecksumComparison(namespace, volumes),
+            volumes,
             new HashChecks(
                 namespace, volumes, metadata.notes, clusterState, cluster::view, control));
     RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
