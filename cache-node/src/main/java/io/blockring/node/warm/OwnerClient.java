@@ -114,6 +114,17 @@ public record OwnerClient(
             ? new Listings.Query(path.key(), "", key(startAfter), PAGE)
             : new Listings.Query(path.key(), "/", key(startAfter), 1);
     ListPage known = listings.known(path.volume(), query, scope);
+    if (known == null && path.key().endsWith("/") && servesKnownNames(prefix)) {
+      // A folder that does not exist has no page. The names beside it show that.
+      String name = path.key().substring(0, path.key().length() - 1);
+      ListPage beside =
+          listings.known(path.volume(), new Listings.Query(name, "/", "", PAGE), scope);
+      if (beside != null
+          && beside.isLast()
+          && beside.entries().stream().noneMatch(one -> one.name().equals(path.key()))) {
+        return new ListPage(List.of(), "");
+      }
+    }
     return withPaths(
         path, known != null ? known : listings.load(path.volume(), query, scope).page());
   }
