@@ -54,7 +54,6 @@ import io.blockring.node.volumes.Mirrors;
 import io.blockring.node.volumes.VolumeFactory;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Background;
-import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.HashChecks;
 import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.OwnerClient;
@@ -81,6 +80,7 @@ import java.util.function.Consumer;
 final class NodeParts {
 
   private static final int PARALLEL_BLOCKS = 8;
+  private static final int SEGMENT_BYTES = 256 << 10;
   private static final int USUAL_CONTROL_PORT = 7072;
   private static final Duration FOLLOWER_LAG = Duration.ofSeconds(1);
   private static final Duration OFFER_DEADLINE = Duration.ofSeconds(60);
@@ -155,7 +155,7 @@ final class NodeParts {
     int largestBlock = largestBlock(withDeclared);
     store = closing(LocalStore.open(withDeclared));
     buffers = new ByteBudget(memoryPlan.inFlightBytes(), largestBlock, DiskFile::newBlockBuffer);
-    memory = new MemoryTier(memoryPlan.keptBytes(), (int) settings.memory().segment().bytes());
+    memory = new MemoryTier(memoryPlan.keptBytes(), SEGMENT_BYTES);
     background = Background.threads(settings.limits().threads(Pool.BACKGROUND));
 
     // Know the other members.
@@ -198,16 +198,9 @@ final class NodeParts {
     liveVolumes = closing(liveVolumes(factory));
     hashes =
         new HashChecks(namespace, volumes, metadata.notes, clusterState, cluster::view, control);
-    owners =
-        new OwnerClient(
-            cluster,
-            control,
-            namespace,
-            metadata.listings,
-            new ChecksumComparison(namespace, volumes),
-            hashes);
+    owners = new OwnerClient(cluster, control, namespace, metadata.listings, volumes, hashes);
     warmSets = new StoredWarmSets(cluster, clusterState);
-    closing(WarmSetFreshness.follow(warmSets, pathFreshness, System::currentTimeMillis));
+    closing(new WarmSetFreshness(warmSets, pathFreshness, System::currentTimeMillis).follow());
     warmups = closing(new Warmups(cluster, control, warmSets, owners));
     imports = closing(new Imports(metadata.listings, volumes, cluster, clusterState));
     pendingBlocks = closing(new PendingBlocks(store, buffers, tiers, fills));
@@ -265,12 +258,11 @@ final class NodeParts {
   private Fills fills() {
 
     Fills.Limits limits =
-        new Fills.Limits(Duration.ofSeconds(5), settings.timeouts().read(), FOLLOWER_LAG);
+        new Fills.Limits(Duration.ofSeconds(5), NodeSettings.Timeouts.READ, FOLLOWER_LAG);
     return new Fills(buffers, store, tiers, limits, fillCounters, List.of(replicas::filled));
   }
 
   private MetadataCache metadata() {
-    state.removeObsolete("versions", "listing-indexes"); // Version 0.2 kept names there.
     EvidenceClock clock = new EvidenceClock(System::nanoTime, System::currentTimeMillis);
     FirstBlocks.Blocks blocks =
         new FirstBlocks.Blocks(key -> store.contains(key) || fills.isRunning(key), fills::adopt);
@@ -280,7 +272,7 @@ final class NodeParts {
         new MetadataCache.Members(
             cluster, clusterState, control, new OwnerCalls(routes, peers::silentElsewhere)),
         volumes,
-        new FirstBlocks(blocks, cluster::view, clock, settings.timeouts().read()),
+        new FirstBlocks(blocks, cluster::view, clock, NodeSettings.Timeouts.READ),
         pathFreshness,
         clock,
         metadataCounters);

@@ -179,10 +179,10 @@ final class Ports {
         new S3Settings(
             node.security.keys(),
             settings.security().insecure(),
-            settings.s3().domain(),
-            settings.s3().region(),
+            settings.security().domain(),
+            settings.region(),
             node.cluster::hasMark,
-            objectPort(hostNames().withDomain(settings.s3().domain())));
+            objectPort(hostNames().withDomain(settings.security().domain())));
     return new S3Endpoint(
         s3, node.security.tls(), node.namespace, Buckets.of(node.volumes), node.writes);
   }
@@ -216,8 +216,7 @@ final class Ports {
 
   private int openAdmin(List<Route> routes) throws StartException {
     int port = settings.ports().admin();
-    AdminAccess access =
-        new AdminAccess(node.security.keys(), settings.security().openMetrics(), hostNames());
+    AdminAccess access = new AdminAccess(node.security.keys(), hostNames());
     AdminServer server =
         node.closing(
             new AdminServer(

@@ -30,16 +30,17 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -82,7 +83,12 @@ public final class Settings {
                   .addDeserializer(Secret.class, from(Secret::new)))
           .build();
 
-  private static final ObjectNode DEFAULTS = defaults();
+  private static final ObjectNode DEFAULTS = tree(yaml());
+  private static final ObjectNode KNOWN =
+      merged(DEFAULTS.deepCopy(), tree(resource("retired.yaml")));
+
+  /** The warnings that declarations have caused. Each is logged once. */
+  private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
   private Settings() {}
 
@@ -95,23 +101,34 @@ public final class Settings {
     };
   }
 
-  private static ObjectNode defaults() {
-    return RECORDS.valueToTree(new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml()));
+  private static ObjectNode tree(String yaml) {
+    return RECORDS.valueToTree(new Yaml(new SafeConstructor(new LoaderOptions())).load(yaml));
+  }
+
+  private static ObjectNode merged(ObjectNode into, JsonNode more) {
+    more.forEachEntry(
+        (name, value) ->
+            into.set(
+                name, value.isObject() ? merged(into.withObjectProperty(name), value) : value));
+    return into;
+  }
+
+  private static String resource(String name) {
+    try (InputStream in = Settings.class.getResourceAsStream(name)) {
+      return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Returns {@code settings.yaml} with the keys of the providers of origins in their places. */
   static String yaml() {
-    try (InputStream in = Settings.class.getResourceAsStream("settings.yaml")) {
-      String own = new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
-      return PROVIDER_KEYS
-          .matcher(own)
-          .replaceAll(
-              line ->
-                  Matcher.quoteReplacement(
-                      Origins.yaml(line.group(2)).replaceAll("(?m)^(?=.)", line.group(1))));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return PROVIDER_KEYS
+        .matcher(resource("settings.yaml"))
+        .replaceAll(
+            line ->
+                Matcher.quoteReplacement(
+                    Origins.yaml(line.group(2)).replaceAll("(?m)^(?=.)", line.group(1))));
   }
 
   /**
@@ -130,7 +147,7 @@ public final class Settings {
   /**
    * Reads the settings of a node, as {@link #read(List, Map)} does.
    *
-   * @param warnings gets one sentence for each old name that still works
+   * @param warnings gets one sentence for each retired key
    */
   public static NodeSettings read(
       List<String> arguments, Map<String, String> environment, Consumer<String> warnings)
@@ -140,17 +157,15 @@ public final class Settings {
     if (!flags.isEmpty() && !flags.getFirst().startsWith("-") && !flags.getFirst().contains("=")) {
       flags.addFirst("--config");
     }
-    int config = flags.indexOf("--config");
-    if (config >= 0 && config + 1 < flags.size()) {
-      flags.set(config, CONFIG_FLAG + flags.remove(config + 1));
+    String file = environment.get("BLOCKRING_CONFIG");
+    for (int i = flags.size() - 1; i >= 0; i--) {
+      if (flags.get(i).equals("--config") && i + 1 < flags.size()) {
+        flags.remove(i);
+        file = flags.remove(i);
+      } else if (flags.get(i).startsWith(CONFIG_FLAG)) {
+        file = flags.remove(i).substring(CONFIG_FLAG.length());
+      }
     }
-    String file =
-        flags.stream()
-            .filter(flag -> flag.startsWith(CONFIG_FLAG))
-            .map(flag -> flag.substring(CONFIG_FLAG.length()))
-            .findFirst()
-            .orElse(environment.get("BLOCKRING_CONFIG"));
-    flags.removeIf(flag -> flag.startsWith(CONFIG_FLAG));
     if (file != null) {
       try {
         given.readYaml(file, Files.readString(Path.of(file)));
@@ -160,7 +175,7 @@ public final class Settings {
     }
     given.readEnvironment(environment);
     given.readFlags(flags);
-    given.warnings().forEach(warnings);
+    given.retire().forEach(warnings);
     return bind(given, NodeSettings.class);
   }
 
@@ -178,24 +193,12 @@ public final class Settings {
 
   /** The flag of each setting, such as {@code --volumes.NAME.replicas=VALUE}, for completion. */
   public static List<String> flags() {
-    return Arrays.stream(NodeSettings.class.getRecordComponents())
-        .flatMap(section -> flags("--" + section.getName(), DEFAULTS.path(section.getName())))
+    String ofFile = ".*(File|Dir|\\.(file|path|certificate|key|ca))";
+    return nothing(NodeSettings.class)
+        .keys()
+        .map(key -> "--" + key.replace("disks.NAME", "disks.0"))
+        .map(flag -> flag + (flag.matches(ofFile) ? "=FILE" : "=VALUE"))
         .toList();
-  }
-
-  private static Stream<String> flags(String flag, JsonNode value) {
-    if (value.isObject()) {
-      return value.properties().stream()
-          .flatMap(key -> flags(flag + "." + key.getKey(), key.getValue()));
-    }
-    if (value.path(0).isObject()) {
-      return flags(flag + ".0", value.path(0));
-    }
-    if (Origins.isSecret(flag.substring(flag.lastIndexOf('.') + 1))) {
-      return Stream.of(); // Secrets do not belong on a command line.
-    }
-    boolean isFile = flag.matches(".*(File|Dir|\\.(file|path|certificate|key|ca))");
-    return Stream.of(flag + (isFile ? "=FILE" : "=VALUE"));
   }
 
   /** Returns the default of a key of every volume, such as {@code origin.url}. */
@@ -203,41 +206,41 @@ public final class Settings {
     return DEFAULTS.path("volumes").path("NAME").at("/" + key.replace('.', '/'));
   }
 
-  /** Returns whether a key of a volume has its default value. */
-  static boolean isDefault(String key, String value) {
-    return defaultOfVolume(key).asText().equals(value);
-  }
-
-  /** Returns whether a key of a volume is not a flag, and has another value than its default. */
-  static boolean isTextGiven(String key, String value) {
-    return !defaultOfVolume(key).isBoolean() && !isDefault(key, value);
-  }
-
-  /** Writes each flag among the providers' keys of a section as true or false, or refuses it. */
-  static Map<String, String> withPlainFlags(Map<String, String> options, String section) {
-    Map<String, String> plain = new HashMap<>(options);
-    options.forEach(
-        (key, value) -> {
-          if (defaultOfVolume(section + key).isBoolean()) {
-            String flag = value.strip().toLowerCase(Locale.ROOT);
-            check(flag.matches("true|false"), key, "'" + value + "'", "true or false");
-            plain.put(key, flag);
-          }
-        });
-    return Map.copyOf(plain);
-  }
-
   /** Returns empty settings for a record whose components are sections. */
-  static GivenSettings nothing(Class<? extends Record> type) {
-    return new GivenSettings(
-        DEFAULTS
-            .deepCopy()
-            .retain(
-                Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList()));
+  private static GivenSettings nothing(Class<? extends Record> type) {
+    List<String> sections =
+        Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
+    ObjectNode known = KNOWN.deepCopy();
+    known
+        .properties()
+        .removeIf(one -> DEFAULTS.has(one.getKey()) && !sections.contains(one.getKey()));
+    return new GivenSettings(DEFAULTS.deepCopy().retain(sections), known);
+  }
+
+  /**
+   * Reads what a document declares under one name.
+   *
+   * @param type has one component, which is a section with names
+   * @param texts by keys below the name, such as {@code origin.url}; a list has a text on each line
+   * @param problems what the caller has found wrong
+   */
+  public static <T extends Record> T readDeclared(
+      Class<T> type, String name, Map<String, String> texts, List<String> problems)
+      throws SettingsException {
+    GivenSettings given = nothing(type);
+    given.readDeclared(List.of(type.getRecordComponents()[0].getName(), name), texts);
+    problems.forEach(given::problem);
+    given.retire().stream()
+        .filter(WARNED::add)
+        .forEach(
+            warning ->
+                LoggerFactory.getLogger(Settings.class).warn("declaration {}: {}", name, warning));
+    return bind(given, type);
   }
 
   /** Makes the record, or reports every mistake. */
-  static <T extends Record> T bind(GivenSettings given, Class<T> type) throws SettingsException {
+  private static <T extends Record> T bind(GivenSettings given, Class<T> type)
+      throws SettingsException {
     while (true) {
       try {
         T settings = RECORDS.treeToValue(given.overDefaults(List.of()), type);
@@ -279,7 +282,7 @@ public final class Settings {
       String allowed =
           type.isEnum()
               ? "one of " + Arrays.toString(type.getEnumConstants()).toLowerCase(Locale.ROOT)
-              : type == boolean.class ? "true or false" : "a whole number, or is too large";
+              : "a whole number, or is too large";
       return "'" + wrong.getValue() + "' is not " + allowed;
     }
     Throwable cause = e;

@@ -1,27 +1,23 @@
 package io.blockring.node.warm;
 
-import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.client.flow.Retry;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
-import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.OwnedPages;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
-import io.blockring.warmup.CronSchedule;
+import io.blockring.warmup.BoundedCalls;
 import io.blockring.warmup.ParallelListing;
 import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.ImportRecord;
@@ -48,9 +44,6 @@ public final class Imports implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Imports.class);
   private static final String KIND = "listing-index";
   private static final int MAX_RUNNING = 4;
-  private static final int ATTEMPTS = 5;
-  private static final Backoff PAUSES = new Backoff(Duration.ofMillis(200), Duration.ofSeconds(10));
-  private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration TICK = Duration.ofSeconds(2);
   private static final Duration GOSSIP_TIME = Duration.ofMillis(200);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
@@ -61,7 +54,7 @@ public final class Imports implements AutoCloseable {
   private final Cluster cluster;
   private final Map<VolumeId, Job> running = new ConcurrentHashMap<>();
   private final Map<Import.State, Long> ended = new ConcurrentHashMap<>();
-  private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::tick);
+  private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::look);
   private volatile boolean isClosed;
 
   public Imports(
@@ -104,6 +97,7 @@ public final class Imports implements AutoCloseable {
     private final ParallelListing listing = new ParallelListing(this::page, "");
     private final AtomicReference<PageChanges> changes =
         new AtomicReference<>(PageChanges.getDefaultInstance());
+    private final BoundedCalls calls = new BoundedCalls();
     private final Thread thread;
 
     Job(Volume open, Import order) {
@@ -115,30 +109,14 @@ public final class Imports implements AutoCloseable {
 
     private ListPage page(String prefix, String delimiter, String startAfter, int maxKeys)
         throws ReadException, InterruptedException {
-      // A budget that is spent for the day asks for hours: it is better to fail and name it.
-      Retry retry = new Retry(PAUSES).maxAttempts(ATTEMPTS).maxRetryAfter(PAGE_TIMEOUT);
       Listings.Query query = new Listings.Query(prefix, delimiter, startAfter, maxKeys);
-      while (true) {
-        try {
-          Listings.Loaded loaded =
-              listings.load(info, query, ReadScope.of(TrafficClass.WARM_UP, PAGE_TIMEOUT));
-          changes.accumulateAndGet(loaded.changes(), OwnedPages::sum);
-          return loaded.page();
-        } catch (ReadException e) {
-          boolean mayPass =
-              e.kind() == ReadException.Kind.UNAVAILABLE
-                  || e.kind() == ReadException.Kind.THROTTLED;
-          if (!mayPass || !retry.pause(e.retryAfter())) {
-            if (Thread.interrupted()) {
-              throw new InterruptedException("cancelled while listing after '" + startAfter + "'");
-            }
-            throw new ReadException(
-                e.kind(),
-                "the bucket refused the page after '%s': %s".formatted(startAfter, e.getMessage()),
-                e.retryAfter(),
-                e);
-          }
-        }
+      try {
+        Listings.Loaded loaded = calls.ask(1, scope -> listings.load(info, query, scope));
+        changes.accumulateAndGet(loaded.changes(), OwnedPages::sum);
+        return loaded.page();
+      } catch (ReadException e) {
+        String why = "the bucket refused the page after '" + startAfter + "': " + e.getMessage();
+        throw new ReadException(e.kind(), why, e.retryAfter(), e);
       }
     }
 
@@ -149,14 +127,12 @@ public final class Imports implements AutoCloseable {
     }
 
     private Import now(Import.State state, String reason) {
-      Import.Builder now =
-          order.toBuilder()
-              .setState(state)
-              .setReason(reason)
-              .setElapsedMillis(
-                  Math.max(0, System.currentTimeMillis() - order.getStartedEpochMillis()));
       PageChanges changed = changes.get();
-      return now.setListed(listing.names())
+      return order.toBuilder()
+          .setState(state)
+          .setReason(reason)
+          .setElapsedMillis(Math.max(0, System.currentTimeMillis() - order.getStartedEpochMillis()))
+          .setListed(listing.names())
           .setBytes(listing.bytes())
           .setAdded(changed.getAdded())
           .setChanged(changed.getChanged())
@@ -173,14 +149,11 @@ public final class Imports implements AutoCloseable {
         if (isClosed) {
           return; // The import starts again with the node.
         }
-        boolean isCancelled = record(volume).getLastImport().getState() == Import.State.CANCELLED;
-        if (!isCancelled) {
+        end = now(Import.State.CANCELLED, "");
+        if (record(volume).getLastImport().getState() != Import.State.CANCELLED) {
           log.warn("import {} of {} failed: {}", order.getId(), order.getPath(), e.toString());
+          end = now(Import.State.FAILED, String.valueOf(e.getMessage()));
         }
-        end =
-            isCancelled
-                ? now(Import.State.CANCELLED, "")
-                : now(Import.State.FAILED, String.valueOf(e.getMessage()));
       }
       report(end);
       running.remove(volume);
@@ -210,19 +183,13 @@ public final class Imports implements AutoCloseable {
     }
   }
 
-  /** Begins to follow the cluster state: it starts the imports that are due. */
+  /** Begins to follow the cluster state: it starts the imports that were broken off. */
   public void start() {
     ticks.start();
   }
 
-  private void tick() {
-    look(System.currentTimeMillis());
-  }
-
-  /**
-   * Starts the imports that are due or were broken off, and records the progress of running ones.
-   */
-  synchronized void look(long nowEpochMillis) {
+  /** Starts the imports that were broken off, and records the progress of running ones. */
+  synchronized void look() {
     for (Volume open : volumes.all()) {
       VolumeId volume = open.id();
       Job job = running.get(volume);
@@ -231,8 +198,6 @@ public final class Imports implements AutoCloseable {
         job.reportOrStop();
       } else if (isBrokenOff(volume, last)) {
         begin(open, last.getId(), last.getStartedEpochMillis());
-      } else if (isDue(open, last, nowEpochMillis)) {
-        begin(open, newId(), nowEpochMillis);
       }
     }
   }
@@ -251,23 +216,9 @@ public final class Imports implements AutoCloseable {
     return cluster.view().member(node).filter(Member::isAlive).isPresent();
   }
 
-  /** Whether this node starts the volume's scheduled imports, and resumes those of dead nodes. */
+  /** Whether this node resumes the volume's import when its node is dead. */
   private boolean isMine(VolumeId volume) {
     return cluster.view().isOwner(Digest.of("import", volume.toString()).high());
-  }
-
-  /** A missed import starts at once. A failed one waits for the next scheduled time. */
-  private boolean isDue(Volume volume, Import last, long nowEpochMillis) {
-    VolumeSettings settings = volume.settings();
-    if (settings.importSchedule().isEmpty() || isRunning(last) || !isMine(volume.id())) {
-      return false;
-    }
-    return CronSchedule.parse(settings.importSchedule())
-        .isDue(last.getStartedEpochMillis(), nowEpochMillis);
-  }
-
-  private static String newId() {
-    return "i-" + ReadScope.newTraceId();
   }
 
   /** Returns null when too many run already. */
@@ -301,7 +252,7 @@ public final class Imports implements AutoCloseable {
       return last;
     }
     Volume open = Objects.requireNonNull(volumes.byId(volume.id()));
-    Job job = begin(open, newId(), System.currentTimeMillis());
+    Job job = begin(open, "i-" + ReadScope.newTraceId(), System.currentTimeMillis());
     if (job == null) {
       throw new OperationException(
           OperationException.Kind.BUSY,

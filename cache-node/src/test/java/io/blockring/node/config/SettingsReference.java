@@ -1,7 +1,8 @@
 package io.blockring.node.config;
 
 import io.blockring.node.config.LimitSettings.Pool;
-import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -33,9 +34,8 @@ final class SettingsReference {
 
       - **Sizes** are whole numbers of bytes, or of KB, MB, GB, TB (powers of 1000) or KiB, MiB, GiB, TiB (powers of 1024).
       - **Durations** are whole numbers with `ms`, `s`, `m`, `h` or `d`.
-      - **Secrets** come from the environment or from files of their own, never from this file or from flags.
-      - **Old names** still work, in the file, in flags and in the environment, and cost one warning each at the start:
-        `mounts` (now `volumes`), `listingIndex` (`metadata`), `ownPatience` (`localTimeout`) and `sourcePatience` (`sourceTimeout`). One file cannot have both names of a key.
+      - **Secrets** stand in files of their own or in the vendors' variables, never in a node's settings.
+      - **Keys of version 0.3** that are gone cost a warning at the start. [The upgrade page](../operate/upgrade.md#from-version-03-fewer-settings) lists them.
       """;
 
   private static final String THREADS =
@@ -49,7 +49,7 @@ final class SettingsReference {
 
       Other threads mostly sleep: about twenty of Hazelcast; three of each disk (flush, scrub, pages); one each for the
       admin port, membership, the cluster state, alarms of peers, and files of the state directory. A volume on a
-      directory has as many threads as `origin.maxConcurrentRequests`, which wait for its file system. All other origins share half as
+      directory has 8 threads for each processor and at least 64, which wait for its file system. All other origins share half as
       many event loops as there are processors.
       """;
 
@@ -58,7 +58,7 @@ final class SettingsReference {
   private SettingsReference() {}
 
   /** The page, in Markdown. */
-  static String page() throws IOException {
+  static String page() throws SettingsException {
     StringBuilder page = new StringBuilder(HEAD);
     Matcher section = SECTION.matcher(Settings.yaml());
     while (section.find()) {
@@ -72,12 +72,27 @@ final class SettingsReference {
     }
     page.append("\n|---|---|").append("---:|".repeat(CPUS.length)).append('\n');
     for (Pool pool : Pool.values()) {
-      page.append("| ").append(pool.work()).append(" | ").append(pool.rule()).append(" |");
+      page.append("| ").append(row(pool)).append(" |");
       for (int cpus : CPUS) {
-        page.append(' ').append(pool.threads(cpus)).append(" |");
+        page.append(' ')
+            .append(Settings.read(List.of("--limits.cpu=" + cpus), Map.of()).limits().threads(pool))
+            .append(" |");
       }
       page.append('\n');
     }
     return page.toString();
+  }
+
+  private static String row(Pool pool) {
+    return switch (pool) {
+      case REQUESTS -> "requests and fills (carriers of virtual threads) | as many";
+      case BACKGROUND -> "warm-ups (nice carriers of virtual threads) | half";
+      case BLOCK_LOOPS -> "event loops of the block port | half";
+      case S3_LOOPS -> "event loops of the S3 port | half";
+      case CONTROL_LOOPS -> "event loops of the control port | a quarter, at most 8";
+      case DISK_READS -> "reads of each disk | half, 2 to 16";
+      case DISK_WRITES -> "writes of each disk | a quarter, at most 4";
+      case COMMON -> "the JVM's common pool | a quarter, at most 8";
+    };
   }
 }

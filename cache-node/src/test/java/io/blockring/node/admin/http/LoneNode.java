@@ -35,7 +35,6 @@ import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
-import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.warm.HashChecks;
 import io.blockring.node.warm.OwnerClient;
@@ -90,7 +89,7 @@ final class LoneNode implements AutoCloseable {
     clusterState.put(new RecordKey("member", "gpu-03"), silent.toByteString());
     cluster =
         new Cluster(
-            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12, 20_000, 0),
+            new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(10), 12),
             clusterState,
             new StateAlone(),
             control::exchange,
@@ -127,7 +126,7 @@ final class LoneNode implements AutoCloseable {
             control,
             namespace,
             metadata.listings,
-            new ChecksumComparison(namespace, volumes),
+            volumes,
             new HashChecks(
                 namespace, volumes, metadata.notes, clusterState, cluster::view, control));
     RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
@@ -196,7 +195,7 @@ final class LoneNode implements AutoCloseable {
         "127.0.0.1",
         port,
         null,
-        new AdminAccess(ApiKeys::none, false, HostNames.PRIVATE_ONLY),
+        new AdminAccess(ApiKeys::none, HostNames.PRIVATE_ONLY),
         all,
         () -> "reads_total 42\n",
         _ -> {});
