@@ -4,7 +4,6 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -14,15 +13,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The variables, streams and clock of the process, which tests replace.
  *
- * @param out takes text; a failed write is noticed at the end of the command
- * @param bytes the same place as {@code out}, for objects
+ * @param out takes text and bytes; a failed write is noticed at the end of the command
  * @param isTerminal someone watches {@code err}, so a line may be redrawn
  * @param keyboard the user's answers to questions on {@code err}; null when nobody can be asked
  */
 public record Environment(
     Map<String, String> variables,
     PrintStream out,
-    OutputStream bytes,
     PrintStream err,
     boolean isTerminal,
     @Nullable InputStream keyboard,
@@ -31,17 +28,6 @@ public record Environment(
   public Environment {
     out = new EscapingStream(out);
     err = new EscapingStream(err);
-  }
-
-  /** Creates an environment without a keyboard. */
-  public Environment(
-      Map<String, String> variables,
-      PrintStream out,
-      OutputStream bytes,
-      PrintStream err,
-      boolean isTerminal,
-      Pause pause) {
-    this(variables, out, bytes, err, isTerminal, null, pause);
   }
 
   /** Sleeps between two polls. Tests replace it, so that they need not wait. */
@@ -59,7 +45,6 @@ public record Environment(
     return new Environment(
         System.getenv(),
         new PrintStream(standardOutput, false, StandardCharsets.UTF_8),
-        standardOutput,
         new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8),
         Boolean.getBoolean("cachectl.terminal"),
         Boolean.getBoolean("cachectl.keyboard") ? System.in : null,

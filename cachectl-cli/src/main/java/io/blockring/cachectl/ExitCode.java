@@ -10,17 +10,14 @@ public enum ExitCode {
       1,
       "`status`: something is broken, readers do not notice; `diff`, `verify`: something"
           + " differs; `doctor`: a warning"),
-  READERS_AFFECTED(
-      2,
-      "`status`: reads are slow, go to the bucket or fail; `origin probe`: the bucket refused"
-          + " something; `doctor`: a failure"),
+  READERS_AFFECTED(2, "`status`: reads are slow, go to the bucket or fail; `doctor`: a failure"),
   INCOMPLETE(
       3,
-      "`warmup --wait`, `gate`, `pin`, `purge`, `import`: something is missing, or it was cancelled; `node"
+      "`warmup --wait`, `gate`, `purge`, `import`: something is missing, or it was cancelled; `node"
           + " drain --wait`: `--timeout` was over"),
   DOES_NOT_FIT(
       4,
-      "`warmup --wait` or `--dry-run`, `pin`, `node drain --wait`: the owners have no room for all"
+      "`warmup --wait` or `--dry-run`, `node drain --wait`: the owners have no room for all"
           + " of it; `evict`: some is pinned"),
   NO_CHECKSUM(6, "`verify`: the bucket has no checksum of some objects; the others are right"),
   CHANGED(5, "an object was overwritten or deleted meanwhile"),
@@ -30,7 +27,7 @@ public enum ExitCode {
   UNAVAILABLE(69, "no node answers, or the nodes cannot reach what they need"),
   INTERNAL(70, "a fault of ours, here or in the node"),
   CANNOT_WRITE(73, "the destination cannot be written"),
-  BROKEN_OFF(74, "the answer broke off; nothing incomplete was left at the destination"),
+  BROKEN_OFF(74, "the answer broke off, so the output is incomplete"),
   BUSY(75, "too much in flight, or the bucket asks for less: try again later"),
   PROTOCOL(76, "what answers is not a node of ours, or of another version"),
   DENIED(77, "no token or not enough rights, or the bucket refuses the cluster's credentials"),

@@ -32,7 +32,6 @@ final class Cli {
         new Environment(
             variables,
             new PrintStream(out, true, StandardCharsets.UTF_8),
-            out,
             new PrintStream(err, true, StandardCharsets.UTF_8),
             isTerminal,
             typed == null ? null : new ByteArrayInputStream(typed.getBytes(StandardCharsets.UTF_8)),

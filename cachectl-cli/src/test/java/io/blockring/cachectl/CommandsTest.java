@@ -227,24 +227,19 @@ class CommandsTest {
     assertThat(cli.run("nodes").out()).containsPattern("gpu-01 .*7073  safe to stop\n");
   }
 
-  @Test
-  void mounts_is_a_hidden_old_name_of_volumes() {
-    Cli.Run old = cli.run("mounts");
-    assertThat(old.code()).isZero();
-    assertThat(old.out()).isEqualTo(cli.run("volumes").out());
-    assertThat(old.err().lines()).singleElement().asString().contains("cachectl volumes");
-    assertThat(cli.run("--help").out()).doesNotContain("  mounts ");
-  }
-
   @ParameterizedTest
-  @CsvSource({"--mount data, 1", "--mount=data, 1", "--volume data, 0"})
-  void init_warns_of_the_old_name_of_its_volume_option(String option, int warnings) {
-    String line = "init --bucket file:///bucket --no-check --dir " + directory + " " + option;
+  @CsvSource({
+    "mounts, cachectl volumes",
+    "init --mount=data, --volume",
+    "get /m/a ., cachectl cat",
+    "find /m --name x, cachectl ls -r",
+    "pin /m, cachectl warmup",
+    "origin probe /m, cachectl doctor"
+  })
+  void what_is_gone_names_its_successor(String line, String successor) {
     Cli.Run run = cli.run(line.split(" "));
-    assertThat(run.code()).isZero();
-    assertThat(run.out()).contains("ls /mnt/data");
-    assertThat(run.err())
-        .isEqualTo("cachectl: '--mount' is called '--volume' now\n".repeat(warnings));
+    assertThat(run.code()).isEqualTo(64);
+    assertThat(run.err()).contains("is gone. Use " + successor);
   }
 
   @Test
@@ -471,15 +466,15 @@ class CommandsTest {
             """);
     assertThat(node.requests)
         .containsExactly(
-            "GET /api/v1/list?path=%2Fmodels%2Fsd%2F&limit=1000&from=index&delimiter=%2F",
-            "GET /api/v1/list?path=%2Fmodels%2Fsd%2F&limit=1000&from=index&delimiter=%2F&start-after=sd%2Fu%26x");
+            "GET /api/v1/list?path=%2Fmodels%2Fsd%2F&limit=1000&delimiter=%2F&from=index",
+            "GET /api/v1/list?path=%2Fmodels%2Fsd%2F&limit=1000&delimiter=%2F&from=index&start-after=sd%2Fu%26x");
   }
 
   @Test
   void ls_stops_at_the_limit_and_prints_exact_sizes_as_json() {
     assertThat(cli.run("ls", "-r", "/models/sd/", "--limit", "2", "-o", "json").out())
         .contains(
-            "\"path\":\"/models/sd/unet.safetensors\",\"isPrefix\":false,\"sizeBytes\":10485760");
+            "}\n{\"path\": \"/models/sd/unet.safetensors\", \"isPrefix\": false, \"sizeBytes\": 10485760");
     assertThat(lastRequest())
         .isEqualTo("GET /api/v1/list?path=%2Fmodels%2Fsd%2F&limit=2&from=index");
   }
@@ -514,7 +509,6 @@ class CommandsTest {
             type      application/octet-stream
             blocks    3 of 4.0 MiB
             resident  2 blocks, 8.0 MiB, 80 %
-            listed    10485760 bytes, modified 2026-11-18T11:06:40Z, as of 2026-11-18T10:06:40Z
 
             NODE    BLOCKS     SIZE  SHARE
             gpu-01       2  8.0 MiB   80 %
@@ -753,7 +747,8 @@ class CommandsTest {
     Cli.Run run = cli.run("mirror", "status");
     assertThat(run.code()).isZero();
     assertThat(run.out())
-        .contains("/models  s3://acme-models/prod/  copying  gpu-01   12  48.0 MiB  5 min 40 s")
+        .contains(
+            "/models  s3://acme-models/prod/  source fails  gpu-01   12  48.0 MiB  5 min 40 s")
         .contains("own answers, source left alone")
         .contains("sd/vae.safetensors: overwritten while it was read");
     assertThat(cli.run("mirror", "status", "/models", "--output", "json").out())
@@ -761,39 +756,11 @@ class CommandsTest {
     assertThat(cli.run("mirror", "status", "other").code()).isEqualTo(66);
   }
 
-  @ParameterizedTest
-  @CsvSource({"0, answers, up to date", "12, answers, behind", "0, left_alone, source fails"})
-  void a_mirror_that_waits_has_the_consoles_verdict(int lag, String source, String verdict) {
-    String mirrors = "GET /api/v1/mirrors";
-    String waiting =
-        node.example(mirrors)
-            .replace("\"copying\"", "\"waiting\"")
-            .replaceFirst("(\"objects\": ?)12", "$1" + lag)
-            .replace("left_alone", source);
-    node.script(mirrors, Reply.json(waiting));
-
-    assertThat(cli.run("mirror", "status").out()).contains("  " + verdict + "  gpu-01");
-  }
-
   @Test
-  void origin_probe_prints_the_buckets_own_error() {
-    Cli.Run run =
-        cli.run("origin", "probe", "s3://m/p/", "--endpoint", "http://x:9000", "--path-style");
-    assertThat(run.code()).isEqualTo(2);
-    assertThat(run.out())
-        .isEqualTo(
-            """
-            CHECK  VERDICT  FOUND
-            list   pass     1000 names on the first page
-            read   fail     s3://acme-models/prod/a: 403 AccessDenied
-            """);
-    assertThat(lastRequest())
-        .isEqualTo(
-            "POST /api/v1/origin-probe {\"url\":\"s3://m/p/\",\"endpoint\":\"http://x:9000\","
-                + "\"region\":\"\",\"pathStyle\":true}");
-    String example = node.example("POST /api/v1/origin-probe");
-    node.script("POST /api/v1/origin-probe", Reply.json(example.replace("\"fail\"", "\"pass\"")));
-    assertThat(cli.run("origin", "probe", "s3://m/").code()).isEqualTo(0);
+  void a_mirror_of_an_older_node_shows_its_state() {
+    String mirrors = "GET /api/v1/mirrors";
+    node.script(mirrors, Reply.json(node.example(mirrors).replace("verdict", "other")));
+    assertThat(cli.run("mirror", "status").out()).contains("  copying  gpu-01");
   }
 
   @Test
@@ -809,38 +776,35 @@ class CommandsTest {
     }
   }
 
-  private static String kept(int done, int absent, String next) {
+  private static String kept(int done, String next) {
     return """
-    {"path": "/models/sd", "objects": 3, "absentBlocks": %d,
+    {"path": "/models/sd", "objects": 3, "absentBlocks": 0,
      "nodes": [{"node": "gpu-01", "done": %d, "doneBytes": 4194304, "absent": 0, "refused": 0, "reason": ""}],
      "unanswered": [], "nextStartAfter": "%s"}
     """
-        .formatted(absent, done, next);
+        .formatted(done, next);
   }
 
   @Test
-  void pin_says_what_does_not_fit_what_is_missing_and_who_did_not_answer() {
-    Cli.Run run = cli.run("pin", "/models/sd");
-    assertThat(lastRequest()).isEqualTo("POST /api/v1/blocks/pin {\"path\":\"/models/sd\"}");
+  void evict_says_what_is_pinned_and_who_did_not_answer() {
+    Cli.Run run = cli.run("evict", "/models/sd");
+    assertThat(lastRequest()).isEqualTo("POST /api/v1/blocks/evict {\"path\":\"/models/sd\"}");
     assertThat(run.out())
         .isEqualTo(
             """
-            /models/sd: pinned 11 blocks, 44.0 MiB, of 3 objects
-            2 blocks are on no owner: cachectl warmup /models/sd, then again
-            refused by gpu-02: 1 blocks: /nvme0: 871 of the 871 extents of 4194304 bytes that may be pinned are; the others are for what is not
+            /models/sd: evicted 11 blocks, 44.0 MiB, of 3 objects
+            refused by gpu-02: 1 blocks: it is pinned
             without gpu-03: away
             """);
     assertThat(run.code()).isEqualTo(4);
   }
 
   @Test
-  void pin_goes_on_page_by_page_and_sums_up() {
+  void evict_goes_on_page_by_page_and_sums_up() {
     node.script(
-        "POST /api/v1/blocks/pin",
-        Reply.json(kept(1, 0, "/models/sd/b")),
-        Reply.json(kept(2, 0, "")));
-    Cli.Run run = cli.run("pin", "/models/sd");
-    assertThat(run.out()).isEqualTo("/models/sd: pinned 3 blocks, 8.0 MiB, of 6 objects\n");
+        "POST /api/v1/blocks/evict", Reply.json(kept(1, "/models/sd/b")), Reply.json(kept(2, "")));
+    Cli.Run run = cli.run("evict", "/models/sd");
+    assertThat(run.out()).isEqualTo("/models/sd: evicted 3 blocks, 8.0 MiB, of 6 objects\n");
     assertThat(run.code()).isEqualTo(0);
     assertThat(lastRequest()).contains("\"startAfter\":\"/models/sd/b\"");
   }
@@ -848,7 +812,7 @@ class CommandsTest {
   @Test
   void purge_asks_first_and_says_who_had_what() {
     String purge = "POST /api/v1/blocks/purge";
-    node.script(purge, Reply.json(kept(1, 0, "/models/sd/b")), Reply.json(kept(1, 0, "")));
+    node.script(purge, Reply.json(kept(1, "/models/sd/b")), Reply.json(kept(1, "")));
     assertThat(cli.run("purge", "/models/sd").code()).as("nobody is there").isEqualTo(64);
     cli.typed = "\n";
     Cli.Run run = cli.run("purge", "/models/sd", "/models/llm");
@@ -877,33 +841,23 @@ class CommandsTest {
 
     cli.typed = null;
     String unanswered = "\"unanswered\": [{\"node\": \"gpu-03\", \"reason\": \"not alive\"}]";
-    node.script(purge, Reply.json(kept(1, 0, "").replace("\"unanswered\": []", unanswered)));
+    node.script(purge, Reply.json(kept(1, "").replace("\"unanswered\": []", unanswered)));
     run = cli.run("purge", "/models/sd", "--yes");
     assertThat(run.code()).isEqualTo(3);
     assertThat(run.out()).contains("without gpu-03: not alive");
   }
 
   @Test
-  void missing_blocks_are_a_task_for_pin_only() {
-    node.script("POST /api/v1/blocks/pin", Reply.json(kept(1, 1, "")));
-    assertThat(cli.run("pin", "/models/sd").code()).isEqualTo(3);
-    node.script("POST /api/v1/blocks/evict", Reply.json(kept(1, 1, "")));
-    assertThat(cli.run("evict", "/models/sd").code()).isEqualTo(0);
-    node.script("POST /api/v1/blocks/unpin", Reply.json(kept(1, 1, "")));
-    assertThat(cli.run("unpin", "/models/sd").out()).startsWith("/models/sd: unpinned 1 blocks");
-  }
-
-  @Test
   void unpin_of_everything_needs_no_objects() {
-    node.script("POST /api/v1/blocks/unpin", Reply.json(kept(7, 0, "").replace("3,", "0,")));
+    node.script("POST /api/v1/blocks/unpin", Reply.json(kept(7, "").replace("3,", "0,")));
     Cli.Run run = cli.run("unpin", "/");
     assertThat(run.out()).startsWith("/: unpinned 7 blocks");
     assertThat(run.code()).isEqualTo(0);
   }
 
   @Test
-  void pin_of_nothing_says_so() {
-    node.script("POST /api/v1/blocks/pin", Reply.json(kept(0, 0, "").replace("3,", "0,")));
-    assertThat(cli.run("pin", "/models/sd").code()).isEqualTo(66);
+  void evict_of_nothing_says_so() {
+    node.script("POST /api/v1/blocks/evict", Reply.json(kept(0, "").replace("3,", "0,")));
+    assertThat(cli.run("evict", "/models/sd").code()).isEqualTo(66);
   }
 }

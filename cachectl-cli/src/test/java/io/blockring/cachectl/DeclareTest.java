@@ -6,7 +6,6 @@ import io.blockring.cachectl.FakeNode.Reply;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,25 +69,10 @@ class DeclareTest {
   }
 
   @Test
-  void mounts_still_declares_volumes_with_one_warning() throws Exception {
-    Cli.Run current = run(MODELS, "apply");
-    List<String> requests = List.copyOf(node.requests);
-    node.requests.clear();
-    Cli.Run old = run(MODELS.replace("volumes:", "mounts:") + "---\nowner: b\nmounts:", "apply");
-    assertThat(old.code()).isZero();
-    assertThat(old.out()).isEqualTo(current.out());
-    assertThat(node.requests).isEqualTo(requests);
-    assertThat(old.err().lines())
-        .singleElement()
-        .asString()
-        .contains("'mounts' is called 'volumes'");
-  }
-
-  @Test
-  void a_document_with_both_mounts_and_volumes_is_refused() throws Exception {
+  void the_old_section_mounts_is_refused() throws Exception {
     Cli.Run run = run(MODELS + "mounts: {}", "apply");
     assertThat(run.code()).isEqualTo(64);
-    assertThat(run.err()).contains("volumes is given twice");
+    assertThat(run.err()).contains("'mounts'; there is owner, volumes");
     assertThat(node.requests).isEmpty();
   }
 

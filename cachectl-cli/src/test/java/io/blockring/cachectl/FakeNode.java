@@ -60,7 +60,12 @@ final class FakeNode implements AutoCloseable {
   final List<String> authorizations = Collections.synchronizedList(new ArrayList<>());
 
   FakeNode() throws IOException {
-    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    this(HttpServer.create());
+  }
+
+  FakeNode(HttpServer unbound) throws IOException {
+    server = unbound;
+    server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server
         .createContext("/", this::answer)
         .getFilters()

@@ -90,15 +90,13 @@ class ListingCommandsTest {
   }
 
   @Test
-  void find_asks_for_sizes_in_bytes_and_says_how_old_the_answer_is() {
-    Cli.Run run = cli.run("find", "/models/sd", "--name", "*.safetensors", "--larger", "1MiB");
-    assertThat(run.out())
-        .isEqualTo("  10.0 MiB  2026-11-18T11:06:40Z  /models/sd/unet.safetensors\n");
+  void ls_prints_each_entry_of_a_large_page_as_it_came_and_says_how_old_it_is() {
+    String entry =
+        "{\"path\":\"/m/ä}\",\"isPrefix\":false,\"sizeBytes\":1,\"lastModifiedEpochMillis\":0}";
+    String page = "{\"entries\":[%s],\"nextStartAfter\":\"\",\"asOfEpochMillis\":1794996400000}";
+    node.script("GET /api/v1/list", Reply.json(page.formatted((entry + ",").repeat(999) + entry)));
+    Cli.Run run = cli.run("ls", "/m", "-o", "json");
+    assertThat(run.out()).isEqualTo((entry + "\n").repeat(1000));
     assertThat(run.err()).isEqualTo("as of 2026-11-18T10:06:40Z; --from bucket asks the bucket\n");
-    assertThat(node.requests.getLast())
-        .isEqualTo(
-            "GET /api/v1/find?path=%2Fmodels%2Fsd%2F&name=*.safetensors&from=index"
-                + "&larger=1048576&limit=1000");
-    assertThat(cli.run("find", "/models", "--larger", "much").code()).isEqualTo(64);
   }
 }

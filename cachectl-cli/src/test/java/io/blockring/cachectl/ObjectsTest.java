@@ -3,25 +3,22 @@ package io.blockring.cachectl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.FakeNode.Reply;
+import io.blockring.cachectl.command.Cachectl;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-/** {@code cat} and {@code get}: all bytes or an error, never a part that looks whole. */
+/** {@code cat}: all bytes or an error, never a part that looks whole. */
 @Timeout(120)
 class ObjectsTest {
   private static final String OBJECT = "GET /api/v1/object";
   private static final String PATH = "/models/sd/unet.safetensors";
 
-  @TempDir Path directory;
   private final Cli cli = new Cli();
   private final byte[] bytes = new byte[1_234_567];
   private FakeNode node;
@@ -37,12 +34,6 @@ class ObjectsTest {
   @AfterEach
   void stop() {
     node.close();
-  }
-
-  private List<Path> files() throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.toList();
-    }
   }
 
   @Test
@@ -63,49 +54,20 @@ class ObjectsTest {
   }
 
   @Test
-  void get_leaves_the_whole_file_and_nothing_else() throws IOException {
-    Cli.Run run = cli.run("get", PATH, directory.toString());
-    assertThat(run.code()).as(run.err()).isZero();
-    assertThat(files()).containsExactly(directory.resolve("unet.safetensors"));
-    assertThat(Files.readAllBytes(directory.resolve("unet.safetensors"))).isEqualTo(bytes);
-    assertThat(run.out()).contains("1.2 MiB in");
+  void cat_of_an_empty_object_writes_nothing() {
+    node.script(OBJECT, Reply.of(200, new byte[0]));
+    Cli.Run run = cli.run("cat", PATH);
+    assertThat(run.code()).isZero();
+    assertThat(run.bytes()).isEmpty();
   }
 
   @Test
-  void get_replaces_a_file_and_reports_exact_numbers_as_json() throws IOException {
-    Path file = Files.writeString(directory.resolve("old"), "before");
-    Cli.Run run = cli.run("get", PATH, file.toString(), "-o", "json");
-    assertThat(Files.readAllBytes(file)).isEqualTo(bytes);
-    assertThat(run.out()).contains("\"sizeBytes\":1234567");
-  }
-
-  @Test
-  void get_of_a_broken_answer_keeps_what_was_there() throws IOException {
-    Path file = Files.writeString(directory.resolve("old"), "before");
-    node.script(OBJECT, new Reply(200, bytes, 2 * bytes.length));
-    Cli.Run run = cli.run("get", PATH, file.toString());
-    assertThat(run.code()).isEqualTo(74);
-    assertThat(files()).containsExactly(file);
-    assertThat(Files.readString(file)).isEqualTo("before");
-  }
-
-  @Test
-  void get_of_an_empty_object_makes_an_empty_file() throws IOException {
-    try (RawNode empty = new RawNode("HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n")) {
-      Path file = directory.resolve("empty");
-      Cli.Run run = cli.run("get", PATH, file.toString(), "--address", empty.address());
-      assertThat(run.code()).as(run.err()).isZero();
-      assertThat(Files.size(file)).isZero();
+  void cat_to_a_full_disk_ends_with_73() throws IOException {
+    try (PrintStream full = new PrintStream("/dev/full", StandardCharsets.UTF_8)) {
+      Environment environment =
+          new Environment(cli.variables, full, System.err, false, null, _ -> {});
+      assertThat(Cachectl.run(environment, "cat", PATH)).isEqualTo(73);
     }
-  }
-
-  @Test
-  void get_to_where_nothing_can_be_written_ends_with_73() {
-    Path nowhere = directory.resolve("missing").resolve("file");
-    Cli.Run run = cli.run("get", PATH, nowhere.toString());
-    assertThat(run.code()).isEqualTo(73);
-    assertThat(run.err()).contains(nowhere + " cannot be written: NoSuchFileException");
-    assertThat(node.requests).isEmpty();
   }
 
   @Test

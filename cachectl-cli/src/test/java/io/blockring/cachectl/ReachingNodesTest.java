@@ -2,15 +2,26 @@ package io.blockring.cachectl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import io.blockring.cachectl.FakeNode.Reply;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyFactory;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -181,7 +192,13 @@ class ReachingNodesTest {
       Files.writeString(directory.resolve("cachectl.env"), defaults + "of-root");
       assertThat(cli.run("nodes").code()).isZero();
       assertThat(cli.run("nodes", "--address", node.address()).code()).isZero();
-      assertThat(node.authorizations).containsExactly("Bearer of-jobs", "Bearer of-root", null);
+      assertThat(node.authorizations)
+          .containsExactly("Bearer of-jobs", "Bearer of-root", "Bearer of-root");
+      try (FakeNode other = new FakeNode()) {
+        assertThat(cli.run("nodes", "--address", other.address() + "," + node.address()).code())
+            .isZero();
+        assertThat(other.authorizations).containsOnlyNulls();
+      }
     }
   }
 
@@ -268,5 +285,54 @@ class ReachingNodesTest {
   void a_value_that_is_also_a_commands_name_is_a_value() {
     assertThat(cli.run("context", "set", "nodes", "127.0.0.1:1").code()).isZero();
     assertThat(cli.run("--context", "nodes", "status").err()).contains("http://127.0.0.1:1");
+  }
+
+  @Test
+  void an_address_keeps_the_servers_token_where_its_authority_vouches_for_the_node()
+      throws Exception {
+    try (FakeNode own = nodeWithTls("own");
+        FakeNode other = nodeWithTls("other");
+        FakeNode plain = new FakeNode()) {
+      cli.variables.put("CACHECTL_ETC", directory.toString());
+      Files.writeString(
+          directory.resolve("cachectl.env"),
+          "CACHECTL_ADDRESS=https://%s\nCACHECTL_TOKEN=of-root\nCACHECTL_CA_FILE=%s/own/ca.pem"
+              .formatted(own.address().replace("127.0.0.1", "gpu-02.invalid"), directory));
+      assertThat(cli.run("nodes", "--address", own.address()).err()).isEmpty();
+      assertThat(own.authorizations).containsExactly("Bearer of-root");
+
+      String foreign = "--address=https://" + other.address();
+      assertThat(cli.run("nodes", foreign).err()).contains("not trusted");
+      cli.run("nodes", foreign, "--ca-file=" + directory + "/other/ca.pem");
+      cli.run("nodes", "--address", plain.address());
+      assertThat(other.authorizations).containsOnlyNulls();
+      assertThat(plain.authorizations).containsOnlyNulls();
+    }
+  }
+
+  private FakeNode nodeWithTls(String cluster) throws Exception {
+    Path files = directory.resolve(cluster);
+    cli.run("ca", "init", "--dir=" + files);
+    cli.run("ca", "issue", "--role=member", "--dir=" + files);
+    SSLContext tls = SSLContext.getInstance("TLS");
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, null);
+    byte[] key =
+        Base64.getMimeDecoder()
+            .decode(Files.readString(files.resolve("node-key.pem")).replaceAll("-----.*", ""));
+    try (InputStream pem = Files.newInputStream(files.resolve("node.pem"))) {
+      Certificate[] chain = {CertificateFactory.getInstance("X.509").generateCertificate(pem)};
+      store.setKeyEntry(
+          "node",
+          KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(key)),
+          new char[1],
+          chain);
+    }
+    KeyManagerFactory keys = KeyManagerFactory.getInstance("SunX509");
+    keys.init(store, new char[1]);
+    tls.init(keys.getKeyManagers(), null, null);
+    HttpsServer server = HttpsServer.create();
+    server.setHttpsConfigurator(new HttpsConfigurator(tls));
+    return new FakeNode(server);
   }
 }

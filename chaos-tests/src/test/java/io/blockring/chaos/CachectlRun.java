@@ -28,9 +28,9 @@ record CachectlRun(int code, byte[] bytes, String err) {
         new Environment(
             Map.of("CACHECTL_ADDRESS", node.host().bound() + ":" + node.ports().admin()),
             new PrintStream(out, true, StandardCharsets.UTF_8),
-            out,
             new PrintStream(err, true, StandardCharsets.UTF_8),
             false,
+            null,
             Thread::sleep);
     List<String> patient = new ArrayList<>(List.of(command));
     patient.addAll(List.of("--timeout", "3m"));

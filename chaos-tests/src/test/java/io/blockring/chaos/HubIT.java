@@ -356,7 +356,7 @@ class HubIT {
 
     assertThat(cachectl("cat", file).out()).isEqualTo("{}");
     assertThat(cachectl("ls", file).out()).contains(folder + "config.json");
-    for (String command : List.of("ls", "find", "du", "stat", "unpin")) {
+    for (String command : List.of("ls", "du", "stat", "unpin")) {
       CachectlRun run = cachectl(command, "hf://acme/model");
       assertThat(run.out()).as(command + ": " + run.err()).contains(folder);
     }

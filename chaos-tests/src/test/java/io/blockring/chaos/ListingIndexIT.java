@@ -125,8 +125,6 @@ class ListingIndexIT {
     assertThat(CachectlRun.at(node, "du", "/models", "--depth", "1").out())
         .contains("200 B   2 objects  /models/a/\n")
         .endsWith("1.4 KiB  14 objects  /models/\n");
-    assertThat(paths(CachectlRun.at(node, "find", "/models", "--name", "5*", "--larger", "100")))
-        .containsExactly("/models/50%", "/models/50%2F50");
     assertThat(CachectlRun.at(node, "ls", "/models", "--from", "bucket").code()).isNotZero();
     HttpResponse<String> listed =
         answer(HttpRequest.newBuilder(node.s3Endpoint().resolve("/models?list-type=2&prefix=50")));

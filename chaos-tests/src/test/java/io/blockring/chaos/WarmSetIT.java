@@ -123,7 +123,7 @@ class WarmSetIT {
     String address = node.host().bound() + ":" + node.ports().admin();
     Stream<String> first = Stream.of("gate", "--timeout=3m", "--address", address);
     return Cachectl.run(
-        new Environment(Map.of(), System.out, System.out, System.err, false, Thread::sleep),
+        new Environment(Map.of(), System.out, System.err, false, null, Thread::sleep),
         Stream.concat(first, Stream.of(arguments)).toArray(String[]::new));
   }
 
@@ -138,7 +138,9 @@ class WarmSetIT {
   private static void purgesAll(
       AdminClient client, Stage stage, List<SampleFile> files, long unique) throws Exception {
     client.ask(Request.delete("warmups", "all"));
-    client.ask(Request.post(Json.object("path", "/models/set/0"), "blocks", "pin"));
+    String pin = Json.object("name", "pin", "paths", List.of("/models/set/12.bin"), "pin", true);
+    client.ask(Request.post(pin, "warmups"));
+    await(client, "pin", "it is pinned", set -> set.text("state").equals("complete"));
     String deleted = files.getFirst().path();
     stage.bucket().delete(deleted);
     long purged = 0;

@@ -89,7 +89,7 @@ final class Story {
     String address = "--address=127.0.0.1:" + cluster.node(1).ports().admin();
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     PrintStream text = new PrintStream(printed, true, StandardCharsets.UTF_8);
-    Environment environment = new Environment(Map.of(), text, text, text, false, Thread::sleep);
+    Environment environment = new Environment(Map.of(), text, text, false, null, Thread::sleep);
     int status = Cachectl.run(environment, "warmup", "--wait", path, address);
     require(status == 0, "the warm-up failed: " + printed.toString(StandardCharsets.UTF_8));
     say(wanted.key() + ", " + Human.bytes(wanted.size()) + ", is on the SSDs.");

@@ -257,7 +257,7 @@ class HelmChartIT {
         "init --kubernetes cache --no-check --bucket s3://acme --bucket-key %s --dir %s %s"
             .formatted(key, work, options);
     PrintStream out = new PrintStream(OutputStream.nullOutputStream());
-    Environment environment = new Environment(Map.of(), out, out, System.err, false, _ -> {});
+    Environment environment = new Environment(Map.of(), out, System.err, false, null, _ -> {});
     assertThat(Cachectl.run(environment, line.split(" "))).isZero();
   }
 

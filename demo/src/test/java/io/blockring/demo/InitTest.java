@@ -41,8 +41,7 @@ class InitTest {
     PrintStream out = new PrintStream(printed, true, UTF_8);
     var keyboard = new ByteArrayInputStream(typed.getBytes(UTF_8));
     return Cachectl.run(
-        new Environment(
-            Map.of("CACHECTL_LAUNCHER", check), out, out, out, false, keyboard, _ -> {}),
+        new Environment(Map.of("CACHECTL_LAUNCHER", check), out, out, false, keyboard, _ -> {}),
         ("init --dir " + work + " " + arguments).split(" "));
   }
 

@@ -35,7 +35,8 @@ public final class PeerAuthority extends X509ExtendedTrustManager {
     return new PeerAuthority(WatchedFiles.open(List.of(file), () -> read(file)));
   }
 
-  private static X509TrustManager read(Path file) throws IOException {
+  /** Returns the JDK's own checks for this authority, which look at host names and not at roles. */
+  public static X509TrustManager read(Path file) throws IOException {
     try {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);

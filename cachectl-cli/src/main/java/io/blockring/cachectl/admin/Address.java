@@ -2,6 +2,10 @@ package io.blockring.cachectl.admin;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Where a node's admin API listens.
@@ -12,6 +16,8 @@ import io.blockring.cachectl.ExitCode;
 public record Address(String host, int port, boolean isTls) {
   public static final int DEFAULT_PORT = 7073;
   private static final String FORM = "[http[s]://]HOST[:PORT], IPv6 in brackets";
+  private static final Pattern PARTS =
+      Pattern.compile("(https?://)?(?:\\[([\\w:.%-]+)]|([\\w.-]+))(?::(\\d{1,5}))?/?");
 
   /** Creates an address without TLS. */
   public Address(String host, int port) {
@@ -20,34 +26,23 @@ public record Address(String host, int port, boolean isTls) {
 
   /** Parses {@code [http[s]://]HOST[:PORT]}. */
   public static Address parse(String text) throws CommandFailure {
-    boolean isTls = text.startsWith("https://");
-    String rest =
-        isTls || text.startsWith("http://") ? text.substring(text.indexOf("//") + 2) : text;
-    rest = rest.endsWith("/") ? rest.substring(0, rest.length() - 1) : rest;
-    int portColon = rest.lastIndexOf(':') > rest.lastIndexOf(']') ? rest.lastIndexOf(':') : -1;
-    String host = portColon < 0 ? rest : rest.substring(0, portColon);
-    boolean isBracketed = host.startsWith("[") && host.endsWith("]");
-    if (isBracketed) {
-      host = host.substring(1, host.length() - 1);
-    }
-    boolean isHost =
-        !host.isEmpty()
-            && host.chars().noneMatch(c -> c <= ' ' || "/@?#[]".indexOf(c) >= 0)
-            && (isBracketed || host.indexOf(':') < 0);
-    int port = portColon < 0 ? DEFAULT_PORT : portOf(rest.substring(portColon + 1));
-    if (!isHost || port < 1 || port > 65_535) {
+    Matcher parts = PARTS.matcher(text.strip());
+    String digits = parts.matches() ? parts.group(4) : "0";
+    int port = digits == null ? DEFAULT_PORT : Integer.parseInt(digits);
+    if (port < 1 || port > 65_535) {
       throw new CommandFailure(ExitCode.USAGE, "address '" + text + "' is not of the form " + FORM);
     }
-    return new Address(host, port, isTls);
+    String host = parts.group(2) == null ? parts.group(3) : parts.group(2);
+    return new Address(host, port, "https://".equals(parts.group(1)));
   }
 
-  /** Returns 0 when the text is not a number. */
-  private static int portOf(String digits) {
-    try {
-      return Integer.parseInt(digits);
-    } catch (NumberFormatException e) {
-      return 0;
+  /** Parses addresses with commas between them. */
+  public static List<Address> parseAll(String text) throws CommandFailure {
+    List<Address> all = new ArrayList<>();
+    for (String one : text.split(",")) {
+      all.add(parse(one));
     }
+    return all;
   }
 
   /** Returns host and port as a Host header has them. */

@@ -33,9 +33,9 @@ public final class Json {
 
   /** Reads an object. */
   public static Json parse(String text) throws CommandFailure {
-    try (JsonParser parser = FACTORY.createParser(text)) {
+    try (JsonParser parser = FACTORY.createParser(text.toCharArray())) {
       if (parser.nextToken() == JsonToken.START_OBJECT) {
-        return new Json(readObject(parser).fields, text);
+        return readObject(parser, text);
       }
     } catch (IOException e) {
       // Reported below with the beginning of what came.
@@ -45,23 +45,24 @@ public final class Json {
         ExitCode.PROTOCOL, "the answer is not a JSON object: '" + shown.strip() + "'");
   }
 
-  private static Json readObject(JsonParser parser) throws IOException {
+  private static Json readObject(JsonParser parser, String text) throws IOException {
+    int begin = (int) parser.currentTokenLocation().getCharOffset();
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     while (parser.nextToken() != JsonToken.END_OBJECT) {
       String name = parser.currentName();
       parser.nextToken();
-      fields.put(name, readValue(parser));
+      fields.put(name, readValue(parser, text));
     }
-    return new Json(fields, "");
+    return new Json(fields, text.substring(begin, (int) parser.currentLocation().getCharOffset()));
   }
 
-  private static @Nullable Object readValue(JsonParser parser) throws IOException {
+  private static @Nullable Object readValue(JsonParser parser, String text) throws IOException {
     return switch (parser.currentToken()) {
-      case START_OBJECT -> readObject(parser);
+      case START_OBJECT -> readObject(parser, text);
       case START_ARRAY -> {
         List<@Nullable Object> items = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-          items.add(readValue(parser));
+          items.add(readValue(parser, text));
         }
         yield items;
       }
@@ -98,9 +99,6 @@ public final class Json {
 
   private static void writeValue(JsonGenerator generator, Object value) throws IOException {
     switch (value) {
-      case String string -> generator.writeString(string);
-      case Boolean flag -> generator.writeBoolean(flag);
-      case Number number -> generator.writeNumber(number.longValue());
       case Map<?, ?> fields -> {
         generator.writeStartObject();
         for (var entry : fields.entrySet()) {
@@ -116,14 +114,11 @@ public final class Json {
         }
         generator.writeEndArray();
       }
-      default -> throw new IllegalArgumentException("not for JSON: " + value.getClass());
+      default -> generator.writeObject(value);
     }
   }
 
-  /**
-   * Returns the text exactly as the node sent it, for {@code --output json}. It is empty for a
-   * nested object.
-   */
+  /** Returns the text exactly as the node sent it, for {@code --output json}. */
   public String source() {
     return source;
   }
@@ -170,6 +165,15 @@ public final class Json {
 
   public List<String> texts(String name) throws CommandFailure {
     return items(name, String.class);
+  }
+
+  /** Adds one field of all objects up. */
+  public static long sum(List<Json> objects, String name) throws CommandFailure {
+    long sum = 0;
+    for (Json object : objects) {
+      sum += object.number(name);
+    }
+    return sum;
   }
 
   /** Returns one text field of each object. */

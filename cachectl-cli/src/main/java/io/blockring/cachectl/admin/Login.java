@@ -2,18 +2,14 @@ package io.blockring.cachectl.admin;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
+import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.TrustManager;
 
 /**
  * The token that is sent to nodes, and the authority whose certificates are trusted. {@link
@@ -26,13 +22,10 @@ import javax.net.ssl.TrustManagerFactory;
 public record Login(String token, String caFile) {
   public static final Login NONE = new Login("", "");
 
-  /** Reads the token from a file; empty for no file. */
-  public static Login ofFiles(String tokenFile, String caFile) throws CommandFailure {
-    if (tokenFile.isEmpty()) {
-      return new Login("", caFile);
-    }
+  /** Reads a token; empty for no file. */
+  public static String tokenIn(String file) throws CommandFailure {
     try {
-      return new Login(SecretFile.read(Path.of(tokenFile)).strip(), caFile);
+      return file.isEmpty() ? "" : SecretFile.read(Path.of(file)).strip();
     } catch (IOException e) {
       throw new CommandFailure(ExitCode.CONFIG, "token file " + e.getMessage());
     }
@@ -57,18 +50,8 @@ public record Login(String token, String caFile) {
       if (caFile.isEmpty()) {
         return SSLContext.getDefault();
       }
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      try (InputStream in = Files.newInputStream(Path.of(caFile))) {
-        int number = 0;
-        for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-          store.setCertificateEntry("ca-" + number++, one);
-        }
-      }
-      TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-      trust.init(store);
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, trust.getTrustManagers(), null);
+      context.init(null, new TrustManager[] {PeerAuthority.read(Path.of(caFile))}, null);
       return context;
     } catch (IOException | GeneralSecurityException e) {
       throw new CommandFailure(

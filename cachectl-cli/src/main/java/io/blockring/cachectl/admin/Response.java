@@ -129,11 +129,6 @@ public final class Response implements AutoCloseable {
     return headers.getOrDefault(lowerCaseName, "");
   }
 
-  /** Returns the body's length, as Content-Length gives it. */
-  public long length() {
-    return length;
-  }
-
   /**
    * Reads the next bytes of the body.
    *

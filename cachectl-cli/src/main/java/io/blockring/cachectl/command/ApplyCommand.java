@@ -6,7 +6,6 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.declare.Changes;
 import io.blockring.cachectl.declare.Export;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -22,9 +21,7 @@ import picocli.CommandLine.Option;
       "  cachectl apply -f cluster.yaml --dry-run",
       "  cachectl apply -f cluster.yaml --prune"
     })
-final class ApplyCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
+final class ApplyCommand extends Subcommand {
   @Option(
       names = {"-f", "--file"},
       paramLabel = "FILE",
@@ -40,13 +37,9 @@ final class ApplyCommand implements Callable<Integer> {
   @Option(names = "--dry-run", description = "Only says what would change, as cachectl diff.")
   private boolean isDryRun;
 
-  ApplyCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
-
   @Override
   public Integer call() throws CommandFailure {
-    Changes changes = Changes.of(invocation.client(), file, isDryRun, isPruning, invocation.err());
+    Changes changes = Changes.of(invocation.client(), file, isDryRun, isPruning);
     changes.show(invocation.out(), invocation.isJson());
     return 0;
   }
@@ -60,9 +53,7 @@ final class ApplyCommand implements Callable<Integer> {
             + " that."
       },
       footer = "  cachectl diff -f cluster.yaml")
-  static final class Diff implements Callable<Integer> {
-    private final Invocation invocation;
-
+  static final class Diff extends Subcommand {
     @Option(
         names = {"-f", "--file"},
         paramLabel = "FILE",
@@ -70,19 +61,10 @@ final class ApplyCommand implements Callable<Integer> {
         description = "As for cachectl apply.")
     private String file = "";
 
-    Diff(Invocation invocation) {
-      this.invocation = invocation;
-    }
-
     @Override
     public Integer call() throws CommandFailure {
       Changes changes =
-          Changes.of(
-              invocation.client(),
-              file,
-              /* isDryRun= */ true,
-              /* isPruning= */ true,
-              invocation.err());
+          Changes.of(invocation.client(), file, /* isDryRun= */ true, /* isPruning= */ true);
       changes.show(invocation.out(), invocation.isJson());
       return (changes.isNone() ? ExitCode.OK : ExitCode.DEGRADED).code();
     }
@@ -95,15 +77,9 @@ final class ApplyCommand implements Callable<Integer> {
         "What was made by hand comes as a document of the owner by-hand."
       },
       footer = {"  cachectl export > cluster.yaml", "  cachectl export --owner platform"})
-  static final class Exporter implements Callable<Integer> {
-    private final Invocation invocation;
-
+  static final class Exporter extends Subcommand {
     @Option(names = "--owner", paramLabel = "NAME", description = "Only what this owner declared.")
     private String owner = "";
-
-    Exporter(Invocation invocation) {
-      this.invocation = invocation;
-    }
 
     @Override
     public Integer call() throws CommandFailure {

@@ -7,7 +7,6 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import java.io.PrintStream;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -22,9 +21,7 @@ import picocli.CommandLine.Parameters;
       "  cachectl audit /mnt/checkpoints/run-7 --action delete --outcome done",
       "  cachectl audit / --action admin"
     })
-final class AuditCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
+final class AuditCommand extends Subcommand {
   @Parameters(
       paramLabel = "PATH",
       description = "A file or a directory. It need not exist any more.")
@@ -54,10 +51,6 @@ final class AuditCommand implements Callable<Integer> {
       description = "How many of the newest lines to show (100; at most 1000).")
   private int limit = 100;
 
-  AuditCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
-
   @Override
   public Integer call() throws CommandFailure {
     path = invocation.path(path);
@@ -77,7 +70,7 @@ final class AuditCommand implements Callable<Integer> {
           .add("TIME", one -> one.text("time").replaceFirst("\\.\\d+", ""))
           .add("KEY", one -> one.text("key"))
           .add("ADDRESS", one -> one.text("address"))
-          .add("HOST", one -> one.text("host").isEmpty() ? "-" : one.text("host"))
+          .add("HOST", one -> Human.orDash(one.text("host")))
           .add(">USER", one -> one.has("user") ? one.number("user") : "-")
           .add("ACTION", one -> one.text("action"))
           .add("OUTCOME", one -> one.text("outcome"))

@@ -16,7 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,11 +41,12 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "A PATH is /VOLUME/KEY, a URL such as s3://BUCKET/KEY or hf://ORG/MODEL, or a path in a mount.",
       "Which cluster: --address, else --context, else CACHECTL_ADDRESS, else CACHECTL_CONTEXT,",
       "else the current context of ~/.config/blockring/config.yaml, else the one that cachectl init has",
-      "written to /etc/blockring (or CACHECTL_ETC), else 127.0.0.1:7073."
+      "written to /etc/blockring (or CACHECTL_ETC), else 127.0.0.1:7073.",
+      "With --address, the token of /etc/blockring goes only to the nodes of its own cluster."
     })
 public final class Cachectl {
   /** The commands, in the order in which help lists them. */
-  private static final Map<String, Function<Invocation, Object>> COMMANDS = new LinkedHashMap<>();
+  private static final Map<String, Supplier<Subcommand>> COMMANDS = new LinkedHashMap<>();
 
   static {
     COMMANDS.put("status", StatusCommand::new);
@@ -62,22 +63,18 @@ public final class Cachectl {
     COMMANDS.put("bypass", VolumesCommand.Bypass::new);
     COMMANDS.put("ls", LsCommand::new);
     COMMANDS.put("du", DuCommand::new);
-    COMMANDS.put("find", FindCommand::new);
     COMMANDS.put("stat", StatCommand::new);
-    COMMANDS.put("cat", GetCommand.Cat::new);
-    COMMANDS.put("get", GetCommand::new);
+    COMMANDS.put("cat", CatCommand::new);
     COMMANDS.put("import", ImportCommand::new);
     COMMANDS.put("warmup", WarmupCommand::new);
     COMMANDS.put("gate", GateCommand::new);
     COMMANDS.put("verify", VerifyCommand::new);
-    COMMANDS.put("pin", KeepCommand.Pin::new);
     COMMANDS.put("unpin", KeepCommand.Unpin::new);
     COMMANDS.put("evict", KeepCommand.Evict::new);
     COMMANDS.put("purge", KeepCommand.Purge::new);
     COMMANDS.put("apply", ApplyCommand::new);
     COMMANDS.put("diff", ApplyCommand.Diff::new);
     COMMANDS.put("export", ApplyCommand.Exporter::new);
-    COMMANDS.put("origin", VolumesCommand.Origin::new);
     COMMANDS.put("doctor", DoctorCommand::new);
     COMMANDS.put("init", InitCommand::new);
     COMMANDS.put("kubernetes-node", KubernetesNodeCommand::new);
@@ -86,6 +83,16 @@ public final class Cachectl {
     COMMANDS.put("context", ContextCommand::new);
     COMMANDS.put("completion", CompletionCommand::new);
   }
+
+  /** What replaces the commands and options that version 0.4 has removed. */
+  private static final Map<String, String> REPLACED =
+      Map.of(
+          "find", "cachectl ls -r, or find in a mount",
+          "get", "cachectl cat PATH > FILE",
+          "pin", "cachectl warmup PATH --pin",
+          "origin", "cachectl doctor, or cachectl serve --check for a new bucket",
+          "mounts", "cachectl volumes",
+          "--mount", "--volume");
 
   @Mixin private final Invocation invocation;
 
@@ -143,20 +150,17 @@ public final class Cachectl {
     line.getCommandSpec().version("blockring " + (version == null ? "development" : version));
     List<String> given = Arrays.asList(arguments);
     boolean isAll = COMMANDS.keySet().stream().noneMatch(given::contains);
-    if (given.contains("mounts")) {
-      line.addSubcommand(new VolumesCommand.OldName(root.invocation));
-    }
     COMMANDS.forEach(
         (name, command) -> {
           if (isAll || given.contains(name)) {
-            line.addSubcommand(command.apply(root.invocation));
+            line.addSubcommand(command.get());
           }
         });
     CommandLine node = line.getSubcommands().get("node");
     if (node != null) {
-      node.addSubcommand(new DrainCommand(root.invocation));
+      node.addSubcommand(new DrainCommand());
     }
-    headExamples(line);
+    root.prepare(line);
     return line.registerConverter(Duration.class, Durations::parse)
         .setUsageHelpWidth(100)
         .setAllowSubcommandsAsOptionParameters(true)
@@ -174,14 +178,25 @@ public final class Cachectl {
     return invocation;
   }
 
-  private static void headExamples(CommandLine line) {
+  private void prepare(CommandLine line) {
+    if (line.getCommandSpec().userObject() instanceof Subcommand command) {
+      command.invocation = invocation;
+    }
     line.getCommandSpec().usageMessage().footerHeading("%nExamples:%n");
-    line.getSubcommands().values().forEach(Cachectl::headExamples);
+    line.getSubcommands().values().forEach(this::prepare);
   }
 
   private int refuse(ParameterException failure) {
     invocation.err().println("cachectl: " + failure.getMessage());
-    UnmatchedArgumentException.printSuggestions(failure, invocation.err());
+    String word =
+        failure instanceof UnmatchedArgumentException unknown && !unknown.getUnmatched().isEmpty()
+            ? unknown.getUnmatched().getFirst().split("=", 2)[0]
+            : "";
+    if (REPLACED.containsKey(word)) {
+      invocation.err().println("'" + word + "' is gone. Use " + REPLACED.get(word) + ".");
+    } else {
+      UnmatchedArgumentException.printSuggestions(failure, invocation.err());
+    }
     String command = failure.getCommandLine().getCommandSpec().qualifiedName();
     invocation.err().println("See " + command + " --help");
     return ExitCode.USAGE.code();

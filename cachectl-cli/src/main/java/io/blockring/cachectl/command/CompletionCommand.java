@@ -4,7 +4,6 @@ import io.blockring.cachectl.Environment;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -19,9 +18,7 @@ import picocli.CommandLine.Parameters;
       "  source <(cachectl completion bash)",
       "  cachectl completion zsh > ~/.zsh/cachectl.zsh    # then source it in ~/.zshrc"
     })
-final class CompletionCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
+final class CompletionCommand extends Subcommand {
   enum Shell {
     bash,
     zsh
@@ -29,10 +26,6 @@ final class CompletionCommand implements Callable<Integer> {
 
   @Parameters(index = "0", paramLabel = "bash|zsh", description = "The shell.")
   private Shell shell = Shell.bash;
-
-  CompletionCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   @Override
   public Integer call() throws IOException {

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
             + " XDG_CONFIG_HOME).",
     synopsisSubcommandLabel = "COMMAND",
     footer = {"  cachectl context set prod gpu-01 gpu-02 gpu-03", "  cachectl context use prod"})
-record ContextCommand(Invocation invocation) {
+final class ContextCommand extends Subcommand {
   private static final String KNOWN = "As in cachectl context list.";
 
   @Command(

@@ -23,11 +23,9 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 
 /** The commands that create credentials for the block and control ports. They ask no node. */
-abstract class CredentialsCommand {
+abstract class CredentialsCommand extends Subcommand {
   private static final Duration YEAR = Duration.ofDays(365);
   private static final Duration MAX_VALIDITY = YEAR.multipliedBy(100);
-
-  private final Invocation invocation;
 
   @Option(
       names = "--dir",
@@ -35,10 +33,6 @@ abstract class CredentialsCommand {
       scope = ScopeType.INHERIT,
       description = "Directory of the credentials. Default: the current one.")
   Path directory = Path.of("");
-
-  private CredentialsCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   /** Who gets a credential. */
   static final class Holder {
@@ -82,10 +76,6 @@ abstract class CredentialsCommand {
       synopsisSubcommandLabel = "COMMAND",
       footer = {"  cachectl ca init", "  cachectl ca issue --role member gpu-01"})
   static final class Ca extends CredentialsCommand {
-    Ca(Invocation invocation) {
-      super(invocation);
-    }
-
     @Command(
         description = {
           "Creates the cluster's authority: ca.pem and ca-key.pem.",
@@ -139,10 +129,6 @@ abstract class CredentialsCommand {
       synopsisSubcommandLabel = "COMMAND",
       footer = {"  cachectl token init", "  cachectl token issue --role reader trainer"})
   static final class Token extends CredentialsCommand {
-    Token(Invocation invocation) {
-      super(invocation);
-    }
-
     @Command(
         description = "Creates member.token, which all nodes share.",
         footer = "  cachectl token init --dir credentials")

@@ -7,7 +7,6 @@ import io.blockring.cachectl.admin.Request;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -19,7 +18,7 @@ import picocli.CommandLine.Command;
           + " 100s. Exits with status 1 after a warning, and 2 after a failure."
     },
     footer = {"  cachectl doctor", "  cachectl doctor -o json"})
-record DoctorCommand(Invocation invocation) implements Callable<Integer> {
+final class DoctorCommand extends Subcommand {
   private static final Duration TIMEOUT = Duration.ofSeconds(100);
   private static final int NAMES_SHOWN = 3;
 

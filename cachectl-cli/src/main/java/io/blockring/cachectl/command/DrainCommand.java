@@ -7,7 +7,6 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -31,14 +30,12 @@ import picocli.CommandLine.Parameters;
       "  cachectl node drain gpu-07 --wait --rate 2GB/s --timeout 10m",
       "  cachectl node undrain gpu-07"
     })
-final class DrainCommand implements Callable<Integer> {
-  private final Invocation invocation;
-  private final ProgressLine progress;
+final class DrainCommand extends Subcommand {
 
   @Parameters(index = "0", paramLabel = "NODE", description = "Id, as in cachectl nodes.")
   private String node = "";
 
-  @Mixin private final Waiting waiting;
+  @Mixin private final Waiting waiting = new Waiting(this);
 
   @Option(
       names = "--rate",
@@ -47,12 +44,6 @@ final class DrainCommand implements Callable<Integer> {
   private String rate = "";
 
   @Mixin private final RingChange change = new RingChange();
-
-  DrainCommand(Invocation invocation) {
-    this.invocation = invocation;
-    this.progress = new ProgressLine(invocation);
-    this.waiting = new Waiting(invocation);
-  }
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
@@ -81,16 +72,18 @@ final class DrainCommand implements Callable<Integer> {
       invocation.print(answer, node + " drains; --wait follows it");
       return 0;
     }
-    while (answer.flag("draining") && !answer.text("phase").equals("safe_to_stop")) {
-      if (waiting.isOver()) {
-        return end(
-            answer,
-            ExitCode.INCOMPLETE,
-            "not safe to stop yet: %s%s%nthe drain goes on; cachectl node undrain %s ends it"
-                .formatted(line(answer), left(answer), node));
-      }
+    ProgressLine progress = new ProgressLine(invocation);
+    while (isMoving(answer) && !waiting.isOver()) {
       progress.show(answer, answer.text("phase"), fraction(answer), line(answer));
       answer = waiting.next(client, Request.get("nodes", node, "handoff"));
+    }
+    progress.clear();
+    if (isMoving(answer)) {
+      return end(
+          answer,
+          ExitCode.INCOMPLETE,
+          "not safe to stop yet: %s%s%nthe drain goes on; cachectl node undrain %s ends it"
+              .formatted(line(answer), left(answer), node));
     }
     if (!answer.flag("draining")) {
       return end(
@@ -129,8 +122,11 @@ final class DrainCommand implements Callable<Integer> {
     }
   }
 
+  private static boolean isMoving(Json handoff) throws CommandFailure {
+    return handoff.flag("draining") && !handoff.text("phase").equals("safe_to_stop");
+  }
+
   private int end(Json answer, ExitCode code, String text) {
-    progress.clear();
     invocation.print(answer, text);
     return code.code();
   }

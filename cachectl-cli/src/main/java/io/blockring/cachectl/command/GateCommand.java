@@ -9,7 +9,6 @@ import io.blockring.cachectl.screen.Human;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -28,7 +27,7 @@ import picocli.CommandLine.Parameters;
       "  cachectl gate /models/sd --once --max-age 1m",
       "  cachectl gate /models/sd --label blockring.io/sd --node-name gpu-01"
     })
-final class GateCommand implements Callable<Integer> {
+final class GateCommand extends Subcommand {
   private static final Duration POLL = Duration.ofMillis(500);
   private static final int MAX_POLLS_APART = 10;
   private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(3);
@@ -37,7 +36,6 @@ final class GateCommand implements Callable<Integer> {
   private static final Duration LONG_OUTAGE = Duration.ofSeconds(30);
   private static final Duration NO_TIMEOUT = Duration.ofDays(3650);
 
-  private final Invocation invocation;
   private String lastLine = "";
 
   @Parameters(
@@ -73,10 +71,6 @@ final class GateCommand implements Callable<Integer> {
 
   @Option(names = "--node-name", paramLabel = "NAME", description = "The node for --label.")
   private String nodeName = "";
-
-  GateCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {

@@ -9,18 +9,14 @@ import io.blockring.cachectl.screen.Human;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "import",
     description = {
-      "Lists a bucket into the metadata cache, from which ls, du, find and stat answer."
+      "Lists a bucket into the metadata cache, from which ls, du and stat answer."
           + " Reads no object.",
       "Exits with status 0: every name is known; 3: the import was cancelled;",
       "69: the bucket could not be listed to the end. Ctrl-C leaves the import running."
@@ -31,13 +27,9 @@ import picocli.CommandLine.Spec;
       "  cachectl import /models --no-wait -o json",
       "  cachectl import list"
     })
-final class ImportCommand implements Callable<Integer> {
+final class ImportCommand extends Subcommand {
   private static final String KNOWN = "As in cachectl import list.";
   private static final Duration POLL = Duration.ofMillis(500);
-
-  private final Invocation invocation;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Parameters(index = "0", arity = "0..1", paramLabel = "VOLUME", description = "As /models.")
   private String volume = "";
@@ -47,15 +39,10 @@ final class ImportCommand implements Callable<Integer> {
       description = "Do not follow the import: cachectl import show says how far it is.")
   private boolean isLeft;
 
-  ImportCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
-
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
     if (volume.isEmpty()) {
-      throw new ParameterException(
-          spec.commandLine(), "name a volume, or one of: list, show, cancel");
+      throw refused("name a volume, or one of: list, show, cancel");
     }
     AdminClient client = invocation.client();
     Json answer = client.ask(Request.post(Json.object("path", volume), "imports"));

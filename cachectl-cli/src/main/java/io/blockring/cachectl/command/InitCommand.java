@@ -18,8 +18,6 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,14 +33,12 @@ import picocli.CommandLine.Option;
       "  cachectl init --bucket s3://acme-models --writable s3://acme-models/checkpoints",
       "  cachectl init --hub 'sentence-transformers/*,Qwen/*' --disks /nvme"
     })
-final class InitCommand implements Callable<Integer> {
+final class InitCommand extends Subcommand {
   private static final String CLOUD_URL = "(s3|az|gs)://.*";
 
   /** The check of the bucket sees these variables of the shell, and a service does not. */
   private static final String NODES_VARIABLE =
       "(?i)(https?|all|no)_proxy|AWS_(CA_BUNDLE|ENDPOINT_URL.*)|AZURE_.*|GOOGLE_APPLICATION_CREDENTIALS|STORAGE_EMULATOR_HOST|HADOOP_.*|KRB5.*";
-
-  private final Invocation invocation;
 
   @Option(
       names = "--bucket",
@@ -81,10 +77,6 @@ final class InitCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description = "Readers see the bucket as /NAME. Default: models.")
   private String volume = "models";
-
-  /** The name that version 0.2 gave to {@code --volume}. */
-  @Option(names = "--mount", hidden = true)
-  private @Nullable String oldVolume;
 
   @Option(
       names = "--hub",
@@ -139,16 +131,8 @@ final class InitCommand implements Callable<Integer> {
   @Option(names = "--no-check", description = "Do not try the bucket from this machine.")
   private boolean isCheckSkipped;
 
-  InitCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
-
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    if (oldVolume != null) {
-      volume = oldVolume;
-      invocation.err().println("cachectl: '--mount' is called '--volume' now");
-    }
     if (!namespace.isEmpty() && !members.isEmpty()) {
       throw new CommandFailure(
           ExitCode.USAGE,

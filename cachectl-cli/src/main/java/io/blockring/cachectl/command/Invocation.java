@@ -12,7 +12,6 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -171,6 +170,19 @@ public final class Invocation {
     return pathNames.inCluster(name);
   }
 
+  /**
+   * Also has a node resolve a name of the Hub, so that all requests of a command mean one commit.
+   * Warm-ups and gates do not need this, because their endpoints take such names.
+   */
+  String fixedPath(String name) throws CommandFailure {
+    if (!name.startsWith(PathNames.HUB)) {
+      return path(name);
+    }
+    // The node may have to list the repository first.
+    Request first = Request.get("list").with("path", name).with("limit", "1");
+    return client(Duration.ofMinutes(1)).ask(first.with("from", "index")).text("path");
+  }
+
   List<String> paths(List<String> names) throws CommandFailure {
     List<String> paths = new ArrayList<>();
     for (String name : names) {
@@ -184,39 +196,37 @@ public final class Invocation {
     return timeout;
   }
 
-  private AdminClient clientWithin(Duration answer) throws CommandFailure {
-    List<Address> parsed = new ArrayList<>();
-    for (String address : addressesAsWritten()) {
-      parsed.add(Address.parse(address.strip()));
-    }
-    return new AdminClient(parsed, answer, login());
-  }
-
   /** An option wins over the environment, and that over the context or the server's defaults. */
-  private Login login() throws CommandFailure {
-    String named = chosenContext();
-    ContextFile.Context chosen = named.isEmpty() ? null : contexts().context(named);
-    String ca = caFile.isEmpty() ? variable("CACHECTL_CA_FILE") : caFile;
-    ca = ca.isEmpty() && chosen != null ? chosen.caFile() : ca;
-    String token = variable("CACHECTL_TOKEN").strip();
-    if (!tokenFile.isEmpty()) {
-      return Login.ofFiles(tokenFile, ca);
+  private AdminClient clientWithin(Duration answer) throws CommandFailure {
+    String ca = or(caFile, environment.variable("CACHECTL_CA_FILE"));
+    String token =
+        tokenFile.isEmpty()
+            ? environment.variable("CACHECTL_TOKEN").strip()
+            : Login.tokenIn(tokenFile);
+    boolean hasToken = !token.isEmpty() || !tokenFile.isEmpty();
+    String name = chosenContext();
+    if (!name.isEmpty()) {
+      ContextFile.Context chosen = contexts().context(name);
+      Login login =
+          new Login(hasToken ? token : Login.tokenIn(chosen.tokenFile()), or(ca, chosen.caFile()));
+      return new AdminClient(Address.parseAll(String.join(",", chosen.addresses())), answer, login);
     }
-    return token.isEmpty() && chosen != null
-        ? Login.ofFiles(chosen.tokenFile(), ca)
-        : new Login(token, ca);
+    String named =
+        addresses.isEmpty()
+            ? environment.variable("CACHECTL_ADDRESS")
+            : String.join(",", addresses);
+    boolean isNamed = !addresses.isEmpty() || !named.isEmpty();
+    ServerDefaults server = ServerDefaults.read(environment, !isNamed);
+    List<Address> nodes = isNamed ? server.completed(named) : server.nodes();
+    ca = or(ca, server.login().caFile());
+    if (!hasToken && (!isNamed || server.isOwnCluster(nodes, ca))) {
+      token = server.login().token();
+    }
+    return new AdminClient(nodes, answer, new Login(token, ca));
   }
 
-  /** The server's defaults count only while nothing names a cluster, so no other gets its token. */
-  private String variable(String name) throws CommandFailure {
-    String value = environment.variable(name);
-    boolean isClusterNamed =
-        !addresses.isEmpty()
-            || !environment.variable("CACHECTL_ADDRESS").isEmpty()
-            || !chosenContext().isEmpty();
-    return value.isEmpty() && !isClusterNamed
-        ? ServerDefaults.read(environment).getProperty(name, "")
-        : value;
+  private static String or(String given, String otherwise) {
+    return given.isEmpty() ? otherwise : given;
   }
 
   /** Returns a context that keeps {@code --token-file} and {@code --ca-file}. */
@@ -235,16 +245,6 @@ public final class Invocation {
     String named = context.isEmpty() ? environment.variable("CACHECTL_CONTEXT") : context;
     // Without a file of contexts, the YAML parser is not even loaded.
     return named.isEmpty() && contextPath().toFile().exists() ? contexts().current() : named;
-  }
-
-  private List<String> addressesAsWritten() throws CommandFailure {
-    String name = chosenContext();
-    if (!name.isEmpty()) {
-      return contexts().context(name).addresses();
-    }
-    String variable = variable("CACHECTL_ADDRESS");
-    String otherwise = variable.isEmpty() ? "127.0.0.1" : variable;
-    return addresses.isEmpty() ? Arrays.asList(otherwise.split(",")) : addresses;
   }
 
   private Path contextPath() {

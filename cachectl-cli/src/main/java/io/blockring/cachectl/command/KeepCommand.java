@@ -13,31 +13,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Pins, unpins, evicts or purges the blocks below paths, one page of objects at a time. */
-abstract sealed class KeepCommand implements Callable<Integer> {
+/** Unpins, evicts or purges the blocks below paths, one page of objects at a time. */
+abstract sealed class KeepCommand extends Subcommand {
   /** The timeout of one page. Each of its objects may cost a request to the bucket. */
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  final Invocation invocation;
   private final String action;
   private final String done;
 
   @Parameters(arity = "1..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
-  List<String> paths = List.of();
+  List<String> paths = new ArrayList<>();
 
   private long objects;
-  private long absentBlocks;
   private final Map<String, Done> byNode = new TreeMap<>();
   private final Map<String, String> refused = new TreeMap<>();
   private final Map<String, String> unanswered = new TreeMap<>();
 
-  private KeepCommand(Invocation invocation, String action, String done) {
-    this.invocation = invocation;
+  private KeepCommand(String action, String done) {
     this.action = action;
     this.done = done;
   }
@@ -51,7 +47,12 @@ abstract sealed class KeepCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws CommandFailure {
-    resolvePaths();
+    for (int i = 0; i < paths.size(); i++) {
+      paths.set(i, invocation.fixedPath(paths.get(i)));
+    }
+    if (this instanceof Purge purge && !purge.isCertain) {
+      purge.confirm();
+    }
     AdminClient client = invocation.client(TIMEOUT);
     for (String path : paths) {
       keep(client, path);
@@ -62,15 +63,10 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     if (!invocation.isJson()) {
       print();
     }
-    return code().code();
-  }
-
-  final void resolvePaths() throws CommandFailure {
-    List<String> resolved = new ArrayList<>();
-    for (String path : paths) {
-      resolved.add(PathNames.resolved(invocation, path));
+    if (!refused.isEmpty()) {
+      return ExitCode.DOES_NOT_FIT.code();
     }
-    paths = resolved;
+    return (unanswered.isEmpty() ? ExitCode.OK : ExitCode.INCOMPLETE).code();
   }
 
   private String named() {
@@ -95,10 +91,8 @@ abstract sealed class KeepCommand implements Callable<Integer> {
 
   private void add(Json page) throws CommandFailure {
     objects += page.number("objects");
-    absentBlocks += page.number("absentBlocks");
     for (Json one : page.objects("nodes")) {
       String node = one.text("node");
-      absentBlocks += one.number("absent"); // They were gone when the node came to them.
       byNode.merge(node, new Done(one.number("done"), one.number("doneBytes")), Done::plus);
       if (one.number("refused") > 0) {
         refused.putIfAbsent(node, one.number("refused") + " blocks: " + one.text("reason"));
@@ -115,10 +109,6 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     out.printf(
         "%s: %s %d blocks, %s, of %d objects%n",
         named(), done, all.blocks(), Human.bytes(all.bytes()), objects);
-    if (isPinIncomplete()) {
-      out.printf(
-          "%d blocks are on no owner: cachectl warmup %s, then again%n", absentBlocks, named());
-    }
     if (this instanceof Purge) {
       byNode.forEach(
           (node, one) ->
@@ -126,35 +116,6 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     }
     refused.forEach((node, why) -> out.printf("refused by %s: %s%n", node, why));
     unanswered.forEach((node, why) -> out.printf("without %s: %s%n", node, why));
-  }
-
-  /** Only a pin needs every block to be cached. */
-  private boolean isPinIncomplete() {
-    return this instanceof Pin && absentBlocks > 0;
-  }
-
-  private ExitCode code() {
-    if (!refused.isEmpty()) {
-      return ExitCode.DOES_NOT_FIT;
-    }
-    boolean isIncomplete = !unanswered.isEmpty() || isPinIncomplete();
-    return isIncomplete ? ExitCode.INCOMPLETE : ExitCode.OK;
-  }
-
-  @Command(
-      name = "pin",
-      description = {
-        "Keeps what owners have of everything below a path, whatever is read, until it is"
-            + " unpinned.",
-        "Fetches nothing: warm the path up first. Exits with status 3 when blocks are missing, with"
-            + " 4 when the owners have no room for more pins. What is written there later is not"
-            + " pinned."
-      },
-      footer = "  cachectl warmup /models/sd --wait && cachectl pin /models/sd")
-  static final class Pin extends KeepCommand {
-    Pin(Invocation invocation) {
-      super(invocation, "pin", "pinned");
-    }
   }
 
   @Command(
@@ -165,8 +126,8 @@ abstract sealed class KeepCommand implements Callable<Integer> {
       },
       footer = {"  cachectl unpin /models/sd", "  cachectl unpin /"})
   static final class Unpin extends KeepCommand {
-    Unpin(Invocation invocation) {
-      super(invocation, "unpin", "unpinned");
+    Unpin() {
+      super("unpin", "unpinned");
     }
   }
 
@@ -178,8 +139,8 @@ abstract sealed class KeepCommand implements Callable<Integer> {
       },
       footer = "  cachectl evict /models/old")
   static final class Evict extends KeepCommand {
-    Evict(Invocation invocation) {
-      super(invocation, "evict", "evicted");
+    Evict() {
+      super("evict", "evicted");
     }
   }
 
@@ -203,17 +164,8 @@ abstract sealed class KeepCommand implements Callable<Integer> {
     @Option(names = "--yes", description = "Do not ask; needed where nobody can be asked.")
     private boolean isCertain;
 
-    Purge(Invocation invocation) {
-      super(invocation, "purge", "purged");
-    }
-
-    @Override
-    public Integer call() throws CommandFailure {
-      resolvePaths();
-      if (!isCertain) {
-        confirm();
-      }
-      return super.call();
+    Purge() {
+      super("purge", "purged");
     }
 
     /** Asks the user, and throws unless the user agrees. */

@@ -6,7 +6,6 @@ import io.blockring.cachectl.admin.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -22,15 +21,9 @@ import picocli.CommandLine.Parameters;
       "Each line is 'label KEY=VALUE', 'taint KEY' or 'deleted'."
     },
     footer = "  cachectl kubernetes-node gpu-01")
-final class KubernetesNodeCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
+final class KubernetesNodeCommand extends Subcommand {
   @Parameters(paramLabel = "NAME", description = "As in kubectl get nodes.")
   private String name = "";
-
-  KubernetesNodeCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {

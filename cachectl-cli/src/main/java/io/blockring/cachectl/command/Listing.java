@@ -1,14 +1,15 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** What {@code ls}, {@code find} and {@code du} share: a path, and where its names come from. */
-class Listing {
+/** What {@code ls} and {@code du} share: a path, and where its names come from. */
+abstract class Listing extends Subcommand {
 
   /** The constants have the names that the admin API uses. */
   enum Place {
@@ -34,16 +35,19 @@ class Listing {
     return path.endsWith("/") ? path : path + "/";
   }
 
-  Request asked(Request request) {
-    return request.with("from", place.name());
+  boolean isBelowVolume() {
+    return directory().matches("(?s)/[^/]*/.+");
   }
 
-  /** Prints the age of the listing to standard error, once. */
-  void printAge(Invocation invocation, Json answer) throws CommandFailure {
-    Long asOf = answer.numberOrNull("asOfEpochMillis");
+  /** Asks for a page. Prints the age of the listing to standard error, once. */
+  Json page(AdminClient client, Request request, String startAfter) throws CommandFailure {
+    Request first = request.with("from", place.name());
+    Json page = client.ask(startAfter.isEmpty() ? first : first.with("start-after", startAfter));
+    Long asOf = page.numberOrNull("asOfEpochMillis");
     if (asOf != null && asOf > 0 && !isPrinted) {
       isPrinted = true;
       invocation.err().println("as of " + Human.instant(asOf) + "; --from bucket asks the bucket");
     }
+    return page;
   }
 }

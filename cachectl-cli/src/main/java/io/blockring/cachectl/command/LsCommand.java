@@ -5,9 +5,9 @@ import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
-import java.util.concurrent.Callable;
+import io.blockring.cachectl.screen.Human;
+import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -21,51 +21,54 @@ import picocli.CommandLine.Option;
       "  cachectl ls /models/sd",
       "  cachectl ls -r /models --limit 100"
     })
-final class LsCommand implements Callable<Integer> {
-  private final Invocation invocation;
+final class LsCommand extends Listing {
+  private static final int PAGE = 1000;
 
-  @Mixin private Entries entries = new Entries();
+  @Option(names = "--limit", paramLabel = "N", description = "Stop after N entries. Default: all.")
+  private long limit = Long.MAX_VALUE;
 
   @Option(
       names = {"-r", "--recursive"},
       description = "Everything below, not only the next level.")
   private boolean isRecursive;
 
-  LsCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
-
   @Override
   public Integer call() throws CommandFailure {
-    entries.path = PathNames.resolved(invocation, entries.path);
-    AdminClient client = invocation.client();
-    String path = entries.path;
-    String directory = entries.directory();
-    long shown = entries.print(invocation, client, limit -> request(directory, limit));
-    boolean isVolume = directory.indexOf('/', 1) == directory.length() - 1;
-    if (shown == 0 && !path.endsWith("/") && !isVolume) {
-      shown = listObject(client);
+    if (limit < 1) {
+      throw CommandFailure.mustBe("--limit", limit, "at least 1");
     }
-    if (shown == 0 && !isVolume && !path.equals("/")) {
-      throw new CommandFailure(ExitCode.NOT_FOUND, "nothing is at or below " + path);
+    path = invocation.fixedPath(path);
+    AdminClient client = invocation.client();
+    long shown = 0;
+    String startAfter = "";
+    do {
+      Json page = page(client, request(directory(), Math.min(PAGE, limit - shown)), startAfter);
+      for (Json entry : page.objects("entries")) {
+        print(entry);
+        shown++;
+      }
+      startAfter = page.text("nextStartAfter");
+    } while (!startAfter.isEmpty() && shown < limit && !invocation.out().checkError());
+    if (shown == 0 && isBelowVolume()) {
+      // An object sorts first among the names that begin with its own.
+      List<Json> first = page(client, request(path, 1), "").objects("entries");
+      if (!Json.textsOf(first, "path").contains(path)) {
+        throw new CommandFailure(ExitCode.NOT_FOUND, "nothing is at or below " + path);
+      }
+      print(first.getFirst());
     }
     return 0;
   }
 
-  private Request request(String listed, String limit) {
-    Request request = entries.asked(Request.get("list").with("path", listed).with("limit", limit));
+  private Request request(String listed, long count) {
+    Request request = Request.get("list").with("path", listed).with("limit", "" + count);
     return isRecursive ? request : request.with("delimiter", "/");
   }
 
-  /** The path itself sorts first among the names that begin with it. */
-  private long listObject(AdminClient client) throws CommandFailure {
-    Json page = client.ask(request(entries.path, "1"));
-    for (Json entry : page.objects("entries")) {
-      if (entry.text("path").equals(entries.path)) {
-        Entries.print(invocation, entry);
-        return 1;
-      }
-    }
-    return 0;
+  private void print(Json entry) throws CommandFailure {
+    String size = entry.flag("isPrefix") ? "-" : Human.bytes(entry.number("sizeBytes"));
+    String time = Human.instant(entry.number("lastModifiedEpochMillis"));
+    invocation.print(
+        entry, "%10s  %-20s  %s".formatted(size, time, Human.oneLine(entry.text("path"))));
   }
 }

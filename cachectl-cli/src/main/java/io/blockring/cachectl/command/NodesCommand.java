@@ -9,7 +9,6 @@ import io.blockring.cachectl.screen.Human;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -21,7 +20,7 @@ import picocli.CommandLine.Parameters;
     description =
         "Lists the cluster's nodes: state, weight, share of the ring, what they hold, version.",
     footer = {"  cachectl nodes", "  cachectl nodes -o json | jq '.nodes[].id'"})
-record NodesCommand(Invocation invocation) implements Callable<Integer> {
+final class NodesCommand extends Subcommand {
   private static final String ID = "Id, as in cachectl nodes.";
 
   @Override
@@ -89,8 +88,7 @@ record NodesCommand(Invocation invocation) implements Callable<Integer> {
         "  cachectl node isolate gpu-07 --because slow-disk",
         "  cachectl node remove gpu-07"
       })
-  record Node(Invocation invocation) {
-
+  static final class Node extends Subcommand {
     private Json order(String node, String order, String body) throws CommandFailure {
       return invocation.client().ask(Request.post(body, "nodes", node, order));
     }

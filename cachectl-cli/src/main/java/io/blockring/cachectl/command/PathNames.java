@@ -5,12 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
-import io.blockring.cachectl.admin.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PathNames {
   private static final String MOUNT = " - fuse.blockring blockring:";
-  private static final String HUB = "hf://";
-
-  /** A node may have to list the repository first. */
-  private static final Duration HUB_TIMEOUT = Duration.ofMinutes(1);
+  static final String HUB = "hf://";
 
   /** Asks the cluster for its volumes. */
   interface Volumes {
@@ -43,18 +38,6 @@ final class PathNames {
   PathNames(Volumes source, Path mountTable) {
     this.source = source;
     this.mountTable = mountTable;
-  }
-
-  /**
-   * Also has a node resolve a name of the Hub, once, so that all requests of a command mean one
-   * commit. Warm-ups and gates do not need this, because their endpoints take such names.
-   */
-  static String resolved(Invocation invocation, String name) throws CommandFailure {
-    if (!name.startsWith(HUB)) {
-      return invocation.path(name);
-    }
-    Request first = Request.get("list").with("path", name).with("limit", "1");
-    return invocation.client(HUB_TIMEOUT).ask(first.with("from", "index")).text("path");
   }
 
   String inCluster(String name) throws CommandFailure {

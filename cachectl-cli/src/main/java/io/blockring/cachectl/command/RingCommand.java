@@ -7,7 +7,6 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import java.io.PrintStream;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -20,8 +19,7 @@ import picocli.CommandLine.Option;
           + " node still holds for others until their blocks have moved."
     },
     footer = {"  cachectl ring", "  cachectl ring plan --add gpu-09:3500:b"})
-record RingCommand(Invocation invocation) implements Callable<Integer> {
-
+final class RingCommand extends Subcommand {
   @Override
   public Integer call() throws CommandFailure {
     Json ring = invocation.client().ask(Request.get("ring"));
@@ -160,17 +158,11 @@ record RingCommand(Invocation invocation) implements Callable<Integer> {
             + " have been away for cluster.grace."
       },
       footer = "  cachectl repair --start")
-  static final class Repair implements Callable<Integer> {
-    private final Invocation invocation;
-
+  static final class Repair extends Subcommand {
     @Option(
         names = "--start",
         description = "Waits no longer for the nodes that are away or gone now.")
     private boolean isStarted;
-
-    Repair(Invocation invocation) {
-      this.invocation = invocation;
-    }
 
     @Override
     public Integer call() throws CommandFailure {

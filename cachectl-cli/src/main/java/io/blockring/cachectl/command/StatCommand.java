@@ -8,7 +8,6 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import io.blockring.cachectl.screen.Table;
 import java.io.PrintStream;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -21,19 +20,13 @@ import picocli.CommandLine.Parameters;
       "  cachectl stat /models/sd/unet.safetensors",
       "  cachectl stat /models/sd/unet.safetensors -o json | jq .residentPercent"
     })
-final class StatCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
+final class StatCommand extends Subcommand {
   @Parameters(index = "0", paramLabel = "PATH", description = "A file or a folder.")
   private String path = "";
 
-  StatCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
-
   @Override
   public Integer call() throws CommandFailure {
-    path = PathNames.resolved(invocation, path);
+    path = invocation.fixedPath(path);
     AdminClient client = invocation.client();
     CommandFailure missing =
         new CommandFailure(ExitCode.NOT_FOUND, "nothing is at or below " + path);
@@ -93,10 +86,6 @@ final class StatCommand implements Callable<Integer> {
                 object.number("residentBlocks"),
                 Human.bytes(object.number("residentBytes")),
                 Human.percent(object.decimal("residentPercent"))));
-    Json listed = object.objectOrNull("listed");
-    if (listed != null) {
-      facts.add("listed", listed(listed));
-    }
     facts.printRows(out);
     new Columns()
         .add("NODE", node -> node.text("node"))
@@ -113,16 +102,5 @@ final class StatCommand implements Callable<Integer> {
           .out()
           .println("not counted: " + silent.text("node") + " (" + silent.text("reason") + ")");
     }
-  }
-
-  private static String listed(Json page) throws CommandFailure {
-    String text = "no such key";
-    for (Json entry : page.objects("entries")) {
-      text =
-          entry.number("sizeBytes")
-              + " bytes, modified "
-              + Human.instant(entry.number("lastModifiedEpochMillis"));
-    }
-    return text + ", as of " + Human.instant(page.number("asOfEpochMillis"));
   }
 }

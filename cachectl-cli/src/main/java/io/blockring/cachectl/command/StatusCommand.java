@@ -8,7 +8,6 @@ import io.blockring.cachectl.screen.Human;
 import io.blockring.cachectl.screen.Table;
 import java.io.PrintStream;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -24,8 +23,7 @@ import picocli.CommandLine.Parameters;
       "  cachectl status -o json",
       "  cachectl status || page-someone"
     })
-record StatusCommand(Invocation invocation) implements Callable<Integer> {
-
+final class StatusCommand extends Subcommand {
   @Override
   public Integer call() throws CommandFailure {
     Json status = invocation.client().ask(Request.get("status"));
@@ -129,15 +127,9 @@ record StatusCommand(Invocation invocation) implements Callable<Integer> {
         "Deletes no file. A mount that still has such files reports them again."
       },
       footer = "  cachectl forget-unsaved 10.0.4.17")
-  static final class ForgetUnsaved implements Callable<Integer> {
-    private final Invocation invocation;
-
+  static final class ForgetUnsaved extends Subcommand {
     @Parameters(paramLabel = "HOST", description = "IP address, as in cachectl status.")
     private String host = "";
-
-    ForgetUnsaved(Invocation invocation) {
-      this.invocation = invocation;
-    }
 
     @Override
     public Integer call() throws CommandFailure {

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,7 +28,7 @@ import picocli.CommandLine.Option;
       "Redraws a terminal until Ctrl-C. Elsewhere, and as JSON, prints one report unless --count asks for more."
     },
     footer = {"  cachectl top", "  cachectl top --count 60 --interval 10s -o json"})
-final class TopCommand implements Callable<Integer> {
+final class TopCommand extends Subcommand {
   private static final Duration MIN_INTERVAL = Duration.ofSeconds(1);
 
   /**
@@ -40,8 +39,6 @@ final class TopCommand implements Callable<Integer> {
 
   private static final List<String> TIERS = List.of("memory", "ssd", "peer", "bucket");
 
-  private final Invocation invocation;
-
   @Option(
       names = "--interval",
       paramLabel = "TIME",
@@ -50,10 +47,6 @@ final class TopCommand implements Callable<Integer> {
 
   @Option(names = "--count", paramLabel = "N", description = "Exit after this many reports.")
   private @Nullable Integer count;
-
-  TopCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
@@ -144,7 +137,7 @@ final class TopCommand implements Callable<Integer> {
     List<Json> unanswered = report.objects("unanswered");
     out.printf(
         "%s from %d of %d nodes, %s%n",
-        Human.speed(sum("bytes", nodes), report.number("windowMillis")),
+        Human.speed(Json.sum(nodes, "bytes"), report.number("windowMillis")),
         nodes.size(),
         nodes.size() + unanswered.size(),
         Human.instant(System.currentTimeMillis()));
@@ -188,15 +181,7 @@ final class TopCommand implements Callable<Integer> {
   }
 
   private static String share(String tier, List<Json> nodes) throws CommandFailure {
-    long all = sum("bytes", nodes);
-    return all == 0 ? "-" : Math.round(100.0 * sum(tier + "Bytes", nodes) / all) + " %";
-  }
-
-  private static long sum(String field, List<Json> nodes) throws CommandFailure {
-    long sum = 0;
-    for (Json node : nodes) {
-      sum += node.number(field);
-    }
-    return sum;
+    long all = Json.sum(nodes, "bytes");
+    return all == 0 ? "-" : Math.round(100.0 * Json.sum(nodes, tier + "Bytes") / all) + " %";
   }
 }

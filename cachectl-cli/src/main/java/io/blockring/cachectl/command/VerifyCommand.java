@@ -5,7 +5,6 @@ import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -21,15 +20,9 @@ import picocli.CommandLine.Parameters;
           + " running."
     },
     footer = "  cachectl verify /models/sd")
-final class VerifyCommand implements Callable<Integer> {
-  private final Invocation invocation;
-
+final class VerifyCommand extends Subcommand {
   @Parameters(arity = "1..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
   private List<String> paths = List.of();
-
-  VerifyCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
@@ -37,6 +30,6 @@ final class VerifyCommand implements Callable<Integer> {
     AdminClient client = invocation.pollingClient();
     Json first = client.ask(Request.post(Json.object("paths", paths, "verify", true), "warmups"));
     WarmupView view = new WarmupView(invocation);
-    return view.end(view.follow(client, new Waiting(invocation), first)).code();
+    return view.end(view.follow(client, new Waiting(this), first)).code();
   }
 }

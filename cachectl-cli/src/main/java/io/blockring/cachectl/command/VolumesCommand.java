@@ -8,7 +8,6 @@ import io.blockring.cachectl.screen.Human;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -19,8 +18,7 @@ import picocli.CommandLine.Parameters;
     name = "volumes",
     description = "Lists the volumes and the buckets behind them.",
     footer = "  cachectl volumes")
-record VolumesCommand(Invocation invocation) implements Callable<Integer> {
-
+final class VolumesCommand extends Subcommand {
   @Override
   public Integer call() throws CommandFailure {
     Json answer = invocation.client().ask(Request.get("volumes"));
@@ -32,7 +30,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
     return new Columns()
         .add("VOLUME", one -> "/" + one.text("name"))
         .add("LOCATION", one -> one.text("location"))
-        .add("ENDPOINT", one -> one.text("endpoint").isEmpty() ? "-" : one.text("endpoint"))
+        .add("ENDPOINT", one -> Human.orDash(one.text("endpoint")))
         .add(">BLOCK", one -> Human.bytes(one.number("blockBytes")))
         .add("FRESHNESS", one -> one.text("freshness"))
         .add("WRITES", VolumesCommand::writes)
@@ -40,9 +38,6 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
   }
 
   private static String writes(Json volume) throws CommandFailure {
-    if (!volume.has("writable")) {
-      return "-"; // An older node does not say.
-    }
     if (volume.flag("cacheOnWrite")) {
       return "cached";
     }
@@ -53,16 +48,6 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
     return untilEpochMillis == 0 ? "off" : "until " + Human.instant(untilEpochMillis);
   }
 
-  /** What version 0.2 called this command. Help and completion do not show it. */
-  @Command(name = "mounts", hidden = true, description = "The old name of cachectl volumes.")
-  record OldName(Invocation invocation) implements Callable<Integer> {
-    @Override
-    public Integer call() throws CommandFailure {
-      invocation.err().println("cachectl: 'cachectl mounts' is called 'cachectl volumes' now");
-      return new VolumesCommand(invocation).call();
-    }
-  }
-
   private static String withoutSlash(String volume) {
     return volume.startsWith("/") ? volume.substring(1) : volume;
   }
@@ -71,9 +56,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       name = "bypass",
       description = "Lets every node read a volume from its bucket only, for a while.",
       footer = {"  cachectl bypass models on --for 10m", "  cachectl bypass models off"})
-  static final class Bypass implements Callable<Integer> {
-    private final Invocation invocation;
-
+  static final class Bypass extends Subcommand {
     enum Switch {
       on,
       off
@@ -90,10 +73,6 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
         paramLabel = "TIME",
         description = "Ends by itself after this: 90s, 10m, 2h; at most 7d. Needed with on.")
     private @Nullable Duration length;
-
-    Bypass(Invocation invocation) {
-      this.invocation = invocation;
-    }
 
     @Override
     public Integer call() throws CommandFailure {
@@ -119,8 +98,7 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       description = "Looks at volumes with a source region behind them.",
       synopsisSubcommandLabel = "COMMAND",
       footer = "  cachectl mirror status")
-  record Mirror(Invocation invocation) {
-
+  static final class Mirror extends Subcommand {
     @Command(
         description = {
           "Shows what own buckets still lack of their source regions, and how the buckets answer.",
@@ -151,21 +129,6 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       invocation.print(answer, shown, columns());
     }
 
-    /** Uses the console's words for a mirror that waits for its next comparison. */
-    private static String state(Json mirror) throws CommandFailure {
-      String state = mirror.text("state");
-      if (!state.equals("waiting") || !mirror.has("lag")) {
-        return state;
-      }
-      if (mirror.text("sourceState").equals("left_alone")) {
-        return "source fails";
-      }
-      if (mirror.text("originState").equals("left_alone")) {
-        return "own bucket fails";
-      }
-      return mirror.object("lag").number("objects") == 0 ? "up to date" : "behind";
-    }
-
     /** Returns the age of the oldest object that was missing when the buckets were compared. */
     private static String age(Json mirror) throws CommandFailure {
       long oldest = mirror.has("lag") ? mirror.object("lag").number("oldestEpochMillis") : 0;
@@ -176,8 +139,8 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       return new Columns()
           .add("VOLUME", one -> "/" + one.text("volume"))
           .add("SOURCE", one -> one.text("source"))
-          .add("STATE", Mirror::state)
-          .add("NODE", one -> one.text("node").isEmpty() ? "-" : one.text("node"))
+          .add("STATE", one -> one.text(one.has("verdict") ? "verdict" : "state")) // 0.3 has none.
+          .add("NODE", one -> Human.orDash(one.text("node")))
           .add(">LAG", one -> one.has("lag") ? one.object("lag").number("objects") : "-")
           .addBytes(">BYTES", "lag", "bytes")
           .add(">AGE", Mirror::age)
@@ -193,61 +156,6 @@ record VolumesCommand(Invocation invocation) implements Callable<Integer> {
       String states =
           "own " + mirror.text("originState") + ", source " + mirror.text("sourceState");
       return states.replace('_', ' ');
-    }
-  }
-
-  @Command(
-      name = "origin",
-      description = "Tries the bucket of a volume, or one that is to become a volume.",
-      synopsisSubcommandLabel = "COMMAND",
-      footer = "  cachectl origin probe s3://acme-models/prod/")
-  record Origin(Invocation invocation) {
-
-    @Command(
-        description = {
-          "Lists a bucket and reads from it, on a node and with its credentials; prints its"
-              + " errors.",
-          "Exits with status 0 when both work, else 2. Waits up to a minute."
-        },
-        footer = {
-          "  cachectl origin probe /models",
-          "  cachectl origin probe s3://acme-models/prod/",
-          "  cachectl origin probe s3://models/ --endpoint http://minio:9000 --path-style"
-        })
-    int probe(
-        @Parameters(
-                paramLabel = "URL",
-                description =
-                    "/VOLUME, or a URL such as s3://BUCKET/PREFIX or file:///DIR, without credentials.")
-            String url,
-        @Option(
-                names = "--endpoint",
-                paramLabel = "URL",
-                defaultValue = "",
-                description = "The address of a store that is not the vendor's usual one.")
-            String endpoint,
-        @Option(
-                names = "--region",
-                paramLabel = "NAME",
-                defaultValue = "",
-                description = "Default: the node's own.")
-            String region,
-        @Option(names = "--path-style", description = "Bucket in the path, not in the host name.")
-            boolean isPathStyle)
-        throws CommandFailure {
-      String body =
-          Json.object("url", url, "endpoint", endpoint, "region", region, "pathStyle", isPathStyle);
-      Json found = invocation.client(Duration.ofMinutes(1)).ask(Request.post(body, "origin-probe"));
-      List<Json> findings = found.objects("findings");
-      invocation.print(
-          found,
-          findings,
-          new Columns()
-              .add("CHECK", one -> one.text("check"))
-              .add("VERDICT", one -> one.text("verdict"))
-              .add("FOUND", one -> one.text("message")));
-      boolean hasFailed = Json.textsOf(findings, "verdict").contains("fail");
-      return (hasFailed ? ExitCode.READERS_AFFECTED : ExitCode.OK).code();
     }
   }
 }

@@ -18,7 +18,7 @@ final class Waiting {
   /** A log needs a line of progress only this often. */
   private static final Duration LONG_POLL = Duration.ofSeconds(4);
 
-  private final Invocation invocation;
+  private final Subcommand command;
   private final long startNanos = System.nanoTime();
 
   @Option(
@@ -27,8 +27,8 @@ final class Waiting {
           "Show progress until the end, or until --timeout is over; then exit with status 3.")
   private boolean isWanted;
 
-  Waiting(Invocation invocation) {
-    this.invocation = invocation;
+  Waiting(Subcommand command) {
+    this.command = command;
   }
 
   boolean isWanted() {
@@ -40,7 +40,7 @@ final class Waiting {
    * answer.
    */
   AdminClient client() throws CommandFailure {
-    return isWanted ? invocation.pollingClient() : invocation.client();
+    return isWanted ? command.invocation.pollingClient() : command.invocation.client();
   }
 
   /** Whether {@code --timeout} has passed. */
@@ -49,7 +49,7 @@ final class Waiting {
   }
 
   private boolean isOverIn(Duration time) {
-    Duration timeout = invocation.timeout();
+    Duration timeout = command.invocation.timeout();
     return timeout != null && System.nanoTime() - startNanos >= timeout.minus(time).toNanos();
   }
 
@@ -71,7 +71,7 @@ final class Waiting {
    */
   Json next(AdminClient client, Request request) throws CommandFailure, InterruptedException {
     for (int silent = 0; ; silent++) {
-      invocation.pause(POLL);
+      command.invocation.pause(POLL);
       try {
         return client.ask(request);
       } catch (CommandFailure e) {
@@ -84,7 +84,7 @@ final class Waiting {
 
   /** Like {@link #next}. Unless a person watches, the node answers at the moment of the end. */
   Json nextOrEnd(AdminClient client, Request request) throws CommandFailure, InterruptedException {
-    if (!invocation.environment().isTerminal() && !isOverIn(LONG_POLL.plus(POLL))) {
+    if (!command.invocation.environment().isTerminal() && !isOverIn(LONG_POLL.plus(POLL))) {
       try {
         return next(client, request.with("waitMillis", "" + LONG_POLL.toMillis()));
       } catch (CommandFailure e) {

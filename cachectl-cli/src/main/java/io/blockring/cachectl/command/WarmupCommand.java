@@ -13,14 +13,10 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 @Command(
     name = "warmup",
@@ -41,7 +37,7 @@ import picocli.CommandLine.Spec;
           + " 99.9",
       "  cachectl warmup list"
     })
-final class WarmupCommand implements Callable<Integer> {
+final class WarmupCommand extends Subcommand {
   private static final String KNOWN = "As in cachectl warmup list.";
 
   /** The constants have the names that the admin API uses. */
@@ -51,11 +47,7 @@ final class WarmupCommand implements Callable<Integer> {
     low
   }
 
-  private final Invocation invocation;
-
-  @Spec private CommandSpec spec = CommandSpec.create();
-
-  @Mixin private final Waiting waiting;
+  @Mixin private final Waiting waiting = new Waiting(this);
 
   @Parameters(
       arity = "0..*",
@@ -147,11 +139,6 @@ final class WarmupCommand implements Callable<Integer> {
       description = "With --wait: exit status 0 also when this part of the bytes is there.")
   private double minResident = 100;
 
-  WarmupCommand(Invocation invocation) {
-    this.invocation = invocation;
-    this.waiting = new Waiting(invocation);
-  }
-
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
     if (!waiting.isWanted() && minResident != 100) {
@@ -181,10 +168,6 @@ final class WarmupCommand implements Callable<Integer> {
         invocation.err().println(paths.get(i) + " is " + stored.get(i));
       }
     }
-  }
-
-  private ParameterException refused(String message) {
-    return new ParameterException(spec.commandLine(), message);
   }
 
   /**

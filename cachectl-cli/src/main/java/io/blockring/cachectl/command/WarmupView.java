@@ -118,11 +118,6 @@ final class WarmupView {
             failures == 0 ? "" : ", " + failures + " failed");
   }
 
-  /** A node of an older version reports no freshness. */
-  private static String freshness(Json set) throws CommandFailure {
-    return set.has("freshness") && !set.text("freshness").isEmpty() ? set.text("freshness") : "-";
-  }
-
   /** Returns the columns of a table of warm-ups. */
   static Columns columns() {
     return new Columns()
@@ -135,7 +130,7 @@ final class WarmupView {
         .addBytes(">OF", "bytes", "total")
         .add(">FAILED", one -> one.number("failures"))
         .add("STARTED", one -> Human.instant(one.number("startedEpochMillis")))
-        .add("FRESHNESS", one -> freshness(one.object("set")))
+        .add("FRESHNESS", one -> Human.orDash(one.object("set").text("freshness")))
         .add("PATHS", one -> String.join(" ", one.object("set").texts("paths")));
   }
 }

@@ -7,7 +7,6 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
 import java.io.PrintStream;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -22,11 +21,9 @@ import picocli.CommandLine.Parameters;
       "  cachectl why /models/sd",
       "  cachectl why /models/sd/unet.safetensors --client 10.0.4.17 --blocks 50"
     })
-final class WhyCommand implements Callable<Integer> {
+final class WhyCommand extends Subcommand {
   private static final int MAX_BLOCKS = 200;
   private static final int MAX_ROWS = 5;
-
-  private final Invocation invocation;
 
   @Parameters(paramLabel = "PATH", description = "/VOLUME/KEY of a file or a directory.")
   private String path = "";
@@ -43,13 +40,9 @@ final class WhyCommand implements Callable<Integer> {
       description = "How many of the last blocks to list (10; at most 200).")
   private int blocks = 10;
 
-  WhyCommand(Invocation invocation) {
-    this.invocation = invocation;
-  }
-
   @Override
   public Integer call() throws CommandFailure {
-    path = PathNames.resolved(invocation, path);
+    path = invocation.fixedPath(path);
     if (blocks < 0 || blocks > MAX_BLOCKS) {
       throw CommandFailure.mustBe("--blocks", blocks, "from 0 to " + MAX_BLOCKS);
     }
@@ -122,7 +115,7 @@ final class WhyCommand implements Callable<Integer> {
     return new Columns()
         .add("READER", block -> block.text("client"))
         .add(">BLOCK", block -> block.number("block"))
-        .add("TIER", block -> block.text("tier").isEmpty() ? "-" : block.text("tier"))
+        .add("TIER", block -> Human.orDash(block.text("tier")))
         .add("FROM", WhyCommand::source)
         .add(">BYTES", block -> Human.bytes(block.number("bytes")))
         .add(">TOOK", block -> block.number("millis") + (block.flag("running") ? "+ ms" : " ms"))

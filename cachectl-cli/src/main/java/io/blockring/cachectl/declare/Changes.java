@@ -35,10 +35,9 @@ public final class Changes {
    * @param isDryRun only checks the file, and returns what it would change
    * @param isPruning also removes what the owners declared earlier and the file no longer has
    */
-  public static Changes of(
-      AdminClient client, String file, boolean isDryRun, boolean isPruning, PrintStream warnings)
+  public static Changes of(AdminClient client, String file, boolean isDryRun, boolean isPruning)
       throws CommandFailure {
-    List<Document> documents = Document.read(file, warnings);
+    List<Document> documents = Document.read(file);
     if (!isDryRun) {
       new Changes(client, documents).ask(true, false);
     }

@@ -4,7 +4,6 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.declare.Declared.Kind;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,17 +31,13 @@ import org.yaml.snakeyaml.nodes.Tag;
  * What one owner declares: one YAML document of a file, which may have several. Values are taken as
  * they are written; the nodes decide which keys and values are allowed.
  */
-record Document(String file, String owner, List<Declared> things, boolean usesOldName) {
-  /** What version 0.2 called the section {@code volumes}. It still works. */
-  private static final String OLD_VOLUMES = "mounts";
-
+record Document(String file, String owner, List<Declared> things) {
   /**
    * Reads all documents of a file.
    *
    * @param file {@code -} for standard input
-   * @param warnings gets one line if the file uses an old name, however often it does
    */
-  static List<Document> read(String file, PrintStream warnings) throws CommandFailure {
+  static List<Document> read(String file) throws CommandFailure {
     String shown = file.equals("-") ? "standard input" : file;
     List<Document> documents = new ArrayList<>();
     Set<String> owners = new HashSet<>();
@@ -73,10 +68,6 @@ record Document(String file, String owner, List<Declared> things, boolean usesOl
     if (documents.isEmpty()) {
       throw new CommandFailure(ExitCode.USAGE, shown + " is empty: it must have an owner");
     }
-    if (documents.stream().anyMatch(Document::usesOldName)) {
-      warnings.printf(
-          "cachectl: %s: '%s' is called 'volumes' now; please rename it%n", shown, OLD_VOLUMES);
-    }
     return documents;
   }
 
@@ -90,17 +81,13 @@ record Document(String file, String owner, List<Declared> things, boolean usesOl
       String owner = "";
       List<Declared> things = new ArrayList<>();
       Map<String, Node> sections = entries(root, "the document");
-      boolean usesOldName = sections.containsKey(OLD_VOLUMES);
-      if (usesOldName && sections.containsKey(Kind.VOLUME.section)) {
-        throw wrong(root, "volumes is given twice: " + OLD_VOLUMES + " is its old name");
-      }
       for (var entry : sections.entrySet()) {
         Node value = entry.getValue();
         if (entry.getKey().equals("owner")) {
           owner = text(value, "owner");
           continue;
         }
-        Kind kind = entry.getKey().equals(OLD_VOLUMES) ? Kind.VOLUME : kind(entry.getKey(), value);
+        Kind kind = kind(entry.getKey(), value);
         for (var thing : entries(value, entry.getKey()).entrySet()) {
           Map<String, String> settings = new LinkedHashMap<>();
           Map<String, Integer> lines = new LinkedHashMap<>();
@@ -113,7 +100,7 @@ record Document(String file, String owner, List<Declared> things, boolean usesOl
         throw wrong(
             root, "owner is not set: say whose these declarations are, as in owner: platform");
       }
-      return new Document(file, owner, things, usesOldName);
+      return new Document(file, owner, things);
     }
 
     private Kind kind(String section, Node at) throws CommandFailure {

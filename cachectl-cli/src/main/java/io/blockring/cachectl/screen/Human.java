@@ -17,6 +17,10 @@ public final class Human {
     return text.replace("\n", "\\n").replace("\t", "\\t");
   }
 
+  public static String orDash(String text) {
+    return text.isEmpty() ? "-" : text;
+  }
+
   /** Formats a size as {@code 1.5 GiB}, in powers of 1024. */
   public static String bytes(long bytes) {
     double value = bytes;

@@ -50,7 +50,7 @@ class ReferencePageTest {
     PrintStream nowhere =
         new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8);
     return Cachectl.commandLine(
-        new Environment(Map.of(), nowhere, nowhere, nowhere, false, length -> {}));
+        new Environment(Map.of(), nowhere, nowhere, false, null, length -> {}));
   }
 
   private static void describe(StringBuilder page, CommandLine command) {
