@@ -974,48 +974,8 @@ paths:
                     trouble: 'sd/vae.safetensors: overwritten while it was read'
                     originState: answers
                     sourceState: left_alone
+                    verdict: source fails
                     staleAnswers: 7
-        4XX: {$ref: '#/components/responses/Refusal'}
-        5XX: {$ref: '#/components/responses/Failure'}
-
-  /api/v1/origin-probe:
-    post:
-      operationId: probeOrigin
-      tags: [Volumes]
-      x-role: operator
-      summary: Try a location before it becomes a volume
-      description: The answering node lists a page there and reads a range of one object, with its own credentials.
-      parameters:
-        - {$ref: '#/components/parameters/deadline'}
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [url]
-              properties:
-                url: {type: string, description: 'A location, or `/VOLUME` for that volume with all its settings.'}
-                endpoint: {type: string}
-                region: {type: string}
-                pathStyle: {type: boolean, default: false}
-            example: {url: 's3://acme-models/prod/', endpoint: 'http://127.0.0.1:9000', region: '', pathStyle: true}
-      responses:
-        '200':
-          description: A finding for each step, up to the first that fails.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/OriginFindings'}
-              example:
-                url: 's3://acme-models/prod/'
-                findings:
-                  - {check: list, verdict: pass, message: '1000 names on the first page'}
-                  - {check: read, verdict: fail, message: 's3://acme-models/prod/a: 403 AccessDenied'}
-        '403':
-          $ref: '#/components/responses/Refusal'
-          description: A declared volume may not read this place either, or the key may not do this.
-        '409': {$ref: '#/components/responses/Refusal', description: The location cannot be opened with these settings.}
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -1082,57 +1042,6 @@ paths:
                      lastModifiedEpochMillis: 1795000000000}
                 nextStartAfter: ''
                 asOfEpochMillis: 0
-        4XX: {$ref: '#/components/responses/Refusal'}
-        5XX: {$ref: '#/components/responses/Failure'}
-
-  /api/v1/find:
-    get:
-      operationId: findObjects
-      tags: [Objects]
-      x-role: monitor
-      x-key-with-paths: true
-      summary: One page of the objects that match
-      description: >-
-        One request looks at no more than 200,000 names of the metadata cache, or 10,000 of a bucket. So a page may have no entries. The
-        search is over when `nextStartAfter` is empty.
-      parameters:
-        - name: path
-          in: query
-          required: true
-          schema: {type: string}
-          example: /models/sd/
-          description: '`/VOLUME/PREFIX` takes the names that begin so.'
-        - name: name
-          in: query
-          schema: {type: string, maxLength: 1024}
-          example: '*.safetensors'
-          description: A pattern for the last part of the path. `*` is any characters, `?` is one, and `\` takes the next as it is.
-        - name: larger
-          in: query
-          schema: {type: integer, format: int64, minimum: 0}
-          example: 1048576
-          description: At least this many bytes.
-        - name: newer
-          in: query
-          schema: {type: integer, format: int64, minimum: 0}
-          description: Modified after this moment, in epoch milliseconds.
-        - {$ref: '#/components/parameters/startAfter'}
-        - {$ref: '#/components/parameters/limit'}
-        - {$ref: '#/components/parameters/from'}
-        - {$ref: '#/components/parameters/deadline'}
-      responses:
-        '200':
-          description: The page.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/NamePage'}
-              example:
-                path: /models/sd/
-                entries:
-                  - {path: /models/sd/unet.safetensors, isPrefix: false, sizeBytes: 10485760, etag: '"9b2cf5"',
-                     lastModifiedEpochMillis: 1795000000000}
-                nextStartAfter: ''
-                asOfEpochMillis: 1794996400000
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -1229,13 +1138,6 @@ paths:
                 residentPercent: 80.0
                 nodes: [{node: gpu-01, blocks: 2, bytes: 8388608, percent: 80.0}]
                 unanswered: [{node: gpu-03, reason: no answer within 500 ms}]
-                listed:
-                  path: /models/sd/unet.safetensors
-                  entries:
-                    - {path: /models/sd/unet.safetensors, isPrefix: false, sizeBytes: 10485760, etag: '"9b2cf5"',
-                       lastModifiedEpochMillis: 1795000000000}
-                  nextStartAfter: ''
-                  asOfEpochMillis: 1794996400000
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -1767,41 +1669,6 @@ paths:
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
-  /api/v1/blocks/pin:
-    post:
-      operationId: pinBlocks
-      tags: [Blocks]
-      x-role: operator
-      summary: Keep resident blocks from eviction
-      description: >-
-        It pins the blocks that their owners hold, until they are unpinned. Pins survive a restart. Warm the path up first: what is fetched
-        later is not pinned, and neither is a new version. A node refuses pins when only an eighth of each disk and the floors are left. The
-        pin of an overwritten version stays: unpin before you overwrite, or unpin `/`. A damaged block is dropped all the same.
-      parameters:
-        - {$ref: '#/components/parameters/deadline'}
-      requestBody:
-        required: true
-        content:
-          application/json: {schema: {$ref: '#/components/schemas/BlocksRequest'}, example: {path: /models/sd}}
-      responses:
-        '200':
-          description: What became of one page of objects.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/KeptPage'}
-              example: &keptPage
-                path: /models/sd
-                objects: 3
-                absentBlocks: 2
-                nodes:
-                  - {node: gpu-01, done: 11, doneBytes: 46137344, absent: 0, refused: 0, reason: ''}
-                  - {node: gpu-02, done: 0, doneBytes: 0, absent: 0, refused: 1,
-                     reason: '/nvme0: 871 of the 871 extents of 4194304 bytes that may be pinned are; the others are for what is not'}
-                unanswered: [{node: gpu-03, reason: away}]
-                nextStartAfter: ''
-        4XX: {$ref: '#/components/responses/Refusal'}
-        5XX: {$ref: '#/components/responses/Failure'}
-
   /api/v1/blocks/unpin:
     post:
       operationId: unpinBlocks
@@ -1821,7 +1688,18 @@ paths:
         '200':
           description: What became of one page of objects.
           content:
-            application/json: {schema: {$ref: '#/components/schemas/KeptPage'}, example: *keptPage}
+            application/json:
+              schema: {$ref: '#/components/schemas/KeptPage'}
+              example: &keptPage
+                path: /models/sd
+                objects: 3
+                absentBlocks: 0
+                nodes:
+                  - {node: gpu-01, done: 11, doneBytes: 46137344, absent: 0, refused: 0, reason: ''}
+                  - {node: gpu-02, done: 0, doneBytes: 0, absent: 0, refused: 1,
+                     reason: it is pinned}
+                unanswered: [{node: gpu-03, reason: away}]
+                nextStartAfter: ''
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -2249,7 +2127,7 @@ components:
       properties:
         path: {type: string}
         objects: {type: integer, format: int64}
-        absentBlocks: {type: integer, format: int64, description: The blocks that none of the asked nodes had.}
+        absentBlocks: {type: integer, format: int64, description: Always 0. The cachectl of version 0.3 needs the field.}
         nodes: {type: array, items: {$ref: '#/components/schemas/KeepBlocksReply'}, description: The nodes that had something to do.}
         unanswered: {type: array, items: {$ref: '#/components/schemas/Unanswered'}}
         nextStartAfter: {type: string, description: 'Send it as `startAfter` with the next call. It is empty on the last page.'}
@@ -2257,7 +2135,7 @@ components:
       type: object
       required:
         [volume, source, origin, node, state, lag, copied, failedCopies, bytesPerSecond, rateBytesPerSecond, comparedEpochMillis, trouble,
-         originState, sourceState, staleAnswers]
+         originState, sourceState, staleAnswers, verdict]
       properties:
         volume: {type: string}
         source: {type: string}
@@ -2297,6 +2175,7 @@ components:
           enum: [none, answers, left_alone]
           description: >-
             This field and the next two are the answering node's own. A bucket that is `left_alone` failed, and is tried now and then.
+        verdict: {type: string, description: 'The state for people, such as `up to date`, `behind` or `source fails`.'}
         sourceState: {type: string, enum: [none, answers, left_alone]}
         staleAnswers: {type: integer, format: int64, description: Versions that this node named without the source.}
     NamePage:
@@ -2363,7 +2242,7 @@ components:
       type: object
       required:
         [path, sizeBytes, identity, etag, contentType, lastModifiedEpochMillis, blockBytes, blocks, residentBlocks, residentBytes,
-         residentPercent, nodes, unanswered, listed]
+         residentPercent, nodes, unanswered]
       properties:
         path: {type: string}
         sizeBytes: {type: integer, format: int64}
@@ -2390,25 +2269,6 @@ components:
               bytes: {type: integer, format: int64}
               percent: {type: number}
         unanswered: {type: array, items: {$ref: '#/components/schemas/Unanswered'}}
-        listed:
-          anyOf: [{$ref: '#/components/schemas/NamePage'}, {type: 'null'}]
-          description: >-
-            What the metadata cache would list for the key. It has no entry when there was no such key. It is null when the volume was never
-            imported, or when no listing covers the key.
-    OriginFindings:
-      type: object
-      required: [url, findings]
-      properties:
-        url: {type: string}
-        findings:
-          type: array
-          items:
-            type: object
-            required: [check, verdict, message]
-            properties:
-              check: {type: string, description: '`list` or `read`.'}
-              verdict: {type: string, enum: [pass, fail]}
-              message: {type: string, description: "What came, or the bucket's own error."}
     PathTraffic:
       type: object
       required: [path, bytes]

@@ -6,14 +6,8 @@ import { ago, bytes, count, counted, rate } from './format.js';
 
 const amount = of => counted(of.objects, 'object') + ', ' + bytes(of.bytes);
 
-function verdict(mirror) {
-  if (mirror.sourceState === 'left_alone') return ['source fails', 'bad'];
-  if (mirror.originState === 'left_alone') return ['own bucket fails', 'bad'];
-  if (mirror.state === 'unreachable') return ['cannot list a bucket', 'bad'];
-  if (mirror.state === 'off') return ['not replicated', 'none'];
-  if (mirror.state !== 'waiting' || !mirror.lag) return [mirror.state, 'info'];
-  return mirror.lag.objects ? ['behind', 'warn'] : ['up to date', 'ok'];
-}
+const WORDS = { unreachable: 'cannot list a bucket', off: 'not replicated' };
+const TONES = { 'source fails': 'bad', 'own bucket fails': 'bad', unreachable: 'bad', off: 'none', behind: 'warn', 'up to date': 'ok' };
 
 function card({ volume }) {
   const [state, route] = [pill(), h('span', { class: 'sub mono' })];
@@ -22,7 +16,7 @@ function card({ volume }) {
   return {
     element: h('li', { class: 'card task', 'data-mirror': volume }, h('div', { class: 'task-head' }, state, name, route), facts, trouble),
     update(now) {
-      showPill(state, ...verdict(now));
+      showPill(state, WORDS[now.verdict] ?? now.verdict, TONES[now.verdict] ?? 'info');
       text(route, now.source + ' → ' + (now.origin || 'no own bucket'));
       facts.hidden = now.state === 'off';
       showFacts(facts, {

@@ -4,8 +4,8 @@ import io.blockring.client.flow.Permits;
 import io.blockring.client.read.Namespace;
 import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
+import io.blockring.node.admin.api.EventsHandler;
 import io.blockring.node.admin.api.ListingHandler;
-import io.blockring.node.admin.api.NodeListings;
 import io.blockring.node.admin.api.NodesHandler;
 import io.blockring.node.admin.api.RingHandler;
 import io.blockring.node.admin.api.StatusHandler;
@@ -21,14 +21,6 @@ import io.blockring.node.admin.doctor.LocalChecks;
 import io.blockring.node.admin.doctor.PortChecks;
 import io.blockring.node.admin.http.AdminServer;
 import io.blockring.node.admin.http.Route;
-import io.blockring.node.admin.metrics.ClusterMeters;
-import io.blockring.node.admin.metrics.EdgeMeters;
-import io.blockring.node.admin.metrics.Metrics;
-import io.blockring.node.admin.metrics.NameMeters;
-import io.blockring.node.admin.metrics.PeerMeters;
-import io.blockring.node.admin.metrics.ReadMeters;
-import io.blockring.node.admin.metrics.StoreMeters;
-import io.blockring.node.admin.metrics.WarmupMeters;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.stats.LocalProblems;
 import io.blockring.node.admin.stats.LocalStats;
@@ -43,12 +35,10 @@ import io.blockring.node.admin.why.ReadsHandler;
 import io.blockring.node.admin.why.SaveHistory;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Problems;
-import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.read.Outcomes;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.warm.DeclaredWarmSets;
-import io.blockring.node.write.Writes;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.MountReport;
@@ -80,7 +70,7 @@ final class AdminParts {
 
   AdminParts(NodeParts node) {
     this.node = node;
-    this.hub = EdgeMeters.newHubRequests(node.metrics);
+    this.hub = NodeMeters.newHubRequests(node.metrics);
     unsaved = new UnsavedFiles(node.clusterState, System::nanoTime);
     saves = new SaveHistory(node.writes.progress(), node.volumes::volumes);
     history = node.closing(history());
@@ -111,7 +101,7 @@ final class AdminParts {
                 node.declaredVolumes,
                 DeclaredObject.Kind.WARM_SET,
                 new DeclaredWarmSets(node.warmSets)));
-    bindMeters(node.metrics);
+    NodeMeters.show(node, mounts, unsaved, declared::drifted);
     node.buffers.pools().forEach(this::watch);
   }
 
@@ -180,7 +170,7 @@ final class AdminParts {
 
   private void watch(Permits pool) {
     shortages.add(pool::shortage);
-    EdgeMeters.bindPool(node.metrics, pool);
+    NodeMeters.pool(node.metrics, pool);
   }
 
   private List<Problem> fullPools() {
@@ -189,31 +179,6 @@ final class AdminParts {
             node.budgets.shortages())
         .map(message -> Problems.degraded("pool_full", node.nodeId, message))
         .toList();
-  }
-
-  private void bindMeters(Metrics metrics) {
-    ClusterMeters.bindNode(metrics, node.nodeId, node.settings.node().zone(), LocalStats.version());
-    ClusterMeters.bind(metrics, node.cluster, node.clusterState);
-    ClusterMeters.bindHandoff(metrics, node.handoff);
-    EdgeMeters.bindAudit(metrics, node.audit::lostLines);
-    ClusterMeters.bindDrift(metrics, declared::drifted);
-    StoreMeters.bind(metrics, node.store.counters(), node.store::statistics);
-    StoreMeters.bindMemory(metrics, node.memory, node.buffers);
-    ReadMeters.bind(metrics, node.readCounters, node.fillCounters);
-    ReadMeters.bindRunning(metrics, node.fills::inFlight);
-    NameMeters.bind(metrics, node.metadataCounters);
-    NameMeters.bindMounts(metrics, mounts, unsaved);
-
-    PeerMeters.bind(metrics, node.peers);
-    PeerMeters.bindReplicas(metrics, node.replicas);
-    PeerMeters.bindCopies(metrics, node.localCopies);
-    WarmupMeters.bind(metrics, node.warmups);
-    EdgeMeters.bindPool(metrics, node.warmups.gatePool());
-    WarmupMeters.bindListings(metrics, node.metadata.store, node.imports);
-    Writes writes = node.writes;
-    NameMeters.bindWrites(metrics, node.metadata, node.metadataCounters);
-    EdgeMeters.bindWrites(
-        metrics, writes.progress(), node.pendingBlocks::count, writes.cache()::failures);
   }
 
   /** Returns what this node examines for {@code cachectl doctor}. */
@@ -239,8 +204,8 @@ final class AdminParts {
     Cluster cluster = node.cluster;
     Namespace namespace = node.namespace;
     Gatherer gatherer = Gatherer.of(cluster, node.control);
-    NodeListings listings =
-        new NodeListings(node.metadata, node.imports, node.volumes, node.security.events());
+    EventsHandler events =
+        new EventsHandler(node.security.events(), node.volumes, node.metadata::question);
     DoctorHandler doctor =
         new DoctorHandler(
             gatherer, (other, deadline) -> node.control.examine(other.address(), deadline));
@@ -255,14 +220,17 @@ final class AdminParts {
             new StatusHandler(name, cluster, gatherer, history::now, problems).routes(),
             new NodesHandler(cluster, gatherer, ring).routes(),
             ring.routes(),
-            List.of(StatusHandler.forgetting(unsaved)),
+            List.of(StatusHandler.forgetting(unsaved), events.route()),
             List.of(doctor.route(), audit.route(), AdminServer.readiness(isReady)),
             new ReadsHandler(gatherer, namespace).routes(),
-            new VolumesHandler(cluster, node.volumes, node.mirrors, new AllowedOrigins(settings))
-                .routes(),
+            new VolumesHandler(cluster, node.volumes, node.mirrors).routes(),
             declared.routes(),
-            new BlocksHandler(cluster, namespace, node.control, node.owners, listings).routes(),
-            new ListingHandler(listings, namespace, node.repositories::pathOf).routes(),
+            new BlocksHandler(
+                    cluster, namespace, node.control, node.owners, node.metadata, node.volumes)
+                .routes(),
+            new ListingHandler(
+                    node.metadata.listings, node.imports, namespace, node.repositories::pathOf)
+                .routes(),
             new WarmupsHandler(node.warmups, namespace, node.repositories::pathOf).routes())
         .flatMap(List::stream)
         .toList();

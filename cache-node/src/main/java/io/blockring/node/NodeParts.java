@@ -9,10 +9,7 @@ import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.ObjectReads;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.node.admin.audit.AuditLog;
-import io.blockring.node.admin.metrics.EdgeMeters;
 import io.blockring.node.admin.metrics.Metrics;
-import io.blockring.node.admin.metrics.OriginMeters;
-import io.blockring.node.admin.metrics.ReadMeters;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.handoff.Takeover;
@@ -51,6 +48,7 @@ import io.blockring.node.volumes.Budgets;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.LiveVolumes;
 import io.blockring.node.volumes.Mirrors;
+import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeFactory;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.Background;
@@ -66,6 +64,7 @@ import io.blockring.node.write.FolderRights;
 import io.blockring.node.write.PendingBlocks;
 import io.blockring.node.write.Uploads;
 import io.blockring.node.write.WriteMarks;
+import io.blockring.node.write.WriteProgress;
 import io.blockring.node.write.Writes;
 import io.blockring.store.SsdBlockStore;
 import io.blockring.store.disk.DiskFile;
@@ -179,7 +178,7 @@ final class NodeParts {
     handoff = handoff();
 
     // Read objects.
-    readCounters = new ReadCounters(tier -> ReadMeters.latency(metrics, tier));
+    readCounters = new ReadCounters(tier -> NodeMeters.readTimes(metrics, tier));
     localCopies = closing(localCopies());
     blocks =
         new NodeBlocks(
@@ -324,9 +323,9 @@ final class NodeParts {
   }
 
   private LiveVolumes liveVolumes(VolumeFactory factory) {
-    OriginMeters meters = new OriginMeters(metrics, volumes, budgets, mirrors);
+    Consumer<Volume> show = volume -> NodeMeters.volume(this, volume);
     Consumer<NodeSettings> keep = all -> store.keep(LocalStore.keepings(all));
-    return new LiveVolumes(nodeId, declaredVolumes, factory, volumes, mirrors, keep, meters::show);
+    return new LiveVolumes(nodeId, declaredVolumes, factory, volumes, mirrors, keep, show);
   }
 
   private Writes writes() {
@@ -336,7 +335,7 @@ final class NodeParts {
         volumes,
         new FolderRights(volumes, metadata.client, metadata.markers),
         new WriteMarks(cluster::view, metadata, WriteMarks.TIMEOUT),
-        EdgeMeters.newWrites(metrics),
+        new WriteProgress.All(via -> NodeMeters.writeTimes(metrics, via)),
         closing(new CacheOnWrite(namespace, uploads, pendingBlocks, cluster::view, control)),
         namespace,
         audit::add);

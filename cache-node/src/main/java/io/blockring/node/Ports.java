@@ -5,9 +5,6 @@ import io.blockring.client.peer.PeerAddress;
 import io.blockring.node.admin.http.AdminAccess;
 import io.blockring.node.admin.http.AdminServer;
 import io.blockring.node.admin.http.Route;
-import io.blockring.node.admin.metrics.ClusterMeters;
-import io.blockring.node.admin.metrics.EdgeMeters;
-import io.blockring.node.admin.metrics.PeerMeters;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
@@ -118,7 +115,7 @@ final class Ports {
     admin.watch(server.connectionLimit(), server.pools());
     health.watch("control", server.eventLoops());
     admin.sampler.watch(names::traces);
-    ClusterMeters.bindControl(node.metrics, server);
+    NodeMeters.controlPort(node.metrics, server);
     return server.start();
   }
 
@@ -141,7 +138,7 @@ final class Ports {
     admin.watch(port.connectionLimit(), port.pools());
     health.watch("block", port.eventLoops());
     admin.sampler.watch(port::traces);
-    PeerMeters.bindPort(node.metrics, port.counters());
+    NodeMeters.blockPort(node.metrics, port.counters());
     try {
       int number = port.bind(host, settings.ports().blocks());
       port.bindLocal(LocalSocket.ofHost(), new PeerAddress(settings.advertisedHost(), number));
@@ -166,7 +163,7 @@ final class Ports {
   }
 
   private int openS3(S3Endpoint endpoint) throws StartException {
-    EdgeMeters.bindS3(node.metrics, endpoint.counters());
+    NodeMeters.s3Port(node.metrics, endpoint.counters());
     admin.watch(endpoint.connectionLimit(), endpoint.pools());
     try {
       int port = endpoint.listen(host, settings.ports().s3());

@@ -1,13 +1,12 @@
 package io.blockring.node;
 
-import io.blockring.node.admin.api.OriginProbe;
+import io.blockring.node.admin.doctor.OriginProbe;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.StartException;
 import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.config.security.NodeSecurity;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
-import io.blockring.wire.v1.OriginFindings.Finding;
-import io.blockring.wire.v1.OriginFindings.Verdict;
 import java.util.function.Consumer;
 
 /**
@@ -32,15 +31,10 @@ final class StartCheck {
         long deadlineNanos = System.nanoTime() + settings.timeouts().read().toNanos();
         try {
           OriginSettings origin = place.settings(settings, volume.getValue());
-          for (Finding found :
-              OriginProbe.probe(place.url(), origin, deadlineNanos).getFindingsList()) {
-            boolean works = found.getVerdict() != Verdict.FAIL;
+          for (var step : OriginProbe.probe(origin, new OriginCounters(), deadlineNanos)) {
             report.accept(
-                subject
-                    + found.getCheck()
-                    + (works ? " works: " : " fails: ")
-                    + found.getMessage());
-            passes &= works;
+                subject + step.name() + (step.works() ? " works: " : " fails: ") + step.message());
+            passes &= step.works();
           }
         } catch (IllegalArgumentException e) {
           report.accept(subject + e.getMessage());

@@ -14,14 +14,11 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Properties;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Isolated;
 
-@Isolated("It changes system properties.")
 class OwnClusterTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -48,27 +45,19 @@ class OwnClusterTest {
 
   /** The node has no volume called "other", so a request without the mark gets NoSuchBucket. */
   @Test
-  void a_probe_and_the_doctor_say_that_the_bucket_is_the_node_itself() throws Exception {
+  void the_doctor_says_that_the_bucket_is_the_node_itself() throws Exception {
     int port = freePort();
     String endpoint = "http://127.0.0.1:" + port;
-    Properties before = (Properties) System.getProperties().clone();
-    System.setProperty("aws.accessKeyId", "any"); // A probe has only the default credentials.
-    System.setProperty("aws.secretAccessKey", "any");
     try (TestedNode node =
         new TestedNode(
             folder,
             "--ports.s3=" + port,
-            "--security.declaredOrigins=s3://other",
+            "--volumes.data.origin.credentials.anonymous=true",
             "--volumes.data.origin.url=s3://other/part",
             "--volumes.data.origin.pathStyle=true",
             "--volumes.data.origin.endpoint=" + endpoint)) {
-      String place =
-          "{\"url\": \"s3://other\", \"endpoint\": \"" + endpoint + "\", \"pathStyle\": true}";
-      assertThat(post(node, "origin-probe", place)).contains(refusal(port));
       assertThat(post(node, "doctor", "{}"))
           .containsPattern("cannot list /data[^\"]*" + refusal(port));
-    } finally {
-      System.setProperties(before);
     }
   }
 

@@ -198,18 +198,14 @@ class PortAttacksTest {
           .startsWith("HTTP/1.1 400")
           .contains("declaredEndpoints");
     }
-    String probe = "POST /api/v1/origin-probe";
-    assertThat(send(probe, "{'url': 's3://latest', 'endpoint': 'http://127.0.0.1:9'}"))
-        .startsWith("HTTP/1.1 403")
-        .contains("declaredEndpoints");
+    String put = "PUT /api/v1/volumes/ssrf?dry-run=true";
+    String volume = "{'settings': {'origin.url': '%s'}}";
     for (String url : List.of("file:///etc", "file://" + files + "/out", "s3://acme/../other")) {
-      assertThat(send(probe, "{'url': '" + url + "'}"))
-          .startsWith("HTTP/1.1 403")
+      assertThat(send(put, volume.formatted(url)))
+          .startsWith("HTTP/1.1 400")
           .contains("declaredOrigins");
     }
-    assertThat(send(probe, "{'url': 'file://" + files + "/sd'}")).startsWith("HTTP/1.1 200");
-    assertThat(send(probe, "{'url': '/a'}")).contains("names on the first page");
-    assertThat(send(probe, "{'url': '/etc'}")).startsWith("HTTP/1.1 400");
+    assertThat(send(put, volume.formatted("file://" + files + "/sd"))).startsWith("HTTP/1.1 200");
   }
 
   @Test

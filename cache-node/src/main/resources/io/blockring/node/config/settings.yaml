@@ -133,7 +133,7 @@ security:
   # or lie below. Without a file:///DIR here, no such volume reads files of this host.
   declaredOrigins: ["s3://", "az://", "gs://"]
 
-  # Endpoints that such volumes and cachectl origin probe may name: https://minio:9000. Any credentials of this node may
+  # Endpoints that such volumes may name: https://minio:9000. Any credentials of this node may
   # go there. Always allowed: a vendor's usual one, and the endpoint of a volume in these settings with that volume's credentials or none.
   declaredEndpoints: []
 

@@ -4,12 +4,14 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.http.Call;
@@ -20,10 +22,12 @@ import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.Listings;
+import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.serve.http.ByteRange;
 import io.blockring.node.serve.http.ObjectResponse;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
+import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.OwnerClient;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
@@ -45,16 +49,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
-/**
- * Shows and reads objects, and pins, unpins, evicts or purges their blocks, one page of objects at
- * a time. Pins go to the owners of the blocks; the other actions go to every node.
- */
+/** Shows and reads objects. Has every node unpin, evict or purge their blocks, page by page. */
 public record BlocksHandler(
     Cluster cluster,
     Namespace namespace,
     MemberClient control,
     OwnerClient owners,
-    ListingOperations listings) {
+    MetadataCache metadata,
+    VolumeTable volumes) {
   /** The number of objects in a page. Each of them may cost a request to the bucket. */
   private static final int PAGE = 100;
 
@@ -71,7 +73,6 @@ public record BlocksHandler(
         Route.of("GET", "stat", this::stat, "path"),
         Route.of("GET", "residency", this::estimate, "path"),
         new Route("GET", "/api/v1/object", Set.of("path"), RequestKind.OBJECTS, this::object),
-        Route.of("POST", "blocks/pin", call -> keep(Action.PIN, call)),
         Route.of("POST", "blocks/unpin", call -> keep(Action.UNPIN, call)),
         Route.of("POST", "blocks/evict", call -> keep(Action.EVICT, call)),
         Route.of("POST", "blocks/purge", this::purge));
@@ -89,7 +90,7 @@ public record BlocksHandler(
     return namespace.open(found.volume(), found.key(), intent, call.scope());
   }
 
-  private Reply object(Call call) throws OperationException, ReadException {
+  private Reply.Download object(Call call) throws OperationException, ReadException {
     OpenObject object = open(Namespace.Intent.READ, call);
     String asked = call.range();
     ObjectResponse response = ObjectResponse.of(object, ByteRange.of(asked, object.size()));
@@ -102,7 +103,7 @@ public record BlocksHandler(
           OperationException.Kind.RANGE,
           "'" + asked + "' names no byte of an object of " + object.size() + " bytes");
     }
-    return new Reply.Bytes(namespace, response);
+    return new Reply.Download(namespace, response);
   }
 
   private ObjectStatus stat(Call call) throws OperationException, ReadException {
@@ -120,27 +121,7 @@ public record BlocksHandler(
       status.setIdentity(version.identity().toString()).setBlocks(version.blockCount());
       addNodes(version, status, call.scope());
     }
-    addListed(object, status, call.scope());
     return status.build();
-  }
-
-  /** Adds the entry of the last listing. A key comes first among the names that begin with it. */
-  private void addListed(OpenObject object, ObjectStatus.Builder status, ReadScope scope)
-      throws ReadException {
-    String key = object.name().key();
-    ListPage page =
-        listings.isImported(object.volume())
-            ? listings.listKnown(object.volume(), new Listings.Query(key, "/", "", 1), scope)
-            : null;
-    if (page != null) {
-      List<ListPage.Entry> same =
-          page.entries().stream().filter(entry -> entry.name().equals(key)).toList();
-      status.setListed(
-          ListingHandler.message(
-              status.getPath(),
-              new VolumePath(object.volume(), key),
-              new ListPage(same, "", page.asOfEpochMillis())));
-    }
   }
 
   private void addNodes(Version version, ObjectStatus.Builder status, ReadScope scope) {
@@ -263,7 +244,8 @@ public record BlocksHandler(
       return tally.page(path, 0, "");
     }
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
-    ListPage page = listings.listAnew(found.volume(), query(found, fields, call), call.scope());
+    ListPage page =
+        metadata.listings.load(found.volume(), query(found, fields, call), call.scope()).page();
     List<String> keys = keys(found, page);
     BoundedThreads.forEach(
         MAX_CONCURRENT, keys, key -> keep(action, found.volume(), key, tally, call.scope()));
@@ -292,34 +274,13 @@ public record BlocksHandler(
   private void keep(Action action, VolumeInfo volume, String key, Tally tally, ReadScope scope)
       throws ReadException {
     Version version = current(volume, key, scope);
-    if (version == null) {
+    if (version == null || version.blockCount() == 0) {
       return;
     }
-    RoaringBitmap missing = new RoaringBitmap();
-    missing.add(0L, version.blockCount());
+    RoaringBitmap all = RoaringBitmap.bitmapOfRange(0, version.blockCount());
     for (Member member : cluster.view().members()) {
-      RoaringBitmap blocks = new RoaringBitmap();
-      for (int block = 0; block < version.blockCount(); block++) {
-        if (action != Action.PIN || owners.owners(version, block).contains(member.id())) {
-          blocks.add(block);
-        }
-      }
-      if (blocks.isEmpty()) {
-        continue;
-      }
-      RoaringBitmap held = tally.ask(member, node -> control.residency(node, version, left(scope)));
-      if (held == null) {
-        continue;
-      }
-      held.and(blocks);
-      missing.andNot(held);
-      // Residency leaves local copies out, and an eviction must reach them too.
-      RoaringBitmap asked = action == Action.EVICT ? blocks : held;
-      if (!asked.isEmpty()) {
-        tally.keep(member, node -> control.keepBlocks(node, version, asked, action, left(scope)));
-      }
+      tally.keep(member, node -> control.keepBlocks(node, version, all, action, left(scope)));
     }
-    tally.absent(missing.getCardinality());
   }
 
   /** Returns null when the object is gone, or cannot be cached. */
@@ -347,9 +308,9 @@ public record BlocksHandler(
     ReadScope scope = call.scope();
     // A listing makes the cluster forget deleted keys, so it must not pass those that are still
     // due.
-    List<Version> known = listings.knownVersions(found.volume(), query, scope);
+    List<Version> known = metadata.listings.knownVersions(found.volume(), query, scope);
     String knownUntil = known.size() < PAGE ? Folder.END : known.getLast().name().key();
-    ListPage page = listings.listUnkept(found.volume(), query, scope);
+    ListPage page = listUnkept(found.volume(), query, scope);
     String until = Folder.earlier(knownUntil, page.isLast() ? Folder.END : page.nextStartAfter());
     Predicate<String> isDue = key -> isObject(found, key) && !Folder.isBefore(until, key);
     Set<Version> versions = ConcurrentHashMap.newKeySet();
@@ -361,14 +322,14 @@ public record BlocksHandler(
         key -> Optional.ofNullable(current(found.volume(), key, scope)).ifPresent(versions::add));
     if (owners.hasHashes(path) && query.startAfter().isEmpty()) {
       Listings.Query all = new Listings.Query(found.key(), "", "", MAX_RESTRICTED);
-      listings.knownVersions(found.volume().restricted(), all, scope).stream()
+      metadata.listings.knownVersions(found.volume().restricted(), all, scope).stream()
           .filter(version -> isObject(found, version.name().key()))
           .forEach(versions::add);
     }
     Set<ObjectName> names = new HashSet<>();
     versions.forEach(version -> names.add(version.name()));
     listed.forEach(key -> names.add(new ObjectName(found.volume().id(), key)));
-    listings.question(names); // This comes first, so that no new reader asks for the old blocks.
+    metadata.question(names); // This comes first, so that no new reader asks for the old blocks.
     Tally tally = new Tally();
     BoundedThreads.forEach(
         MAX_CONCURRENT,
@@ -381,6 +342,18 @@ public record BlocksHandler(
     return tally.page(path, names.size(), until.equals(Folder.END) ? "" : found.pathOf(until));
   }
 
+  /** Asks the bucket, and lets the metadata cache learn nothing from its answer. */
+  private ListPage listUnkept(VolumeInfo volume, Listings.Query query, ReadScope scope)
+      throws ReadException {
+    try {
+      return volumes
+          .of(volume.name(), volume.id())
+          .list(query.prefix(), "", query.startAfter(), PAGE, scope.deadlineNanos());
+    } catch (OriginException e) {
+      throw MetadataClient.refusal(volume, query.prefix(), e);
+    }
+  }
+
   /** What a member is asked over its control port. */
   private interface Question<T> {
     T ask(ControlAddress member) throws ControlException;
@@ -388,7 +361,7 @@ public record BlocksHandler(
 
   /** What members answered, and which did not. Safe for many threads. */
   private static final class Tally {
-    private long absent;
+
     private final Map<String, KeepBlocksReply> byNode = new TreeMap<>();
     private final Map<String, String> silent = new TreeMap<>();
 
@@ -428,10 +401,6 @@ public record BlocksHandler(
           .build();
     }
 
-    synchronized void absent(long blocks) {
-      absent += blocks;
-    }
-
     synchronized List<Unanswered> unanswered() {
       return silent.entrySet().stream()
           .map(one -> Unanswered.newBuilder().setNode(one.getKey()).setReason(one.getValue()))
@@ -444,7 +413,6 @@ public record BlocksHandler(
           KeptPage.newBuilder()
               .setPath(path)
               .setObjects(objects)
-              .setAbsentBlocks(absent)
               .addAllUnanswered(unanswered())
               .setNextStartAfter(next);
       byNode.forEach((node, reply) -> page.addNodes(reply.toBuilder().setNode(node)));

@@ -22,22 +22,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The members of the cluster, and what operators change about them. */
-public final class NodesHandler {
-
-  private final Cluster cluster;
-  private final Gatherer gatherer;
-  private final RingHandler ring;
-
-  /**
-   * @param ring says whether the pinned blocks have room after a change
-   */
-  public NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring) {
-    this.cluster = cluster;
-    this.gatherer = gatherer;
-    this.ring = ring;
-  }
-
+/**
+ * The members of the cluster, and what operators change about them.
+ *
+ * @param ring says whether the pinned blocks have room after a change
+ */
+public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring) {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "nodes", call -> Map.of("nodes", nodesFor(call))),
@@ -107,7 +97,7 @@ public final class NodesHandler {
       cluster.unpinWeight(node);
       return node(node);
     }
-    int weight = fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
+    int weight = (int) fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
     boolean isForced = fields.flag("force", false);
     Member member = member(call);
     if (!isForced) {
@@ -140,7 +130,10 @@ public final class NodesHandler {
   private synchronized HandoffProgress drain(Call call)
       throws OperationException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("bytesPerSecond", "force"));
-    long rate = fields.bytes("bytesPerSecond");
+    long rate =
+        fields.tree().has("bytesPerSecond")
+            ? fields.wholeNumber("bytesPerSecond", 0, Long.MAX_VALUE)
+            : 0;
     boolean isForced = fields.flag("force", false);
     Member member = drainable(member(call));
     if (!isForced) {

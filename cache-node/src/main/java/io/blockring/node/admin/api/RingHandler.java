@@ -92,7 +92,7 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
       if (equals < 1) {
         throw bad("weight", item, "ID=WEIGHT");
       }
-      int weight = weight("weight", item, "ID=", item.substring(equals + 1));
+      int weight = weight(item.substring(equals + 1));
       Member member = NodesHandler.member(view, item.substring(0, equals));
       members.put(member.id(), weighing(member, weight));
     }
@@ -183,20 +183,11 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
       throw bad("add", item, "ID:WEIGHT or ID:WEIGHT:ZONE");
     }
     String zone = parts.length == 3 ? parts[2] : "";
-    return new RingMember(parts[0], weight("add", item, "ID:", parts[1]), zone);
+    return new RingMember(parts[0], weight(parts[1]), zone);
   }
 
-  private static int weight(String parameter, String item, String form, String number)
-      throws OperationException {
-    try {
-      int weight = Integer.parseInt(number);
-      if (weight >= 0 && weight <= AdminLimits.MAX_WEIGHT) {
-        return weight;
-      }
-    } catch (NumberFormatException e) {
-      // Reported below, like a number that is out of range.
-    }
-    throw bad(parameter, item, form + "a whole number from 0 to " + AdminLimits.MAX_WEIGHT);
+  private static int weight(String number) throws OperationException {
+    return (int) Call.number("weight", number, 0, AdminLimits.MAX_WEIGHT);
   }
 
   private static OperationException bad(String parameter, String item, String form) {

@@ -4,31 +4,30 @@ import io.blockring.client.cluster.ControlWire;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.membership.Cluster;
-import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.VolumeSettings;
 import io.blockring.node.volumes.Mirrors;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.MirrorStatus;
 import io.blockring.wire.v1.VolumeStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/** Shows and bypasses volumes, shows mirrors, and probes an origin before it becomes a volume. */
-public record VolumesHandler(
-    Cluster cluster, VolumeTable volumes, Mirrors mirrors, AllowedOrigins allowed) {
+/** Shows and bypasses volumes, and shows mirrors. */
+public record VolumesHandler(Cluster cluster, VolumeTable volumes, Mirrors mirrors) {
 
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "volumes", this::volumes),
         Route.of("POST", "volumes/{volume}/bypass", this::setBypass),
-        Route.of("GET", "mirrors", _ -> Map.of("mirrors", mirrors.all())),
         Route.of(
-            "POST",
-            "origin-probe",
-            call -> OriginProbe.answer(call, volumes, allowed, cluster::mark)));
+            "GET",
+            "mirrors",
+            _ -> Map.of("mirrors", mirrors.all().stream().map(VolumesHandler::judged).toList())));
   }
 
   private Map<String, List<VolumeStatus>> volumes(Call call) {
@@ -63,5 +62,18 @@ public record VolumesHandler(
     }
     cluster.setBypass(name, length.isZero() ? 0 : System.currentTimeMillis() + length.toMillis());
     return message(volume);
+  }
+
+  /** Adds the words that the console and cachectl show. */
+  static MirrorStatus judged(MirrorStatus mirror) {
+    String verdict = mirror.getState().name().toLowerCase(Locale.ROOT);
+    if (mirror.getSourceState() == MirrorStatus.Bucket.LEFT_ALONE) {
+      verdict = "source fails";
+    } else if (mirror.getOriginState() == MirrorStatus.Bucket.LEFT_ALONE) {
+      verdict = "own bucket fails";
+    } else if (mirror.getState() == MirrorStatus.State.WAITING && mirror.hasLag()) {
+      verdict = mirror.getLag().getObjects() == 0 ? "up to date" : "behind";
+    }
+    return mirror.toBuilder().setVerdict(verdict).build();
   }
 }

@@ -5,6 +5,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Reply;
+import io.blockring.node.admin.http.RequestKind;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** The endpoints for warm sets. A set is sent and shown as the message that the nodes store. */
 public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
@@ -28,8 +30,10 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
   }
 
   public List<Route> routes() {
+    Set<String> ofGate = Set.of("path", "include", "exclude", "maxAgeMillis", "verified");
     return List.of(
-        new GateHandler(warmups, namespace, urls).route(),
+        // Gates have a limit of their own, so that a crowd of pods cannot keep operators out.
+        new Route("GET", "/api/v1/gate", ofGate, RequestKind.GATES, this::gate),
         Route.of("GET", "warmups", call -> Map.of("warmups", newest(call))),
         Route.of("POST", "warmups", this::post),
         Route.of("GET", "warmups/{id}", this::atEnd, "waitMillis"),
@@ -102,7 +106,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
     }
     if (!call.asker().mayChange()) {
       WarmSet set = checked(JobWarmups.allowed(call.asker(), sent));
-      return new Reply.Json(201, shown(call, warmups.putForJob(set)), List.of());
+      return Reply.json(201, shown(call, warmups.putForJob(set)));
     }
     boolean isNamed = !sent.getName().isEmpty();
     if (!isNamed) {
@@ -111,7 +115,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
         sent.setName(WarmSets.nameFor(checked(sent)));
       }
     }
-    return new Reply.Json(201, warmups.put(checked(sent), isNamed), List.of());
+    return Reply.json(201, warmups.put(checked(sent), isNamed));
   }
 
   static WarmSet checked(WarmSet.Builder sent) throws OperationException {
@@ -120,5 +124,21 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
     } catch (IllegalArgumentException e) {
       throw new OperationException(OperationException.Kind.INVALID, String.valueOf(e.getMessage()));
     }
+  }
+
+  private Warmup gate(Call call) throws OperationException {
+    String path = call.readable(urls.pathOf(call.parameter("path"), call.scope()));
+    VolumePath.of(namespace, call.asker(), "path", path);
+    WarmSet.Builder set =
+        WarmSet.newBuilder()
+            .setName("gate")
+            .setDryRun(true)
+            .setNeedsHashes(call.parameter("verified", 0, 0, 1) == 1)
+            .addPaths(path)
+            .addAllInclude(call.parameter("include", "").lines().toList())
+            .addAllExclude(call.parameter("exclude", "").lines().toList());
+    Warmup answer =
+        warmups.askGate(checked(set), call.wholeNumber("maxAgeMillis"), call.asker().name());
+    return shown(call, answer);
   }
 }

@@ -3,11 +3,7 @@ package io.blockring.node.admin.audit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
@@ -64,13 +60,6 @@ public final class AuditLog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
   private static final DateTimeFormatter TIME =
       new DateTimeFormatterBuilder().appendInstant(6).toFormatter(Locale.ROOT);
-
-  /** Some tools end a line at characters outside of ASCII. */
-  private static final ObjectMapper JSON =
-      JsonMapper.builder()
-          .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
-          .addModule(new SimpleModule().addSerializer(new MessageJson()))
-          .build();
 
   private record Queued(Instant time, AuditEntry.Builder entry) {}
 
@@ -190,7 +179,7 @@ public final class AuditLog implements AutoCloseable {
     AuditReport.Builder report = AuditReport.newBuilder().setLostLines(lostLines());
     for (String line : newest) {
       try {
-        JsonNode fields = JSON.readTree(line);
+        JsonNode fields = MessageJson.MAPPER.readTree(line);
         fields.properties().removeIf(field -> field.getValue().isNull());
         AuditEntry.Builder entry = AuditEntry.newBuilder();
         MessageJson.read(fields, entry);
@@ -224,7 +213,7 @@ public final class AuditLog implements AutoCloseable {
 
   /** Returns a field as a line has it, without its last quote. */
   private static String beginning(String field, String value) throws IOException {
-    String whole = "\"" + field + "\":" + JSON.writeValueAsString(value);
+    String whole = "\"" + field + "\":" + MessageJson.MAPPER.writeValueAsString(value);
     return whole.substring(0, whole.length() - 1);
   }
 
@@ -256,7 +245,7 @@ public final class AuditLog implements AutoCloseable {
           Queued next = queue.remove();
           next.entry.setAddress(ReadTrace.Reader.idOf(next.entry.getAddress()));
           AuditEntry entry = next.entry.setTime(TIME.format(next.time)).setNode(nodeId).build();
-          String line = JSON.writeValueAsString(entry) + "\n";
+          String line = MessageJson.MAPPER.writeValueAsString(entry) + "\n";
           boolean isBulk =
               equals(changes)
                   && shares.get(entry.getUser() + " " + entry.getKey()).tryTake(line.length()) > 0;

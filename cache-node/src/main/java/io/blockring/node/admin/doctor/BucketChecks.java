@@ -4,7 +4,6 @@ import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
-import io.blockring.node.admin.api.OriginProbe;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.VolumeOrigin;
 import io.blockring.node.config.VolumeSettings;
@@ -14,7 +13,6 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.wire.v1.Finding;
-import io.blockring.wire.v1.OriginFindings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -69,21 +67,20 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node, Supplier<Stri
     }
     OriginCounters counters = new OriginCounters();
     long beginMillis = System.currentTimeMillis();
-    OriginFindings.Finding last;
+    OriginProbe.Step last;
     try {
       OriginSettings marked = place.withClusterMark(clusterMark);
-      last =
-          OriginProbe.probe(subject, marked, counters, deadlineNanos).getFindingsList().getLast();
+      last = OriginProbe.probe(marked, counters, deadlineNanos).getLast();
     } catch (IllegalArgumentException e) {
       return List.of(Diagnosis.BUCKET_UNUSABLE.of(subject, subject + ": " + e.getMessage()));
     }
     List<Finding> findings = new ArrayList<>();
     // A registry lists no names by itself.
     boolean isRegistry = place.location().provider().isRegistry();
-    if (last.getVerdict() == OriginFindings.Verdict.FAIL) {
-      String step = last.getCheck() + " " + subject;
-      findings.add(diagnosis(counters).of(step, "cannot " + step + ": " + last.getMessage()));
-    } else if (last.getCheck().equals("list") && !isRegistry) {
+    if (!last.works()) {
+      String step = last.name() + " " + subject;
+      findings.add(diagnosis(counters).of(step, "cannot " + step + ": " + last.message()));
+    } else if (last.name().equals("list") && !isRegistry) {
       findings.add(
           Diagnosis.BUCKET_READ_UNTRIED.of(
               subject, subject + " has no object to read among its first names"));

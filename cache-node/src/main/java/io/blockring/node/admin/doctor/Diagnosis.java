@@ -10,7 +10,6 @@ enum Diagnosis {
       Severity.FAILURE,
       "Start the node, or read its log. If it runs, cachectl doctor --address HOST shows"
           + " its own view. If it is gone for good, run cachectl node remove NODE."),
-  NODE_OLD(Severity.WARNING, "Finish the upgrade, and run the doctor again."),
   CHECK_INCOMPLETE(
       Severity.WARNING,
       "Mend the other findings, look for a hung disk or an overloaded host, and run the"

@@ -14,7 +14,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /** Has every node examine itself, compares their clocks, and merges their findings. */
@@ -54,15 +53,12 @@ public final class DoctorHandler {
 
   DoctorReport report(Duration timeout) throws InterruptedException {
     MergedFindings merged = new MergedFindings();
-    Set<String> olderNodes = ConcurrentHashMap.newKeySet();
     Gatherer.Answers<ClockOffset> answers =
-        gatherer.ask(timeout, (node, left) -> examine(node, left, merged, olderNodes));
+        gatherer.ask(timeout, (node, left) -> examine(node, left, merged));
     for (Unanswered node : answers.unanswered()) {
       merged.add(
           node.getNode(),
-          olderNodes.contains(node.getNode())
-              ? Diagnosis.NODE_OLD.of("", "the node's release has no doctor")
-              : Diagnosis.NODE_SILENT.of("", "the node does not answer: " + node.getReason()));
+          Diagnosis.NODE_SILENT.of("", "the node does not answer: " + node.getReason()));
     }
     compareClocks(answers.byNode(), merged);
     List<Finding> all = merged.worstFirst();
@@ -79,19 +75,10 @@ public final class DoctorHandler {
    * Examines one node. Its findings are merged right away, because each of 1,000 answers can name
    * 1,000 nodes.
    */
-  private ClockOffset examine(
-      Gatherer.Node node, Duration left, MergedFindings merged, Set<String> olderNodes)
+  private ClockOffset examine(Gatherer.Node node, Duration left, MergedFindings merged)
       throws ControlException {
     long askedMillis = System.currentTimeMillis();
-    Examination answer;
-    try {
-      answer = examine.ask(node, Collections.min(List.of(left, NODE_DEADLINE)));
-    } catch (ControlException e) {
-      if (e.isUnknownCall()) {
-        olderNodes.add(node.id());
-      }
-      throw e;
-    }
+    Examination answer = examine.ask(node, Collections.min(List.of(left, NODE_DEADLINE)));
     long answeredMillis = System.currentTimeMillis();
     answer.getFindingsList().forEach(finding -> merged.add(node.id(), finding));
     return new ClockOffset(

@@ -1,7 +1,6 @@
 package io.blockring.node.admin.doctor;
 
 import io.blockring.wire.v1.Finding;
-import io.blockring.wire.v1.Finding.Severity;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -13,23 +12,17 @@ import java.util.TreeSet;
 
 /** Makes one finding of the equal findings of many nodes. Safe for many threads. */
 final class MergedFindings {
-  private record Key(Severity severity, String code, String subject) {}
+  private record Group(SortedMap<String, String> messageByNode, Set<String> targets) {}
 
-  private record Group(
-      SortedMap<String, String> messageByNode, Set<String> targets, String remedy) {}
-
-  private final Map<Key, Group> groups =
+  private final Map<Finding, Group> groups =
       new TreeMap<>(
-          Comparator.comparing(Key::severity)
+          Comparator.comparing(Finding::getSeverity)
               .reversed()
-              .thenComparing(Key::code)
-              .thenComparing(Key::subject));
+              .thenComparing(Finding::getCode)
+              .thenComparing(Finding::getSubject));
 
   synchronized void add(String node, Finding finding) {
-    Key key = new Key(finding.getSeverity(), finding.getCode(), finding.getSubject());
-    Group group =
-        groups.computeIfAbsent(
-            key, _ -> new Group(new TreeMap<>(), new HashSet<>(), finding.getRemedy()));
+    Group group = groups.computeIfAbsent(finding, _ -> new Group(new TreeMap<>(), new HashSet<>()));
     group.messageByNode.putIfAbsent(node, finding.getMessage());
     group.targets.addAll(finding.getTargetsList());
   }
@@ -38,14 +31,11 @@ final class MergedFindings {
     return groups.entrySet().stream().map(one -> merged(one.getKey(), one.getValue())).toList();
   }
 
-  private static Finding merged(Key key, Group group) {
-    return Finding.newBuilder()
-        .setSeverity(key.severity)
-        .setCode(key.code)
-        .setSubject(key.subject)
+  private static Finding merged(Finding first, Group group) {
+    return first.toBuilder()
         .setMessage(group.messageByNode.firstEntry().getValue())
-        .setRemedy(group.remedy)
         .addAllNodes(group.messageByNode.keySet())
+        .clearTargets()
         .addAllTargets(new TreeSet<>(group.targets))
         .build();
   }

@@ -39,7 +39,6 @@ public final class AdminAccess {
           "/api/v1/nodes",
           "/api/v1/volumes",
           "/api/v1/list",
-          "/api/v1/find",
           "/api/v1/usage",
           "/api/v1/stat",
           "/api/v1/residency",

@@ -1,11 +1,6 @@
 package io.blockring.node.admin.http;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.cfg.EnumFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -19,8 +14,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,11 +35,6 @@ final class AdminExchange {
   static final String TRACE_HEADER = "x-blockring-trace-id";
 
   private static final Logger LOG = LoggerFactory.getLogger(AdminExchange.class);
-  private static final ObjectMapper JSON =
-      JsonMapper.builder()
-          .enable(EnumFeature.WRITE_ENUMS_TO_LOWERCASE)
-          .addModule(new SimpleModule().addSerializer(new MessageJson()))
-          .build();
 
   private final Vertx vertx;
   private final AdminAccess access;
@@ -90,9 +78,7 @@ final class AdminExchange {
     if (request.path() != null && request.path().equals("/healthz")) {
       String problem = health.problem();
       String text = Objects.requireNonNullElse(problem, "ok") + "\n";
-      send(
-          new Reply.Text(
-              problem == null ? 200 : 503, "text/plain; charset=utf-8", text, List.of()));
+      send(Reply.text(problem == null ? 200 : 503, "text/plain", text));
       return;
     }
     try {
@@ -126,7 +112,7 @@ final class AdminExchange {
     StringBuilder detail =
         new StringBuilder(status + " " + request.method() + " " + request.path());
     try {
-      for (var field : JSON.readTree(body.getBytes()).properties()) {
+      for (var field : Call.object("body", body.getBytes()).properties()) {
         JsonNode value = field.getValue().isArray() ? field.getValue().path(0) : field.getValue();
         if (field.getKey().startsWith("path") && value.asText().startsWith("/")) {
           path = value.asText();
@@ -134,7 +120,7 @@ final class AdminExchange {
           detail.append(" ").append(field.getKey()).append("=").append(value);
         }
       }
-    } catch (IOException e) {
+    } catch (OperationException e) {
       // The line does without the fields of a malformed body.
     }
     audit.accept(
@@ -307,9 +293,8 @@ final class AdminExchange {
     try (turn) {
       Reply reply = replyOf(route, call);
       if (!call.parameter("dry-run", "").equals("true")) {
-        // Every change answers with JSON, unless its handler was interrupted.
-        record(
-            call.asker(), call.variables(), reply instanceof Reply.Json json ? json.status() : 504);
+        // Every change has an answer, unless its handler was interrupted.
+        record(call.asker(), call.variables(), reply == null ? 504 : reply.status());
       }
       if (reply != null) {
         eventLoop.runOnContext(now -> send(reply));
@@ -321,11 +306,11 @@ final class AdminExchange {
   private @Nullable Reply replyOf(Route route, Call call) {
     try {
       Object answer = route.handler().answer(call);
-      if (answer instanceof Reply.Bytes bytes) {
+      if (answer instanceof Reply.Download bytes) {
         new ObjectStream(this, call.scope(), bytes.response()).send(bytes.namespace());
         return null;
       }
-      return answer instanceof Reply reply ? reply : Reply.ok(answer);
+      return answer instanceof Reply reply ? reply : Reply.json(200, answer);
     } catch (OperationException e) {
       boolean isLogin =
           e.kind() == OperationException.Kind.UNAUTHORIZED && call.signature() != null;
@@ -351,39 +336,13 @@ final class AdminExchange {
       return false;
     }
     response.putHeader(TRACE_HEADER, traceId).putHeader("x-content-type-options", "nosniff");
-    switch (reply) {
-      case Reply.Json json -> {
-        put(json.headers());
-        if (json.status() == 401 && isFromSns()) { // SNS sends its password only when challenged.
-          response.putHeader("www-authenticate", "Basic realm=\"blockring\"");
-        }
-        response
-            .setStatusCode(json.status())
-            .putHeader("content-type", "application/json")
-            .end(Buffer.buffer(encoded(json.body())));
-      }
-      case Reply.Text text -> {
-        put(text.headers());
-        response
-            .setStatusCode(text.status())
-            .putHeader("content-type", text.contentType())
-            .end(Buffer.buffer(text.text().getBytes(StandardCharsets.UTF_8)));
-      }
-      case Reply.Bytes bytes -> throw new IllegalStateException("sent by ObjectStream: " + bytes);
+    reply.headers().forEach(response::putHeader);
+    if (reply.status() == 401 && isFromSns()) { // SNS sends its password only when challenged.
+      response.putHeader("www-authenticate", "Basic realm=\"blockring\"");
     }
+    response.setStatusCode(reply.status()).putHeader("content-type", reply.type());
+    response.end(Buffer.buffer(reply.body()));
     return true;
-  }
-
-  private void put(List<Reply.Header> headers) {
-    headers.forEach(header -> response.putHeader(header.name(), header.value()));
-  }
-
-  static byte[] encoded(Object document) {
-    try {
-      return JSON.writeValueAsBytes(document);
-    } catch (JsonProcessingException e) {
-      throw new IllegalStateException("not JSON: " + document, e);
-    }
   }
 
   /**

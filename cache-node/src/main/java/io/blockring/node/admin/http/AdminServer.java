@@ -8,9 +8,7 @@ import io.blockring.ui.ConsoleFiles;
 import io.blockring.wire.v1.AuditEntry;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
-import io.vertx.core.http.HttpServerOptions;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -31,6 +29,18 @@ import org.jspecify.annotations.Nullable;
 public final class AdminServer implements AutoCloseable {
   private static final long START_SECONDS = 10;
   private static final long STOP_SECONDS = 5;
+
+  /**
+   * The console loads from this node only, no other page frames it, and an upgrade shows at once.
+   */
+  private static final Map<String, String> CONSOLE_HEADERS =
+      Map.of(
+          "content-security-policy",
+              "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+          "x-frame-options", "DENY",
+          "referrer-policy", "no-referrer",
+          "cross-origin-opener-policy", "same-origin",
+          "cache-control", "no-store");
 
   private final Vertx vertx;
   private final @Nullable TlsIdentity tls;
@@ -62,17 +72,13 @@ public final class AdminServer implements AutoCloseable {
     this.audit = audit;
     this.tls = tls;
     this.access = access;
-    this.vertx = HttpServers.start(1, connections); // People and tools are few.
+    this.vertx = HttpServers.start(connections);
     this.host = host;
     this.port = port;
     this.routes = new ArrayList<>(api);
-    routes.addAll(ConsolePages.routes());
+    addConsole();
     routes.add(
-        probe(
-            "/metrics",
-            () ->
-                new Reply.Text(
-                    200, "text/plain; version=0.0.4; charset=utf-8", metrics.get(), List.of())));
+        probe("/metrics", () -> Reply.text(200, "text/plain; version=0.0.4", metrics.get())));
     for (RequestKind kind : RequestKind.values()) {
       pools.put(kind, new Permits(kind.label, kind.limit));
     }
@@ -80,9 +86,9 @@ public final class AdminServer implements AutoCloseable {
 
   /** {@code /readyz}: 200 while the node should get readers, else 503. */
   public static Route readiness(BooleanSupplier isReady) {
-    Reply notReady = new Reply.Text(503, "application/json", "{\"ready\":false}", List.of());
-    return probe(
-        "/readyz", () -> isReady.getAsBoolean() ? Reply.ok(Map.of("ready", true)) : notReady);
+    Reply ready = Reply.text(200, "application/json", "{\"ready\":true}");
+    Reply notReady = Reply.text(503, "application/json", "{\"ready\":false}");
+    return probe("/readyz", () -> isReady.getAsBoolean() ? ready : notReady);
   }
 
   private static Route probe(String path, Supplier<Reply> reply) {
@@ -101,7 +107,8 @@ public final class AdminServer implements AutoCloseable {
    * @throws IOException when the address cannot be listened on; names it and why
    */
   public int start(ReadHealth health) throws IOException {
-    HttpServer starting = vertx.createHttpServer(options());
+    HttpServer starting =
+        vertx.createHttpServer(HttpServers.options(tls).setHost(host).setPort(port));
 
     starting.requestHandler(
         request ->
@@ -137,59 +144,18 @@ public final class AdminServer implements AutoCloseable {
     }
   }
 
-  private HttpServerOptions options() {
-    return HttpServers.options(tls, AdminLimits.MAX_HEADER_BYTES)
-        .setHost(host)
-        .setPort(port)
-        .setIdleTimeoutUnit(TimeUnit.SECONDS)
-        // A request may be silent until its deadline, so a connection may be a little longer.
-        .setIdleTimeout((int) AdminLimits.MAX_DEADLINE.plusSeconds(10).toSeconds());
-  }
-
-  /**
-   * The console's files below {@code /ui/}: some hundred KiB in memory, the same for everyone. They
-   * contain no data of the cluster, so they need no token.
-   */
-  private static final class ConsolePages {
-    /** The page may load from this node only, and no other page may frame it. */
-    private static final List<Reply.Header> HEADERS =
-        List.of(
-            new Reply.Header(
-                "content-security-policy",
-                "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src"
-                    + " 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"),
-            new Reply.Header("x-frame-options", "DENY"),
-            new Reply.Header("referrer-policy", "no-referrer"),
-            new Reply.Header("cross-origin-opener-policy", "same-origin"),
-            // A node may have been upgraded since.
-            new Reply.Header("cache-control", "no-store"));
-
-    private ConsolePages() {}
-
-    static List<Route> routes() {
-      List<Route> routes = new ArrayList<>();
-      for (ConsoleFiles.File file : ConsoleFiles.all()) {
-        Supplier<Reply> page =
-            () ->
-                new Reply.Text(
-                    200,
-                    file.contentType(),
-                    new String(file.bytes(), StandardCharsets.UTF_8),
-                    HEADERS);
-        routes.add(route("/ui/" + file.name(), page));
-        if (file.name().equals("index.html")) {
-          routes.add(route("/ui/", page));
-        }
+  /** The console's files contain no data of the cluster, so they need no token. */
+  private void addConsole() {
+    for (ConsoleFiles.File file : ConsoleFiles.all()) {
+      Supplier<Reply> page =
+          () -> new Reply(200, file.contentType(), file.bytes(), CONSOLE_HEADERS);
+      routes.add(probe("/ui/" + file.name(), page));
+      if (file.name().equals("index.html")) {
+        routes.add(probe("/ui/", page));
       }
-      Reply there =
-          new Reply.Text(302, "text/plain", "", List.of(new Reply.Header("location", "/ui/")));
-      routes.add(route("/", () -> there));
-      routes.add(route("/ui", () -> there));
-      return routes;
     }
-
-    private static Route route(String path, Supplier<Reply> reply) {
-      return new Route("GET", path, Set.of(), RequestKind.REQUESTS, _ -> reply.get());
-    }
+    Reply there = new Reply(302, "text/plain", new byte[0], Map.of("location", "/ui/"));
+    routes.add(probe("/", () -> there));
+    routes.add(probe("/ui", () -> there));
   }
 }

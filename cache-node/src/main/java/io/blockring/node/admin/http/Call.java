@@ -2,7 +2,6 @@ package io.blockring.node.admin.http;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Message;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadScope;
@@ -38,7 +37,6 @@ public record Call(
     String traceId,
     long deadlineNanos,
     ApiKey asker) {
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   public String variable(String name) throws OperationException {
     String value = variables.get(name);
@@ -71,7 +69,8 @@ public record Call(
     return number("parameter " + name, query.getOrDefault(name, "0"), 0, Long.MAX_VALUE);
   }
 
-  static long number(String input, String value, long least, long most) throws OperationException {
+  public static long number(String input, String value, long least, long most)
+      throws OperationException {
     try {
       long number = Long.parseLong(value);
       if (number >= least && number <= most) {
@@ -134,7 +133,7 @@ public record Call(
   public static JsonNode object(String input, byte[] json) throws OperationException {
     JsonNode tree;
     try {
-      tree = JSON.readTree(json);
+      tree = MessageJson.MAPPER.readTree(json);
     } catch (IOException e) {
       String why =
           e instanceof JsonProcessingException bad ? bad.getOriginalMessage() : e.toString();
@@ -159,34 +158,13 @@ public record Call(
   /** The fields of a body. */
   public record Fields(JsonNode tree) {
 
-    public int wholeNumber(String name, int least, int most) throws OperationException {
-      JsonNode value = tree.path(name);
-      if (value.isIntegralNumber() && value.canConvertToInt()) {
-        int number = value.intValue();
-        if (number >= least && number <= most) {
-          return number;
-        }
-      }
-      throw OperationException.badInput(
-          name, shown(value), "a whole number from " + least + " to " + most);
-    }
-
-    /** A number of bytes; 0 when it is not given. */
-    public long bytes(String name) throws OperationException {
-      JsonNode value = tree.path(name);
-      if (value.isMissingNode()) {
-        return 0;
-      }
-      if (value.isIntegralNumber() && value.canConvertToLong() && value.longValue() >= 0) {
-        return value.longValue();
-      }
-      throw OperationException.badInput(name, shown(value), "a whole number of bytes");
+    public long wholeNumber(String name, long least, long most) throws OperationException {
+      return number(name, shown(tree.path(name)), least, most);
     }
 
     /** A time of at most {@link AdminLimits#MAX_FOR}. */
     public Duration seconds(String name, int least) throws OperationException {
-      return Duration.ofSeconds(
-          wholeNumber(name, least, Math.toIntExact(AdminLimits.MAX_FOR.toSeconds())));
+      return Duration.ofSeconds(wholeNumber(name, least, AdminLimits.MAX_FOR.toSeconds()));
     }
 
     public boolean flag(String name) throws OperationException {

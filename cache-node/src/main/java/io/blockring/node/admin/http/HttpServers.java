@@ -34,7 +34,7 @@ public final class HttpServers {
    *
    * @param identity null for plain HTTP; what it holds at each handshake is what is shown
    */
-  public static HttpServerOptions options(@Nullable TlsIdentity identity, int maxHeaderBytes) {
+  public static HttpServerOptions options(@Nullable TlsIdentity identity) {
     HttpServerOptions options = new HttpServerOptions();
     if (identity != null) {
       options
@@ -48,12 +48,14 @@ public final class HttpServers {
     }
     return options
         .setHttp2ClearTextEnabled(false)
-        .setMaxInitialLineLength(maxHeaderBytes)
-        .setMaxHeaderSize(maxHeaderBytes);
+        // A request may be silent until its deadline, so a connection may be a little longer.
+        .setIdleTimeout((int) AdminLimits.MAX_DEADLINE.plusSeconds(10).toSeconds())
+        .setMaxInitialLineLength(AdminLimits.MAX_HEADER_BYTES)
+        .setMaxHeaderSize(AdminLimits.MAX_HEADER_BYTES);
   }
 
-  /** Starts the event loops of one port. The limit sees each connection before Vert.x does. */
-  public static Vertx start(int eventLoops, ConnectionLimit limit) {
+  /** Starts the event loop. The limit sees each connection before Vert.x does. */
+  public static Vertx start(ConnectionLimit limit) {
     Transport transport =
         Epoll.isAvailable()
             ? new EpollTransport() {
@@ -68,11 +70,7 @@ public final class HttpServers {
                 return limit.guard(super.serverChannelFactory(isDomain));
               }
             };
-    return VertxBootstrap.create()
-        .options(eventLoops(eventLoops))
-        .transport(transport)
-        .init()
-        .vertx();
+    return VertxBootstrap.create().options(oneLoop()).transport(transport).init().vertx();
   }
 
   /** See {@link ConnectionLimit#admit}. */
@@ -99,9 +97,9 @@ public final class HttpServers {
   }
 
   /** No files are served, so none are cached. */
-  private static VertxOptions eventLoops(int count) {
+  private static VertxOptions oneLoop() {
     return new VertxOptions()
-        .setEventLoopPoolSize(count)
+        .setEventLoopPoolSize(1) // People and tools are few.
         // Nothing here blocks but Vert.x itself, at its start.
         .setWorkerPoolSize(1)
         .setInternalBlockingPoolSize(1)

@@ -1,9 +1,14 @@
 package io.blockring.node.admin.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.MapEntry;
 import com.google.protobuf.Message;
@@ -22,7 +27,14 @@ import java.util.Locale;
 public final class MessageJson extends StdSerializer<Message> {
   private static final long serialVersionUID = 1L;
 
-  public MessageJson() {
+  /** Writes only ASCII, because some tools end a line at other characters. */
+  public static final ObjectMapper MAPPER =
+      JsonMapper.builder()
+          .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
+          .addModule(new SimpleModule().addSerializer(new MessageJson()))
+          .build();
+
+  private MessageJson() {
     super(Message.class);
   }
 
@@ -41,27 +53,13 @@ public final class MessageJson extends StdSerializer<Message> {
           json.writeObjectField(String.valueOf(one.getKey()), one.getValue());
         }
         json.writeEndObject();
-      } else if (field.isRepeated()) {
-        json.writeStartArray();
-        for (Object item : (Collection<?>) message.getField(field)) {
-          write(item, json, provider);
-        }
-        json.writeEndArray();
+      } else if (message.getField(field) instanceof EnumValueDescriptor name) {
+        json.writeString(name.getName().toLowerCase(Locale.ROOT));
       } else {
-        write(message.getField(field), json, provider);
+        provider.defaultSerializeValue(message.getField(field), json);
       }
     }
     json.writeEndObject();
-  }
-
-  private void write(Object value, JsonGenerator json, SerializerProvider provider)
-      throws IOException {
-    switch (value) {
-      case Message nested -> serialize(nested, json, provider);
-      case com.google.protobuf.Descriptors.EnumValueDescriptor name ->
-          json.writeString(name.getName().toLowerCase(Locale.ROOT));
-      default -> json.writeObject(value);
-    }
   }
 
   /**
@@ -96,39 +94,14 @@ public final class MessageJson extends StdSerializer<Message> {
   }
 
   private static Object value(FieldDescriptor field, JsonNode value) throws OperationException {
-    boolean isCount =
-        value.isIntegralNumber() && value.canConvertToLong() && value.longValue() >= 0;
-    switch (field.getJavaType()) {
-      case STRING -> {
-        if (value.isTextual() && value.textValue().length() <= AdminLimits.MAX_PATH_BYTES) {
-          return value.textValue();
-        }
-        throw wrong(field, value, "text of at most " + AdminLimits.MAX_PATH_BYTES + " characters");
-      }
-      case BOOLEAN -> {
-        if (value.isBoolean()) {
-          return value.booleanValue();
-        }
-        throw wrong(field, value, "true or false");
-      }
-      case INT -> {
-        if (isCount && value.canConvertToInt()) {
-          return value.intValue();
-        }
-        throw wrong(field, value, "a whole number from 0 to " + Integer.MAX_VALUE);
-      }
-      case LONG -> {
-        if (isCount) {
-          return value.longValue();
-        }
-        throw wrong(field, value, "a whole number from 0 to " + Long.MAX_VALUE);
-      }
-      default ->
-          throw new IllegalArgumentException(field.getFullName() + " cannot be sent to this API");
-    }
-  }
-
-  private static OperationException wrong(FieldDescriptor field, JsonNode value, String limit) {
-    return OperationException.badInput(field.getJsonName(), value.toString(), limit);
+    String name = field.getJsonName();
+    Call.Fields one = new Call.Fields(MAPPER.createObjectNode().set(name, value));
+    return switch (field.getJavaType()) {
+      case STRING -> one.text(name);
+      case BOOLEAN -> one.flag(name);
+      case INT -> (int) one.wholeNumber(name, 0, Integer.MAX_VALUE);
+      case LONG -> one.wholeNumber(name, 0, Long.MAX_VALUE);
+      default -> throw new IllegalArgumentException(name + " cannot be sent to this API");
+    };
   }
 }

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -165,18 +166,8 @@ final class ObjectStream implements ObjectResponse.Transport {
 
   /** The response may be touched on its event loop only. */
   private CompletableFuture<Void> onLoop(Supplier<Future<Void>> action) {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    exchange
-        .eventLoop()
-        .runOnContext(
-            now -> {
-              try {
-                action.get().onComplete(ok -> done.complete(null), done::completeExceptionally);
-              } catch (RuntimeException e) {
-                done.completeExceptionally(e);
-              }
-            });
-    return done;
+    Executor loop = task -> exchange.eventLoop().runOnContext(_ -> task.run());
+    return CompletableFuture.supplyAsync(action, loop).thenCompose(Future::toCompletionStage);
   }
 
   private void awaitLastWrite() throws IOException {

@@ -1,47 +1,53 @@
 package io.blockring.node.admin.http;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import io.blockring.client.read.Namespace;
 import io.blockring.node.serve.http.ObjectResponse;
 import io.blockring.node.volumes.OperationException;
-import java.util.ArrayList;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 
 /** What a handler wants sent. */
-public sealed interface Reply {
-
-  /** One header of an answer. */
-  record Header(String name, String value) {}
-
-  /** A message or record, as JSON. */
-  record Json(int status, Object body, List<Header> headers) implements Reply {}
-
-  /** Text as it is. */
-  record Text(int status, String contentType, String text, List<Header> headers) implements Reply {}
-
+public record Reply(int status, String type, byte[] body, Map<String, String> headers) {
   /** An object or a range of it, sent as it is read. */
-  record Bytes(Namespace namespace, ObjectResponse response) implements Reply {}
+  public record Download(Namespace namespace, ObjectResponse response) {}
 
-  static Json ok(Object body) {
-    return new Json(200, body, List.of());
+  /** Returns a message, a record or a map as JSON. */
+  public static Reply json(int status, Object document) {
+    return json(status, document, Map.of());
   }
 
-  static Json error(OperationException e, String traceId) {
+  private static Reply json(int status, Object document, Map<String, String> headers) {
+    try {
+      return new Reply(
+          status, "application/json", MessageJson.MAPPER.writeValueAsBytes(document), headers);
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("not JSON: " + document, e);
+    }
+  }
+
+  static Reply text(int status, String type, String text) {
+    return new Reply(
+        status, type + "; charset=utf-8", text.getBytes(StandardCharsets.UTF_8), Map.of());
+  }
+
+  static Reply error(OperationException e, String traceId) {
     Map<String, String> error = new LinkedHashMap<>();
     error.put("code", e.kind().code());
     error.put("message", String.valueOf(e.getMessage()));
     error.putAll(e.input());
     error.put("traceId", traceId);
-    List<Header> headers = new ArrayList<>();
+    Map<String, String> headers = new HashMap<>();
     if (e.retryAfter().isPositive()) {
       long seconds = (e.retryAfter().toMillis() + 999) / 1000;
-      headers.add(new Header("retry-after", Long.toString(seconds)));
+      headers.put("retry-after", Long.toString(seconds));
     }
     if (e.kind() == OperationException.Kind.UNAUTHORIZED) {
-      headers.add(new Header("www-authenticate", "Bearer realm=\"blockring\""));
+      headers.put("www-authenticate", "Bearer realm=\"blockring\"");
     }
-    return new Json(status(e.kind()), Map.of("error", error), headers);
+    return json(status(e.kind()), Map.of("error", error), headers);
   }
 
   static int status(OperationException.Kind kind) {

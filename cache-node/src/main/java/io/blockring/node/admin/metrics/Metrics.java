@@ -4,7 +4,6 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.store.disk.DiskFile;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -15,14 +14,18 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryMXBean;
 import java.lang.management.RuntimeMXBean;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.stream.DoubleStream;
 
-/** A node's meters and the page that shows them. Safe for many threads. */
+/**
+ * The page of a node's meters. A name gets the prefix {@code blockring_}, unless it describes the
+ * JVM or the process. Safe for many threads.
+ */
 public final class Metrics implements AutoCloseable {
   /** The upper bounds of a histogram's buckets: 50 microseconds to 30 seconds. */
   private static final Duration[] BOUNDS =
@@ -32,96 +35,117 @@ public final class Metrics implements AutoCloseable {
           .mapToObj(millis -> Duration.ofNanos(Math.round(millis * 1e6)))
           .toArray(Duration[]::new);
 
-  private final PrometheusMeterRegistry registry =
-      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final PrometheusMeterRegistry registry;
+  private final Tags tags;
 
-  /** Micrometer holds what it reads by weak references only. */
-  private final List<DoubleSupplier> sources = Collections.synchronizedList(new ArrayList<>());
+  /** Micrometer holds what it reads by weak references only, and warns of a second source. */
+  private final Map<String, DoubleSupplier> sources;
 
-  /** Begins with the meters of the process. The {@code *Meters} classes add all others. */
-  public Metrics() {
-    registry.throwExceptionOnRegistrationFailure();
-    showProcess();
+  private Metrics(
+      PrometheusMeterRegistry registry, Tags tags, Map<String, DoubleSupplier> sources) {
+    this.registry = registry;
+    this.tags = tags;
+    this.sources = sources;
   }
 
-  private void showProcess() {
+  /** Begins with the meters of the process. */
+  public Metrics() {
+    this(
+        new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
+        Tags.empty(),
+        new ConcurrentHashMap<>());
+    registry.throwExceptionOnRegistrationFailure();
     MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
-    gauge(NodeMeter.JVM_HEAP_USED_BYTES, () -> memory.getHeapMemoryUsage().getUsed());
-    gauge(NodeMeter.JVM_HEAP_MAX_BYTES, () -> memory.getHeapMemoryUsage().getMax());
-    gauge(NodeMeter.JVM_NON_HEAP_USED_BYTES, () -> memory.getNonHeapMemoryUsage().getUsed());
+    gauge("jvm_heap_used_bytes", "Java heap in use.", () -> memory.getHeapMemoryUsage().getUsed());
+    gauge(
+        "jvm_heap_max_bytes",
+        "Largest Java heap allowed.",
+        () -> memory.getHeapMemoryUsage().getMax());
+    gauge(
+        "jvm_non_heap_used_bytes",
+        "Code, classes and the like.",
+        () -> memory.getNonHeapMemoryUsage().getUsed());
     List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
     gauge(
-        NodeMeter.JVM_DIRECT_USED_BYTES,
+        "jvm_direct_used_bytes",
+        "Buffers of blocks, and direct buffers that the JVM counts.",
         () ->
             DiskFile.blockBufferBytes()
                 + pools.stream()
                     .filter(pool -> pool.getName().equals("direct"))
                     .mapToLong(BufferPoolMXBean::getTotalCapacity)
                     .sum());
-    gauge(NodeMeter.JVM_THREADS, () -> ManagementFactory.getThreadMXBean().getThreadCount());
+    gauge(
+        "jvm_threads",
+        "Platform threads.",
+        () -> ManagementFactory.getThreadMXBean().getThreadCount());
     List<GarbageCollectorMXBean> collectors = ManagementFactory.getGarbageCollectorMXBeans();
     counter(
-        NodeMeter.JVM_GC_SECONDS,
+        "jvm_gc_seconds",
+        "Time spent in garbage collections.",
         () ->
             collectors.stream()
                     .mapToLong(collector -> Math.max(0, collector.getCollectionTime()))
                     .sum()
                 / 1e3);
     RuntimeMXBean runtime = ManagementFactory.getRuntimeMXBean();
-    gauge(NodeMeter.PROCESS_UPTIME_SECONDS, () -> runtime.getUptime() / 1e3);
+    gauge("process_uptime_seconds", "Since the process started.", () -> runtime.getUptime() / 1e3);
     UnixOperatingSystemMXBean system =
         ManagementFactory.getPlatformMXBean(UnixOperatingSystemMXBean.class);
-    counter(NodeMeter.PROCESS_CPU_SECONDS, () -> system.getProcessCpuTime() / 1e9);
-    gauge(NodeMeter.PROCESS_OPEN_FILES, system::getOpenFileDescriptorCount);
-    gauge(NodeMeter.PROCESS_MAX_FILES, system::getMaxFileDescriptorCount);
+    counter("process_cpu_seconds", "Processor time used.", () -> system.getProcessCpuTime() / 1e9);
+    gauge("process_open_files", "File descriptors in use.", system::getOpenFileDescriptorCount);
+    gauge("process_max_files", "File descriptors allowed.", system::getMaxFileDescriptorCount);
   }
 
   /**
-   * Shows a count that somebody else keeps.
-   *
-   * @param labels one value for each label of the meter
+   * Returns a view whose meters have one more label. The constant A_B has the value {@code a-b}.
    */
-  public void counter(NodeMeter meter, DoubleSupplier count, String... labels) {
-    Tags tags = tags(meter, NodeMeter.Type.COUNTER, labels);
-    sources.add(count);
-    FunctionCounter.builder(meter.baseName(), count, DoubleSupplier::getAsDouble)
-        .tags(tags)
-        .description(meter.help())
-        .register(registry);
+  public Metrics with(String label, Object value) {
+    String text =
+        value instanceof Enum<?> constant
+            ? constant.name().toLowerCase(Locale.ROOT).replace('_', '-')
+            : value.toString();
+    return new Metrics(registry, tags.and(label, text), sources);
   }
 
-  /** Shows a value that can rise and fall. */
-  public void gauge(NodeMeter meter, DoubleSupplier value, String... labels) {
-    Tags tags = tags(meter, NodeMeter.Type.GAUGE, labels);
-    sources.add(value);
-    Gauge.builder(meter.baseName(), value, DoubleSupplier::getAsDouble)
-        .tags(tags)
-        .description(meter.help())
-        .register(registry);
+  /** Shows a count that somebody else keeps. The first source of a series stays. */
+  public void counter(String name, String help, DoubleSupplier count) {
+    if (sources.putIfAbsent(name + tags, count) == null) {
+      FunctionCounter.builder(prefixed(name), count, DoubleSupplier::getAsDouble)
+          .tags(tags)
+          .description(help)
+          .register(registry);
+    }
+  }
+
+  /** Shows one count for each value of a label. */
+  public void counters(String name, String help, String label, Map<?, DoubleSupplier> counts) {
+    counts.forEach((value, count) -> with(label, value).counter(name, help, count));
+  }
+
+  /** Shows a value that can rise and fall. The first source of a series stays. */
+  public void gauge(String name, String help, DoubleSupplier value) {
+    if (sources.putIfAbsent(name + tags, value) == null) {
+      Gauge.builder(prefixed(name), value, DoubleSupplier::getAsDouble)
+          .tags(tags)
+          .description(help)
+          .register(registry);
+    }
+  }
+
+  /** Shows one gauge for each value of a label. */
+  public void gauges(String name, String help, String label, Map<?, DoubleSupplier> gauges) {
+    gauges.forEach((value, gauge) -> with(label, value).gauge(name, help, gauge));
   }
 
   /** Makes a histogram, and returns the function that records a duration in it. */
-  public Consumer<Duration> histogram(NodeMeter meter, String... labels) {
-    Timer timer =
-        Timer.builder(meter.baseName())
-            .tags(tags(meter, NodeMeter.Type.HISTOGRAM, labels))
-            .description(meter.help())
-            .serviceLevelObjectives(BOUNDS)
-            .register(registry);
-    return timer::record;
+  public Consumer<Duration> histogram(String name, String help) {
+    Timer.Builder timer = Timer.builder(prefixed(name)).tags(tags).description(help);
+    return timer.serviceLevelObjectives(BOUNDS).register(registry)::record;
   }
 
-  private static Tags tags(NodeMeter meter, NodeMeter.Type type, String... values) {
-    if (meter.type() != type || meter.labels().size() != values.length) {
-      throw new IllegalArgumentException(
-          "%s is a %s with labels %s, not a %s with %s"
-              .formatted(meter, meter.type(), meter.labels(), type, values.length));
-    }
-    List<Tag> tags = new ArrayList<>();
-    for (int i = 0; i < values.length; i++) {
-      tags.add(Tag.of(meter.labels().get(i), values[i]));
-    }
-    return Tags.of(tags);
+  private static String prefixed(String name) {
+    return name.startsWith("jvm_") || name.startsWith("process_") ? name : "blockring_" + name;
   }
 
   /** Returns all meters in Prometheus's text format. */

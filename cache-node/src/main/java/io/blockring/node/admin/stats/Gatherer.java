@@ -10,10 +10,9 @@ import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -65,8 +64,6 @@ public final class Gatherer {
 
   /** The answers to a {@link Query}, by node id, and the nodes that gave none. */
   public record Answers<T>(Map<String, T> byNode, List<Unanswered> unanswered) {}
-
-  private record Answer<T>(String node, @Nullable T value, String reason) {}
 
   private final Supplier<List<Node>> nodes;
   private final Question question;
@@ -148,34 +145,25 @@ public final class Gatherer {
 
   private <T> Answers<T> ask(Supplier<Duration> timeouts, Query<T> query)
       throws InterruptedException {
-    List<Answer<T>> answers =
+    Map<String, T> byNode = new ConcurrentSkipListMap<>();
+    List<Unanswered> all =
         BoundedThreads.map(
-            MAX_CONCURRENT, nodes.get(), node -> answer(node, query, timeouts.get()));
-    Map<String, T> byNode = new TreeMap<>();
-    List<Unanswered> unanswered = new ArrayList<>();
-    for (Answer<T> answer : answers) {
-      if (answer.value() == null) {
-        unanswered.add(
-            Unanswered.newBuilder().setNode(answer.node()).setReason(answer.reason()).build());
-      } else {
-        byNode.put(answer.node(), answer.value());
-      }
-    }
-    return new Answers<>(byNode, unanswered);
-  }
-
-  private static <T> Answer<T> answer(Node node, Query<T> query, Duration left) {
-    if (!node.absence().isEmpty()) {
-      return new Answer<>(node.id(), null, node.absence());
-    }
-
-    if (!left.isPositive()) {
-      return new Answer<>(node.id(), null, "not asked: others took all the time");
-    }
-    try {
-      return new Answer<>(node.id(), query.ask(node, left), "");
-    } catch (ControlException e) {
-      return new Answer<>(node.id(), null, String.valueOf(e.getMessage()));
-    }
+            MAX_CONCURRENT,
+            nodes.get(),
+            node -> {
+              Duration left = timeouts.get();
+              String reason =
+                  node.absence().isEmpty() ? "not asked: others took all the time" : node.absence();
+              try {
+                if (node.absence().isEmpty() && left.isPositive()) {
+                  byNode.put(node.id(), query.ask(node, left));
+                }
+              } catch (ControlException e) {
+                reason = String.valueOf(e.getMessage());
+              }
+              return Unanswered.newBuilder().setNode(node.id()).setReason(reason).build();
+            });
+    return new Answers<>(
+        byNode, all.stream().filter(one -> !byNode.containsKey(one.getNode())).toList());
   }
 }

@@ -64,7 +64,6 @@ public final class MountReports {
     @Nullable Failure lastFailure;
   }
 
-  public final LongAdder reports = new LongAdder();
   public final LongAdder namesMicros = new LongAdder();
   public final LongAdder bytesMicros = new LongAdder();
   public final LongAdder savesMicros = new LongAdder();
@@ -101,7 +100,6 @@ public final class MountReports {
     long bytes = atMost(report.getBytesMicros(), span - names);
     long io = atMost(report.getIoErrors(), MAX_ERRORS);
     long access = atMost(report.getAccessErrors(), MAX_ERRORS);
-    reports.increment();
     namesMicros.add(names);
     bytesMicros.add(bytes);
     ioErrors.add(io);

@@ -14,7 +14,6 @@ import io.blockring.wire.v1.ReaderVerdict;
 import io.blockring.wire.v1.SampledReads;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.TimeShare;
-import io.blockring.wire.v1.Unanswered;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -77,11 +76,6 @@ final class Reports {
     Map<String, Long> bytesByPath = new HashMap<>();
     byNode.forEach(
         (node, stats) -> {
-          if (!stats.hasReads()) {
-            report.addUnanswered(
-                Unanswered.newBuilder().setNode(node).setReason("its version records no reads"));
-            return;
-          }
           SampledReads reads = stats.getReads();
           nodes.add(traffic(node, reads));
           blocks.addAll(reads.getBlocksList());
@@ -233,7 +227,7 @@ final class Reports {
           new Words(
               "The bucket is slow.",
               "the reader waited for the bucket",
-              "Check the bucket with `cachectl origin probe /VOLUME`, and the volume's budget. "
+              "Check the bucket with `cachectl doctor`, and the volume's budget. "
                   + warmup
                   + " before the job hides the wait.");
       case NOT_WARM ->
@@ -254,7 +248,7 @@ final class Reports {
           ofSave(
               reader,
               "the bucket",
-              "Check the bucket with `cachectl origin probe /VOLUME`, and the nodes' links to it. Each file costs a request, so save small files concurrently or pack them.");
+              "Check the bucket with `cachectl doctor`, and the nodes' links to it. Each file costs a request, so save small files concurrently or pack them.");
       case SAVE_NODES ->
           ofSave(
               reader,

@@ -18,7 +18,6 @@ import io.blockring.wire.v1.DoctorReport;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.Stats;
-import io.grpc.Status;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -65,19 +64,6 @@ class DoctorTest {
 
   private static List<String> codes(Collection<Finding> findings) {
     return findings.stream().map(Finding::getCode).toList();
-  }
-
-  @Test
-  void a_node_of_an_earlier_release_is_not_called_silent() throws Exception {
-    DoctorReport report =
-        report(
-            1,
-            (_, _) -> {
-              throw new ControlException(
-                  ControlException.Kind.REFUSED, "", Status.UNIMPLEMENTED.asRuntimeException());
-            });
-    assertThat(codes(report.getFindingsList())).containsExactly("node_old");
-    assertThat(report.getExaminedNodes()).isZero();
   }
 
   @Test

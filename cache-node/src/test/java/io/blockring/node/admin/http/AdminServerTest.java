@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.names.Digest;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.serve.http.ReadHealth;
@@ -22,9 +23,12 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -184,11 +188,10 @@ class AdminServerTest {
 
   @Test
   void where_nothing_was_imported_the_bucket_is_asked() throws Exception {
-    node.listings.isKnown = false;
-    JsonNode found = JSON.readTree(get("/api/v1/find?path=/models/sd/&name=u*&from=index").body());
+    JsonNode found = JSON.readTree(get("/api/v1/list?path=/models/sd/&from=index").body());
     assertThat(found.path("asOfEpochMillis").asLong()).isZero();
     assertThat(found.path("entries").findValuesAsText("path"))
-        .containsExactly("/models/sd/unet.safetensors");
+        .containsExactly("/models/sd/text/", "/models/sd/unet.safetensors");
     JsonNode usage = JSON.readTree(get("/api/v1/usage?path=/models/sd/&from=index").body());
     assertThat(usage.path("objects").asLong()).isPositive();
     assertThat(usage.path("asOfEpochMillis").asLong()).isZero();
@@ -201,24 +204,26 @@ class AdminServerTest {
         """
         {"Records": [
           {"eventName": "s3:ObjectRemoved:Delete",
-           "s3": {"bucket": {"name": "b"}, "object": {"key": "a%2Fb+c%252F"}}},
+           "s3": {"bucket": {"name": "acme-models"}, "object": {"key": "a%2Fb+c%252F"}}},
           {"eventName": "s3:ObjectAccessed:Head",
            "s3": {"bucket": {"name": "b"}, "object": {"key": "x"}}}]}\
         """;
-    node.listings.mustBeSigned = true;
     error(post("/api/v1/events", event), 401, "unauthorized");
     error(signed(event, "sha256=00"), 401, "unauthorized");
-    assertThat(node.listings.asked).isEmpty();
-    JsonNode taken = JSON.readTree(signed(event, FakeListings.SIGNATURE).body());
+    assertThat(node.questioned).isEmpty();
+    byte[] hmac =
+        Digest.hmac(
+            LoneNode.EVENT_SECRET.getBytes(StandardCharsets.UTF_8),
+            event.getBytes(StandardCharsets.UTF_8));
+    JsonNode taken =
+        JSON.readTree(signed(event, "sha256=" + HexFormat.of().formatHex(hmac)).body());
     assertThat(taken.path("taken").asInt()).isEqualTo(1);
     assertThat(taken.path("ignored").asInt()).isEqualTo(1);
-    assertThat(node.listings.asked)
-        .containsExactly("changed [ChangedObject[bucket=b, key=a/b c%2F]]");
+    assertThat(node.questioned).containsExactly("a/b c%2F");
   }
 
   @Test
   void senders_that_cannot_sign_show_the_secret_as_a_password_or_in_the_address() throws Exception {
-    node.listings.mustBeSigned = true;
     String event = "{\"Event\": \"s3:TestEvent\"}";
     var sns =
         request("/api/v1/events")
@@ -229,11 +234,13 @@ class AdminServerTest {
     assertThat(send(sns).headers().allValues("www-authenticate"))
         .containsExactly("Basic realm=\"blockring\"");
     error(send(sns.setHeader("authorization", "Basic !")), 401, "unauthorized");
-    sns.setHeader("authorization", "Basic c25zOmdlaGVpbQ=="); // sns:geheim
+    byte[] login = ("sns:" + LoneNode.EVENT_SECRET).getBytes(StandardCharsets.UTF_8);
+    sns.setHeader("authorization", "Basic " + Base64.getEncoder().encodeToString(login));
     assertThat(send(sns).statusCode()).isEqualTo(200);
     error(post("/api/v1/events?token=wrong", event), 401, "unauthorized");
-    assertThat(post("/api/v1/events?token=geheim", event).statusCode()).isEqualTo(200);
-    error(post("/api/v1/events?token=geheim", "{}"), 400, "bad_input");
+    assertThat(post("/api/v1/events?token=" + LoneNode.EVENT_SECRET, event).statusCode())
+        .isEqualTo(200);
+    error(post("/api/v1/events?token=" + LoneNode.EVENT_SECRET, "{}"), 400, "bad_input");
   }
 
   private HttpResponse<String> signed(String event, String signature) throws Exception {
@@ -280,7 +287,6 @@ class AdminServerTest {
           post("/api/v1/warmups", "{\"paths\":[\"/models/sd\"]," + field + "}"), 400, "bad_input");
     }
     error(post("/api/v1/warmups", "{\"paths\":[\"/models/sd\"],\"replicas\":4}"), 400, "invalid");
-    error(post("/api/v1/origin-probe", "{\"url\":\"http://x/\"}"), 400, "bad_input");
     error(get("/api/v1/list?path=/models/&limit=10001"), 400, "bad_input");
     error(get("/api/v1/list?path=/models/&limit=x"), 400, "bad_input");
     error(get("/api/v1/list"), 400, "bad_input");
@@ -608,5 +614,32 @@ class AdminServerTest {
                 "admin port " + taken.getLocalPort() + " on 127.0.0.1 cannot be opened: ");
       }
     }
+  }
+
+  @Test
+  void a_stalled_download_does_not_hold_up_the_end() throws Exception {
+    namespace.size = 1L << 34;
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      String request = "GET " + OBJECT + " HTTP/1.1\r\nhost: x\r\n\r\n";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      socket.getInputStream().readNBytes(1000);
+      awaitStandstill();
+      server.close();
+      awaitNothingUnderWay();
+    }
+  }
+
+  @Test
+  void usage_adds_up_each_directory_down_to_the_depth() throws Exception {
+    Files.createDirectories(folder.resolve("bucket/a/b/c"));
+    for (String key : List.of("x", "a/x", "a/b/x", "a/b/c/x")) {
+      Files.writeString(folder.resolve("bucket/" + key), key);
+    }
+    JsonNode usage = JSON.readTree(get("/api/v1/usage?path=/models/&depth=2").body());
+    assertThat(usage.path("objects").asInt()).isEqualTo(4);
+    assertThat(usage.path("sizeBytes").asInt()).isEqualTo(16);
+    assertThat(usage.path("directories").toString().replace("\"", ""))
+        .isEqualTo(
+            "[{path:/models/a/,objects:3,sizeBytes:15},{path:/models/a/b/,objects:2,sizeBytes:12}]");
   }
 }

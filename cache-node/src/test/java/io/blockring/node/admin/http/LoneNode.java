@@ -1,10 +1,12 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.credentials.SecretFile;
 import io.blockring.node.TestMetadata;
 import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
 import io.blockring.node.admin.api.EmptyCluster;
+import io.blockring.node.admin.api.EventsHandler;
 import io.blockring.node.admin.api.ListingHandler;
 import io.blockring.node.admin.api.NodesHandler;
 import io.blockring.node.admin.api.RingHandler;
@@ -23,12 +25,12 @@ import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
-import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.config.security.ApiKeys;
+import io.blockring.node.config.security.EventSecret;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.serve.http.HostNames;
@@ -38,6 +40,7 @@ import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.ChecksumComparison;
 import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.warm.HashChecks;
+import io.blockring.node.warm.Imports;
 import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
@@ -52,6 +55,8 @@ import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.StatsSample;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,12 +67,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
 /**
- * The API of node gpu-01, whose parts are real but for the bucket, the listings and what it holds.
- * Its cluster has one more member, gpu-03, which never answers.
+ * The API of node gpu-01, whose parts are real but for the bucket and what it holds. Its cluster
+ * has one more member, gpu-03, which never answers.
  */
 final class LoneNode implements AutoCloseable {
+  static final String EVENT_SECRET = "geheim".repeat(6);
+
   final FakeNamespace namespace = new FakeNamespace();
-  final FakeListings listings = new FakeListings(namespace);
+  final List<String> questioned = new CopyOnWriteArrayList<>();
+  final Imports imports;
   final List<Problem> problems = new CopyOnWriteArrayList<>();
   final Cluster cluster;
   final List<Route> routes;
@@ -76,7 +84,7 @@ final class LoneNode implements AutoCloseable {
   private final MetadataCache metadata;
   private volatile long skippedNanos;
 
-  LoneNode(Path folder) throws SettingsException {
+  LoneNode(Path folder) throws SettingsException, IOException {
     ClusterState clusterState = ClusterState.open(folder.resolve("cluster-state"), "gpu-01");
     MemberRecord silent =
         MemberRecord.newBuilder()
@@ -108,10 +116,12 @@ final class LoneNode implements AutoCloseable {
     NodeSettings own =
         Settings.read(
             List.of(
-                "--volumes.own.origin.url=s3://own",
+                "--volumes.own.origin.url=s3://acme-models",
                 "--security.declaredOrigins=s3://,file://" + folder),
             Map.of());
-    Origin origin = Origins.open(OriginSettings.at("file://" + folder));
+    Origin origin =
+        Origins.open(
+            OriginSettings.at("file://" + Files.createDirectories(folder.resolve("bucket"))));
     VolumeTable volumes =
         new VolumeTable(
             List.of(
@@ -130,6 +140,13 @@ final class LoneNode implements AutoCloseable {
             new ChecksumComparison(namespace, volumes),
             new HashChecks(
                 namespace, volumes, metadata.notes, clusterState, cluster::view, control));
+    imports = new Imports(metadata.listings, volumes, cluster, clusterState);
+    SecretFile.create(folder.resolve("events.secret"), EVENT_SECRET);
+    EventsHandler events =
+        new EventsHandler(
+            EventSecret.open(folder.resolve("events.secret")),
+            volumes,
+            names -> names.forEach(name -> questioned.add(name.key())));
     RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
     UnsavedFiles unsaved = new UnsavedFiles(clusterState, System::nanoTime);
     unsaved.add("10.0.4.17", MountReport.newBuilder().setPendingCommits(1).build());
@@ -152,16 +169,12 @@ final class LoneNode implements AutoCloseable {
                     .routes(),
                 new NodesHandler(cluster, gatherer, ring).routes(),
                 ring.routes(),
-                List.of(StatusHandler.forgetting(unsaved)),
+                List.of(StatusHandler.forgetting(unsaved), events.route()),
                 List.of(
                     new AuditHandler(gatherer, _ -> (_, _) -> AuditReport.getDefaultInstance())
                         .route()),
                 new ReadsHandler(gatherer, namespace).routes(),
-                new VolumesHandler(
-                        cluster,
-                        volumes,
-                        TestVolumes.mirrors(cluster, clusterState),
-                        new AllowedOrigins(own))
+                new VolumesHandler(cluster, volumes, TestVolumes.mirrors(cluster, clusterState))
                     .routes(),
                 List.of(AdminServer.readiness(() -> true)),
                 new DeclaredObjects(
@@ -172,8 +185,9 @@ final class LoneNode implements AutoCloseable {
                             DeclaredObject.Kind.WARM_SET,
                             new DeclaredWarmSets(sets)))
                     .routes(),
-                new BlocksHandler(cluster, namespace, control, owners, listings).routes(),
-                new ListingHandler(listings, namespace, (path, _) -> path).routes(),
+                new BlocksHandler(cluster, namespace, control, owners, metadata, volumes).routes(),
+                new ListingHandler(metadata.listings, imports, namespace, (path, _) -> path)
+                    .routes(),
                 new WarmupsHandler(warmups, namespace, (path, _) -> path).routes())
             .flatMap(List::stream)
             .toList();
@@ -204,6 +218,7 @@ final class LoneNode implements AutoCloseable {
 
   @Override
   public void close() {
+    imports.close();
     warmups.close();
     metadata.close();
     cluster.close();

@@ -70,7 +70,7 @@ public final class OpenApi {
   public static void assertAnswer(String path, Object answer) throws IOException {
     JsonNode content = FILE.path("paths").path(path).at("/get/responses/200/content");
     JsonNode schema = content.required("application/json").required("schema");
-    assertThat(violations(schema, JSON.readTree(AdminExchange.encoded(answer))))
+    assertThat(violations(schema, JSON.readTree(Reply.json(200, answer).body())))
         .as("GET " + path)
         .isEmpty();
   }

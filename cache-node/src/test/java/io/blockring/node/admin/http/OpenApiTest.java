@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.blockring.node.admin.http.OpenApi.Operation;
+import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
 import io.blockring.node.config.security.ApiKey;
@@ -22,6 +23,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -141,11 +143,8 @@ class OpenApiTest {
       }
       checkAnswer(operation, response);
     }
-    assertThat(node.listings.asked)
-        .containsExactlyInAnyOrder(
-            "import models",
-            "cancel i-1",
-            "changed [ChangedObject[bucket=acme-models, key=prod/sd/new model.bin]]");
+    assertThat(node.questioned).containsExactly("prod/sd/new model.bin");
+    assertThat(node.imports.all()).hasSize(1);
   }
 
   @Test
@@ -317,18 +316,22 @@ class OpenApiTest {
   }
 
   private HttpResponse<String> askExample(String key, Operation operation) throws Exception {
-    if (operation.template().endsWith("/remove")) {
+    if (operation.template().matches(".*/(remove|purge)")) {
       node.cluster.setWeight("gpu-01", 1024); // An earlier example left it without weight.
+      node.cluster.setWeight("gpu-03", 0); // A purge asks the owners of names.
       node.awaitAbsence();
+      Eventually.within(
+          Duration.ofMinutes(1), () -> node.cluster.view().shareOfSelf() == 1, node.cluster::view);
     }
-    boolean needsBucket = operation.template().endsWith("/origin-probe");
-    String body = needsBucket ? "{\"url\": \"" + folder.toUri() + "\"}" : operation.exampleBody();
-    return ask(key, operation, body);
+    return ask(key, operation, operation.exampleBody());
   }
 
   /** Sends each parameter that has an example. */
   private HttpResponse<String> ask(String key, Operation operation, String body) throws Exception {
     String path = operation.template();
+    if (path.endsWith("/imports/{id}")) {
+      path = path.replace("{id}", node.imports.all().getFirst().getId());
+    }
     for (JsonNode parameter : operation.parameters("path")) {
       path = path.replace("{" + parameter.path("name").asText() + "}", example(parameter));
     }
