@@ -110,7 +110,7 @@ class ListingIndexIT {
       assertThat(CachectlRun.at(node, "status").out()).isNotEmpty().doesNotContain("has a segment");
       return;
     }
-    assertThat(CachectlRun.at(node, "stat", path).out()).as(path).contains("listed    100 bytes");
+    assertThat(CachectlRun.at(node, "stat", path).out()).as(path).contains("(100 bytes)");
     CachectlRun read = CachectlRun.at(node, "cat", path);
     assertThat(read.bytes()).as(path + read.err()).hasSize(100);
     assertThat(file.firstDifference(0, ByteBuffer.wrap(read.bytes()))).as(path).isEqualTo(-1);

@@ -60,7 +60,6 @@ public final class Imports implements AutoCloseable {
   private final VolumeTable volumes;
   private final Cluster cluster;
   private final Map<VolumeId, Job> running = new ConcurrentHashMap<>();
-  private final Map<Import.State, Long> ended = new ConcurrentHashMap<>();
   private final PeriodicTask ticks = PeriodicTask.onPlatformThread("imports", TICK, this::tick);
   private volatile boolean isClosed;
 
@@ -184,7 +183,6 @@ public final class Imports implements AutoCloseable {
       }
       report(end);
       running.remove(volume);
-      ended.merge(end.getState(), 1L, Long::sum);
     }
 
     /** Records the progress, or stops the import if it was cancelled or another node runs it. */
@@ -367,11 +365,6 @@ public final class Imports implements AutoCloseable {
       now = record(volume).getLastImport();
     } while (isRunning(now) && now.getId().equals(id));
     return now;
-  }
-
-  /** Returns how many imports have ended here in this state since the process started. */
-  public long ended(Import.State state) {
-    return ended.getOrDefault(state, 0L);
   }
 
   /** Breaks off the running imports. They start again with the node. */

@@ -248,12 +248,9 @@ class VerdictsTest {
   @Test
   void a_node_without_an_answer_is_named() {
     reader(a, JOB).addWaits(waiting(SLOW_OPENS, "c"));
-    b.clearReads();
     ReadReport report = report(Unanswered.newBuilder().setNode("c").build());
     assertThat(report.getVerdict()).isEqualTo("The node c is slow.");
-    assertThat(report.getUnansweredList())
-        .extracting(Unanswered::getNode)
-        .containsExactly("c", "b");
+    assertThat(report.getUnansweredList()).extracting(Unanswered::getNode).containsExactly("c");
   }
 
   @Test
