@@ -5,9 +5,6 @@ import io.blockring.client.peer.PeerAddress;
 import io.blockring.node.admin.http.AdminAccess;
 import io.blockring.node.admin.http.AdminServer;
 import io.blockring.node.admin.http.Route;
-import io.blockring.node.admin.metrics.ClusterMeters;
-import io.blockring.node.admin.metrics.EdgeMeters;
-import io.blockring.node.admin.metrics.PeerMeters;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.NodeSettings;
@@ -76,7 +73,7 @@ final class Ports {
     int controlPort = openControl();
     int blockPort = openBlocks();
     S3Endpoint s3 = node.closing(s3());
-    EdgeMeters.bindS3(node.metrics, s3.counters());
+    NodeMeters.s3Port(node.metrics, s3.counters());
     int s3Port = listen(s3, "S3", "ports.s3", settings.ports().s3());
     HubEndpoint hub = openHub();
     int adminPort = openAdmin(admin.routes(isReady::get));
@@ -132,7 +129,7 @@ final class Ports {
     admin.watch(server.connectionLimit(), server.pools());
     health.watch("control", server.eventLoops());
     admin.sampler.watch(names::traces);
-    ClusterMeters.bindControl(node.metrics, server);
+    NodeMeters.controlPort(node.metrics, server);
     return server.start();
   }
 
@@ -168,7 +165,7 @@ final class Ports {
                     ::write,
                 () -> node.cluster.view().ring().fingerprint(),
                 _ -> node.cluster.mergeSoon()));
-    PeerMeters.bindPort(node.metrics, port.counters());
+    NodeMeters.blockPort(node.metrics, port.counters());
     int number = listen(port, "block", "ports.blocks", settings.ports().blocks());
     port.bindLocal(LocalSocket.ofHost(), new PeerAddress(settings.advertisedHost(), number));
     return number;

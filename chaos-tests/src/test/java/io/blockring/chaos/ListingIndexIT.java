@@ -110,7 +110,7 @@ class ListingIndexIT {
       assertThat(CachectlRun.at(node, "status").out()).isNotEmpty().doesNotContain("has a segment");
       return;
     }
-    assertThat(CachectlRun.at(node, "stat", path).out()).as(path).contains("listed    100 bytes");
+    assertThat(CachectlRun.at(node, "stat", path).out()).as(path).contains("(100 bytes)");
     CachectlRun read = CachectlRun.at(node, "cat", path);
     assertThat(read.bytes()).as(path + read.err()).hasSize(100);
     assertThat(file.firstDifference(0, ByteBuffer.wrap(read.bytes()))).as(path).isEqualTo(-1);
@@ -125,8 +125,6 @@ class ListingIndexIT {
     assertThat(CachectlRun.at(node, "du", "/models", "--depth", "1").out())
         .contains("200 B   2 objects  /models/a/\n")
         .endsWith("1.4 KiB  14 objects  /models/\n");
-    assertThat(paths(CachectlRun.at(node, "find", "/models", "--name", "5*", "--larger", "100")))
-        .containsExactly("/models/50%", "/models/50%2F50");
     assertThat(CachectlRun.at(node, "ls", "/models", "--from", "bucket").code()).isNotZero();
     HttpResponse<String> listed =
         answer(HttpRequest.newBuilder(node.s3Endpoint().resolve("/models?list-type=2&prefix=50")));

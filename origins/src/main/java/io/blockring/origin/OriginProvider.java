@@ -1,6 +1,5 @@
 package io.blockring.origin;
 
-
 /**
  * One kind of origin. A line in {@code META-INF/services} registers it. Its own settings and
  * credentials are the keys in the resources {@code settings.yaml} and {@code credentials.yaml} of

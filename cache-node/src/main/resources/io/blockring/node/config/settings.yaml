@@ -110,7 +110,7 @@ security:
 
   # Places that volumes may read on this node when they are declared for the whole cluster: URLs that theirs must be
   # or lie below. Without a file:///DIR here, no such volume reads files of this host.
-  # Add the endpoints that they and cachectl origin probe may name, as https://minio:9000: any credentials of this node
+  # Add the endpoints that they may name, as https://minio:9000: any credentials of this node
   # may go there. A vendor's usual endpoint needs no entry, nor does that of a volume here, with its credentials or none.
   declaredOrigins: ["s3://", "az://", "gs://"]
 

@@ -46,8 +46,7 @@ class AllowedOriginsTest {
     NodeSettings node =
         Settings.read(
             List.of(
-                "--security.declaredOrigins=s3://ours/a,gs://",
-                "--security.declaredEndpoints=https://listed.example/",
+                "--security.declaredOrigins=s3://ours/a,gs://,https://listed.example/",
                 "--volumes.own.origin.url=s3://own",
                 "--volumes.own.origin.endpoint=https://used.example"),
             Map.of());

@@ -79,10 +79,10 @@ record OriginInputs(OddServer store, OriginSettings settings, String folder)
   private static void write(OriginWriter writer, Call call, String key) throws OriginException {
     var bytes = OriginWriter.Bytes.withMd5(Stores.CONTENT.getBytes(US_ASCII));
     switch (call) {
-      case PUT -> writer.put(key, "w1", writer.properties(key), "", bytes);
+      case PUT -> writer.put(key, writer.properties(key), "", bytes);
       case PARTS -> {
-        var upload = writer.begin(key, "w1", Map.of(), false);
-        writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", "w1", Map.of());
+        var upload = writer.begin(key, Map.of(), false);
+        writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", Map.of());
       }
       case UPLOADS -> writer.uploads(key);
       default -> {

@@ -118,6 +118,7 @@ class OwnersTest {
     VolumeInfo restricted =
         new VolumeInfo("hidden", caches.volume.id().restricted(), 1 << 20, 1, Duration.ofHours(1));
     node.volumes.put(
+        caches.volume.name(),
         new Volume(
             restricted, node.volumes.byName("data").settings(), caches.bucket, null, node.health));
     assertThat(members.known(shelf, "d/", "/", "", 9, deadline)).isNull();

@@ -41,7 +41,7 @@ final class S3Exception extends Exception {
           new S3Exception(S3Code.SLOW_DOWN, "Please reduce your request rate: " + e.getMessage())
               .retryAfter(Duration.ofSeconds(1));
       case BAD_HOST ->
-          denied(e.getMessage() + ". Addresses such as BUCKET.DOMAIN need s3.domain instead");
+          denied(e.getMessage() + ". Addresses such as BUCKET.DOMAIN need the entry *.DOMAIN");
       case HEAD_TOO_LARGE ->
           new S3Exception(
                   S3Code.REQUEST_HEADER_SECTION_TOO_LARGE,
