@@ -25,10 +25,15 @@ import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
+import io.blockring.wire.v1.SentPart;
 import io.blockring.wire.v1.SplitRecord;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
+import io.blockring.wire.v1.WriteEnd;
+import io.blockring.wire.v1.WritesGrpc;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -148,6 +153,30 @@ class HostilePeersTest {
       assertThatThrownBy(() -> peer.fill(at, cutOtherwise, List.of(1), scope, _ -> {}))
           .hasMessageContaining("blocks of 4194304 bytes, not 4096");
 
+      SentPart part = SentPart.newBuilder().setDigest("ab".repeat(16)).setLength(1L << 52).build();
+      WriteEnd end =
+          WriteEnd.newBuilder()
+              .setBlockBytes(4096)
+              .setVersion(ControlWire.wire(cutOtherwise))
+              .build();
+      ManagedChannel channel =
+          ManagedChannelBuilder.forAddress(at.host(), at.port())
+              .usePlaintext()
+              .proxyDetector(_ -> null)
+              .build();
+      for (WriteEnd.Builder odd :
+          List.of(
+              end.toBuilder().addDropped(part),
+              end.toBuilder().setBlockBytes(0),
+              end.toBuilder().setSource(ControlWire.wire(endless)))) {
+        assertThatThrownBy(
+                () ->
+                    WritesGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(minute)
+                        .endWrite(odd.build()))
+            .hasMessageContainingAll("INVALID_ARGUMENT", "a write");
+      }
+      channel.shutdownNow();
       ListRequest.Builder list =
           ListRequest.newBuilder().setVolumeId(volume.toString()).setMaxKeys(1);
       assertThatThrownBy(

@@ -11,6 +11,9 @@ public final class Blocks {
   /** The size of a block, unless its volume sets another. */
   public static final int DEFAULT_BLOCK_BYTES = 4 * 1024 * 1024;
 
+  /** The limit of a call that loops over all blocks of a version: 16 TiB in blocks of 4 MiB. */
+  public static final int MAX_IN_OBJECT = 1 << 22;
+
   private Blocks() {}
 
   /** How many cells cover this many bytes. */

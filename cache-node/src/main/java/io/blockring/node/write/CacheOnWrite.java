@@ -294,7 +294,10 @@ public final class CacheOnWrite implements AutoCloseable {
         owners.forEach(this::partsOf);
         missing.add(owners.size());
       }
-      if (copied != null && offset == copied.size() && offset == version.size()) {
+      if (copied != null
+          && offset == copied.size()
+          && offset == version.size()
+          && copied.blockBytes() == version.blockBytes()) {
         end.setSource(ControlWire.wire(copied));
         // The next rename has other owners, who must know this name too.
         cluster.members().forEach(this::partsOf);

@@ -10,6 +10,7 @@ import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * An owner's side of a write. Its blocks wait in the store under the digests of their parts, which
@@ -145,6 +147,7 @@ public final class PendingBlocks implements AutoCloseable {
 
   /** Names or drops the blocks of a write, and returns how many the version has got. */
   public int end(WriteEnd end) {
+    check(end);
     end.getDroppedList().forEach(part -> pending.invalidateAll(keys(part, end.getBlockBytes())));
     if (!end.hasVersion()) {
       return 0;
@@ -153,7 +156,7 @@ public final class PendingBlocks implements AutoCloseable {
     int named = 0;
     ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, NAMING_DEADLINE);
     for (SentPart part : end.getKeptList()) {
-      for (BlockKey key : keys(part, version.blockBytes())) {
+      for (BlockKey key : keys(part, end.getBlockBytes())) {
         named += name(key, version, scope) ? 1 : 0;
       }
     }
@@ -164,6 +167,30 @@ public final class PendingBlocks implements AutoCloseable {
       boolean _ = gaps.tryExecute(() -> closeGaps(version, end.getFillsGaps()));
     }
     return named;
+  }
+
+  /** The numbers come from another member, and say how many blocks this node goes through. */
+  private static void check(WriteEnd end) {
+    int blockBytes = end.getBlockBytes();
+    long size = end.getVersion().getSize();
+    double parts =
+        Stream.concat(end.getKeptList().stream(), end.getDroppedList().stream())
+            .mapToDouble(part -> Math.abs((double) part.getLength()))
+            .sum();
+    if (blockBytes < Blocks.CELL_BYTES
+        || Math.max(size, parts) / blockBytes > Blocks.MAX_IN_OBJECT) {
+      throw new IllegalArgumentException(
+          "a write has %.0f bytes in blocks of %d, limit %d blocks"
+              .formatted(Math.max(size, parts), blockBytes, Blocks.MAX_IN_OBJECT));
+    }
+    var source = end.hasSource() ? end.getSource() : end.getVersion();
+    if (end.hasVersion()
+        && (source.getSize() != size
+            || source.getBlockBytes() != blockBytes
+            || end.getVersion().getBlockBytes() != blockBytes)) {
+      throw new IllegalArgumentException(
+          "a write, its version and its source differ in their blocks");
+    }
   }
 
   /** Returns the keys of the blocks that begin in a part. */

@@ -69,11 +69,6 @@ public final class BlockService extends Service {
   private static final int CONCURRENT_FILLS = 8;
   private static final long BUSY_PAUSE_MILLIS = 100;
 
-  /**
-   * The limit for one object is 16 TiB in blocks of 4 MiB. Calls loop over all blocks of a version.
-   */
-  private static final int MAX_BLOCKS = 1 << 22;
-
   private static final FillResult UNRESOLVED = failed(0, "");
 
   private final VolumeTable volumes;
@@ -150,9 +145,9 @@ public final class BlockService extends Service {
           "%s has blocks of %d bytes, not %d"
               .formatted(version, bound.info().blockBytes(), version.blockBytes()));
     }
-    if (version.blockCount() > MAX_BLOCKS) {
+    if (version.blockCount() > Blocks.MAX_IN_OBJECT) {
       throw new IllegalArgumentException(
-          version + " has " + version.blockCount() + " blocks, limit " + MAX_BLOCKS);
+          version + " has " + version.blockCount() + " blocks, limit " + Blocks.MAX_IN_OBJECT);
     }
     return version;
   }

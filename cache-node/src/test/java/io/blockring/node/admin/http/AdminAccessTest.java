@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -158,14 +159,23 @@ class AdminAccessTest {
     String events = "/api/v1/events";
     String basic =
         "Basic "
-            + Base64.getEncoder().encodeToString("sns:geheim".getBytes(StandardCharsets.UTF_8));
+            + Base64.getEncoder()
+                .encodeToString(("sns:" + LoneNode.EVENT_SECRET).getBytes(StandardCharsets.UTF_8));
     int admitted = as(OPERATOR, "POST", events).statusCode();
 
     assertThat(admitted).isNotIn(401, 403);
     assertThat(ask("POST", events, "authorization", basic).statusCode()).isEqualTo(admitted);
-    assertThat(ask("POST", events + "?token=geheim").statusCode()).isEqualTo(admitted);
     assertThat(
-            ask("POST", events, AdminAccess.SIGNATURE_HEADER, FakeListings.SIGNATURE).statusCode())
+            ask(
+                    "POST",
+                    events
+                        + "?token="
+                        + URLEncoder.encode(LoneNode.EVENT_SECRET, StandardCharsets.UTF_8))
+                .statusCode())
+        .isEqualTo(admitted);
+    assertThat(
+            ask("POST", events, AdminAccess.SIGNATURE_HEADER, "secret=" + LoneNode.EVENT_SECRET)
+                .statusCode())
         .isEqualTo(admitted);
     assertRefused(ask("POST", events + "?token=wrong"), 401, "unauthorized");
     assertRefused(ask("GET", "/api/v1/nodes", "authorization", basic), 401, "unauthorized");
