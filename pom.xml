@@ -250,6 +250,7 @@
                 <include>src/**/*.java</include>
                 <!-- These programs belong to no module. -->
                 <include>.ci/*.java</include>
+                <include>chaos-tests/mutants/*.java</include>
                 <include>packaging/**/*.java</include>
               </includes>
               <googleJavaFormat>
