@@ -177,11 +177,11 @@ public final class PendingBlocks implements AutoCloseable {
         Stream.concat(end.getKeptList().stream(), end.getDroppedList().stream())
             .mapToDouble(part -> Math.abs((double) part.getLength()))
             .sum();
-    if (blockBytes < Blocks.CELL_BYTES
-        || Math.max(size, parts) / blockBytes > Blocks.MAX_IN_OBJECT) {
+    double bytes = Math.max((double) size, parts);
+    if (blockBytes < Blocks.CELL_BYTES || bytes / blockBytes > Blocks.MAX_IN_OBJECT) {
       throw new IllegalArgumentException(
           "a write has %.0f bytes in blocks of %d, limit %d blocks"
-              .formatted(Math.max(size, parts), blockBytes, Blocks.MAX_IN_OBJECT));
+              .formatted(bytes, blockBytes, Blocks.MAX_IN_OBJECT));
     }
     var source = end.hasSource() ? end.getSource() : end.getVersion();
     if (end.hasVersion()
