@@ -82,7 +82,7 @@ record OriginInputs(OddServer store, OriginSettings settings, String folder)
       case PUT -> writer.put(key, writer.properties(key), "", bytes);
       case PARTS -> {
         var upload = writer.begin(key, Map.of(), false);
-        writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", Map.of());
+        writer.complete(upload, List.of(writer.putPart(upload, 1, bytes)), "", Map.of(), () -> {});
       }
       case UPLOADS -> writer.uploads(key);
       default -> {
