@@ -3,6 +3,7 @@ package io.blockring.store;
 import static io.blockring.store.TestBlocks.VOLUME;
 import static io.blockring.store.TestBlocks.bytes;
 import static io.blockring.store.TestBlocks.key;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -63,7 +64,8 @@ class DiskBayTest {
       throws Exception {
     try (DiskBay bay = bay()) {
       Disk first = bay.open();
-      TestBlocks.commit(first.reserve(key(1), VOLUME, 0, 100, false), bytes(key(1), 100));
+      TestBlocks.commit(
+          requireNonNull(first.reserve(key(1), VOLUME, 0, 100, false)), bytes(key(1), 100));
       first.upkeep.tend();
       bay.attend();
       assertThat(seen(bay).isHealthy()).isTrue();
@@ -81,7 +83,7 @@ class DiskBayTest {
       assertThat(walk.hasReadAll()).isFalse();
       bay.attend();
       assertThat(seen(bay).trouble()).as("a reader keeps its files open").contains("unmounted");
-      held.close();
+      requireNonNull(held).close();
       attendUntil(bay, () -> seen(bay).trouble().endsWith("disk is gone"));
       assertThat(parent.resolve("disk")).doesNotExist();
       assertThat(openFiles()).isEmpty();
@@ -89,7 +91,8 @@ class DiskBayTest {
       Files.move(parent.resolve("away"), parent.resolve("disk"));
       bay.attend();
       assertThat(bay.statistics().blocks()).isOne();
-      assertThat(bay.disk().tenants.compression(VOLUME)).isEqualTo(Compression.AUTO);
+      assertThat(requireNonNull(bay.disk()).tenants.compression(VOLUME))
+          .isEqualTo(Compression.AUTO);
       assertThat(changes).hasValue(3);
     }
     assertThat(openFiles()).isEmpty();
@@ -167,7 +170,9 @@ class DiskBayTest {
       Files.createDirectory(parent.resolve("disk/segment-000000"));
       for (int i = 0; i < 3; i++) {
         assertThat(seen(bay).isHealthy()).isTrue();
-        assertThat(TestBlocks.commit(disk.reserve(key(i), VOLUME, 0, 9, false), bytes(key(i), 9)))
+        assertThat(
+                TestBlocks.commit(
+                    requireNonNull(disk.reserve(key(i), VOLUME, 0, 9, false)), bytes(key(i), 9)))
             .isFalse();
       }
       assertThat(seen(bay).state()).isEqualTo(DiskState.READ_ONLY);

@@ -4,6 +4,7 @@ import static io.blockring.store.TestBlocks.SMALL_LIMIT;
 import static io.blockring.store.TestBlocks.VOLUME;
 import static io.blockring.store.TestBlocks.key;
 import static io.blockring.store.TestBlocks.put;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -404,7 +405,7 @@ class SsdBlockStoreTest {
         put(store, key(1), 100);
         Reservation copy = store.reserveCopy(key(2), VOLUME, 0, 100);
         Reservation owned = TestBlocks.reserve(store, key(2), 100);
-        TestBlocks.commit(copy, TestBlocks.bytes(key(2), 100));
+        TestBlocks.commit(requireNonNull(copy), TestBlocks.bytes(key(2), 100));
         TestBlocks.commit(owned, TestBlocks.bytes(key(2), 100));
         assertThat(store.isCopy(key(2))).as("its owner's fill came second").isFalse();
         assertThat(store.statistics().activeLeases()).isZero();

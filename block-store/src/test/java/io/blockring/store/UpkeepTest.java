@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockKey;
@@ -282,7 +283,7 @@ class UpkeepTest {
       disk.upkeep.tend();
       assertThat(disk.log.bytes()).isEqualTo(4096);
     }
-    assertThat(disk.table.find(FingerprintMap.mix(3)).extent()).isZero();
+    assertThat(requireNonNull(disk.table.find(FingerprintMap.mix(3))).extent()).isZero();
   }
 
   @Test
@@ -314,7 +315,8 @@ class UpkeepTest {
     disk.drop(FingerprintMap.mix(1), DropReason.ASKED);
     BlockKey key = TestBlocks.key(1);
     TestBlocks.commit(
-        disk.reserve(key, TestBlocks.VOLUME, 0, LENGTH, false), ByteBuffer.allocateDirect(LENGTH));
+        requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, LENGTH, false)),
+        ByteBuffer.allocateDirect(LENGTH));
     restart();
     assertThat(disk.table.blocks()).isOne();
     disk.drop(FingerprintMap.mix(2), DropReason.ASKED);

@@ -1,6 +1,7 @@
 package io.blockring.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
@@ -241,7 +242,7 @@ final class FakeHub implements AutoCloseable {
           200,
           files.keySet().stream()
               .filter(named::contains)
-              .map(path -> entry(path, files.get(path), true, form))
+              .map(path -> entry(path, requireNonNull(files.get(path)), true, form))
               .toList());
     } else if ("expand=likes".equals(exchange.getRequestURI().getQuery())) {
       json(exchange, 200, Map.of("id", name, "likes", 7));

@@ -1,5 +1,6 @@
 package io.blockring.client.credentials;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -36,10 +37,10 @@ class TokenGateTest {
   }
 
   private void shake(TokenHandshake caller) throws IOException {
-    String proof = caller.answer(node.answer(caller.greeting()));
+    String proof = caller.answer(requireNonNull(node.answer(requireNonNull(caller.greeting()))));
     assertThat(node.role()).isNull();
     assertThat(caller.role()).isNull();
-    assertThat(caller.answer(node.answer(proof))).isNull();
+    assertThat(caller.answer(requireNonNull(node.answer(requireNonNull(proof))))).isNull();
     assertThat(caller.role()).isEqualTo(Role.MEMBER);
     assertThat(caller.name()).isEqualTo("member");
   }
@@ -86,10 +87,10 @@ class TokenGateTest {
 
   @Test
   void a_caller_gives_no_proof_for_a_false_or_replayed_signature() throws IOException {
-    String replayed = node.answer(caller(members, "node", NODE).greeting());
+    String replayed = node.answer(requireNonNull(caller(members, "node", NODE).greeting()));
 
     for (String line : List.of("ok", "nonce !", "nonce AAAA", replayed)) {
-      assertThatThrownBy(() -> caller(members, "node", NODE).answer(line))
+      assertThatThrownBy(() -> caller(members, "node", NODE).answer(requireNonNull(line)))
           .hasMessage(TokenHandshake.NOT_A_MEMBER);
     }
   }

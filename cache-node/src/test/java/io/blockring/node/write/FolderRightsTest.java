@@ -1,5 +1,6 @@
 package io.blockring.node.write;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -51,7 +52,7 @@ class FolderRightsTest {
       node.put("x" + i, Map.of()); // So zz/ is not on the first page.
     }
     rights = rightsOf(node);
-    data = node.volumes.byName("data");
+    data = requireNonNull(node.volumes.byName("data"));
   }
 
   @AfterAll
@@ -252,7 +253,9 @@ class FolderRightsTest {
     FolderRights own = rightsOf(node);
     Lock turn = own.awaitTurn(change(1, action, "own/").build());
 
-    assertThat(CompletableFuture.supplyAsync(turn::tryLock, Thread::startVirtualThread).get())
+    assertThat(
+            CompletableFuture.supplyAsync(requireNonNull(turn)::tryLock, Thread::startVirtualThread)
+                .get())
         .isEqualTo(isShared);
     assertThat(own.awaitTurn(change(1, action, "own/a").build())).isNull();
     assertThat(own.awaitTurn(change(1, action, "/").build())).isNull();

@@ -1,5 +1,6 @@
 package io.blockring.origin.azure;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -149,8 +150,7 @@ class AzureOriginIT extends CloudContract {
 
   @Test
   void a_name_of_metadata_becomes_an_identifier() throws Exception {
-    origin
-        .writer()
+    requireNonNull(origin.writer())
         .put(
             "named",
             Map.of("x-amz-meta-3d-view", "b"),

@@ -1,5 +1,6 @@
 package io.blockring.origin.cloud;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -197,7 +198,8 @@ public abstract class CloudContract extends OriginContract {
     var headers =
         Map.of("content-type", "text/csv", "cache-control", "no-cache", "x-amz-meta-a", "b");
     put("kept", new byte[1]);
-    origin.writer().put("kept", headers, null, OriginWriter.Bytes.withMd5(new byte[2]));
+    requireNonNull(origin.writer())
+        .put("kept", headers, null, OriginWriter.Bytes.withMd5(new byte[2]));
     assertThat(origin.writer().properties("kept"))
         .containsAllEntriesOf(headers)
         .doesNotContainKey(OriginWriter.WRITE_ID);

@@ -1,5 +1,6 @@
 package io.blockring.origin.hub;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -123,7 +124,7 @@ class HubOriginTest extends OriginContract {
   @Test
   void no_byte_of_a_small_file_is_given_unless_all_match_its_hash() throws Exception {
     put("right", new byte[] {1, 2, 3});
-    files.put("wrong", new File(files.get("right").hash(), new byte[] {1, 2, 4}));
+    files.put("wrong", new File(requireNonNull(files.get("right")).hash(), new byte[] {1, 2, 4}));
     Identity identity = identity(origin.head(key("right"), in(60_000)));
     try (Origin.Body body = origin.getRange(key("right"), identity, 3, 1, 1, in(60_000))) {
       assertThat(readAll(body)).containsExactly(2);
@@ -229,14 +230,14 @@ class HubOriginTest extends OriginContract {
     exchange.getResponseHeaders().set("Connection", "close");
     try (exchange) {
       if (path.contains("/resolve/")) {
-        String hash = files.get(path.split(MAIN + "/", 2)[1]).hash();
+        String hash = requireNonNull(files.get(path.split(MAIN + "/", 2)[1])).hash();
         String name = exchange.getRequestURI().getRawPath().split(MAIN, 2)[1];
         exchange
             .getResponseHeaders()
             .set("Location", address(storeHost) + "/blob" + name + "?" + hash);
         exchange.sendResponseHeaders(302, -1);
       } else if (path.contains("/blob/")) {
-        send(exchange, files.get(path.split("/blob/", 2)[1]));
+        send(exchange, requireNonNull(files.get(path.split("/blob/", 2)[1])));
       } else {
         byte[] json = HubClient.JSON.writeValueAsBytes(document(exchange, path));
         exchange.sendResponseHeaders(200, json.length);

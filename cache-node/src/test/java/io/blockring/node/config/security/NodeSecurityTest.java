@@ -1,5 +1,6 @@
 package io.blockring.node.config.security;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.node.config.Settings;
@@ -50,7 +51,7 @@ class NodeSecurityTest {
             "eventsSecretFile=" + secret);
 
     assertThat(security.scheme()).isEqualTo("https");
-    assertThat(security.keys().get().ofToken(token).name()).isEqualTo("job");
+    assertThat(requireNonNull(security.keys().get().ofToken(token)).name()).isEqualTo("job");
     assertThat(security.events().isGiven()).isTrue();
     assertThat(security.admission()).isInstanceOf(PeerAdmission.ByCertificate.class);
   }

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Timeout;
 class RequestBodyTest {
   private final BlockingQueue<RequestBody> bodies = new LinkedBlockingQueue<>();
   private final BlockingQueue<String> refusals = new LinkedBlockingQueue<>();
+
+  @SuppressWarnings("NullAway.Init") // Each test opens it.
   private HttpPort port;
+
   private volatile Duration stall = Duration.ofMinutes(1);
   private final Socket socket = new Socket();
 

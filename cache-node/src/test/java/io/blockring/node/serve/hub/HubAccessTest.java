@@ -1,5 +1,6 @@
 package io.blockring.node.serve.hub;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -40,7 +41,7 @@ class HubAccessTest {
   @BeforeEach
   void start(@TempDir Path folder) throws Exception {
     node = new LoneCache(folder, MONTH);
-    volume = node.volumes.byName("data");
+    volume = requireNonNull(node.volumes.byName("data"));
     OriginContext.Members keeper =
         (_, _, _) -> "{\"access\": \"%s\"}".formatted(said).getBytes(StandardCharsets.UTF_8);
     OriginSettings settings = OriginSettings.at("hf://").withEndpoint("http://127.0.0.1:1");
