@@ -79,7 +79,8 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
   @Override
   protected HubReply newReply(
       HttpConnection connection, HttpHead.RequestLine line, String traceId) {
-    return new HubReply(this, connection, line, traceId, outcomes);
+    // Strangers reach this port. With an id of their own, they could have each read logged.
+    return new HubReply(this, connection, line, ReadScope.newTraceId(), outcomes);
   }
 
   @Override
