@@ -64,11 +64,6 @@ public final class ControlException extends IOException {
     };
   }
 
-  /** Whether the node answered that its release does not have this call. */
-  public boolean isUnknownCall() {
-    return Status.fromThrowable(this).getCode() == Status.Code.UNIMPLEMENTED;
-  }
-
   public Kind kind() {
     return kind;
   }

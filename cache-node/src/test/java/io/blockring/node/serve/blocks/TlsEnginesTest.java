@@ -21,6 +21,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.http.HttpConnection;
+import io.grpc.Status;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslContext;
@@ -151,7 +152,7 @@ class TlsEnginesTest {
 
   /** A control port without services refuses each call that reaches it. */
   private static boolean isReached(PeerTls caller, ControlAddress address) {
-    return failure(caller, address).isUnknownCall();
+    return Status.fromThrowable(failure(caller, address)).getCode() == Status.Code.UNIMPLEMENTED;
   }
 
   private static ControlException failure(PeerTls caller, ControlAddress address) {
