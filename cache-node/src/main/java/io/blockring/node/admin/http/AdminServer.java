@@ -149,13 +149,18 @@ public final class AdminServer implements AutoCloseable {
     for (ConsoleFiles.File file : ConsoleFiles.all()) {
       Supplier<Reply> page =
           () -> new Reply(200, file.contentType(), file.bytes(), CONSOLE_HEADERS);
-      routes.add(probe("/ui/" + file.name(), page));
+      routes.add(page("/ui/" + file.name(), page));
       if (file.name().equals("index.html")) {
-        routes.add(probe("/ui/", page));
+        routes.add(page("/ui/", page));
       }
     }
     Reply there = new Reply(302, "text/plain", new byte[0], Map.of("location", "/ui/"));
-    routes.add(probe("/", () -> there));
-    routes.add(probe("/ui", () -> there));
+    routes.add(page("/", () -> there));
+    routes.add(page("/ui", () -> there));
+  }
+
+  /** Browsers must not take the few turns of readiness and metrics. */
+  private static Route page(String path, Supplier<Reply> reply) {
+    return new Route("GET", path, Set.of(), RequestKind.REQUESTS, _ -> reply.get());
   }
 }

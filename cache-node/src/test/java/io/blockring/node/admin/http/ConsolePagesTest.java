@@ -82,4 +82,12 @@ class ConsolePagesTest {
     }
     assertThat(send(request("/ui/").DELETE()).statusCode()).isEqualTo(405);
   }
+
+  @Test
+  void no_page_takes_a_turn_of_the_probes() {
+    assertThat(server.routes())
+        .filteredOn(route -> route.kind() == RequestKind.PROBES)
+        .extracting(Route::template)
+        .containsExactly("/metrics");
+  }
 }
