@@ -119,7 +119,6 @@ class S3WritesTest {
   private static S3Client one;
   private static S3Client two;
   private static CacheClient cache;
-  private static int imports;
 
   @BeforeAll
   static void start(@TempDir Path folder) throws Exception {
@@ -1015,8 +1014,8 @@ class S3WritesTest {
   }
 
   private static void importData() throws Exception {
-    operate("imports", "/data");
-    await(first, "blockring_imports_total\\{outcome=\"done\"} " + ++imports);
+    String id = operate("imports", "/data").replaceFirst("(?s).*\"id\":\"([^\"]+)\".*", "$1");
+    awaitTrue(() -> admin(first, "GET", "imports/" + id, "").contains("\"state\":\"done\""));
   }
 
   /** Gives an operator's order about a path to the first node, and returns the answer. */
