@@ -54,7 +54,8 @@ ports:
 security:
   keysFile: /etc/blockring/keys.yaml
   {{- if .Values.trustedNetwork }}
-  network: trusted
+  # A pod of 0.3 that restarts during an upgrade reads these settings, and refuses the key network.
+  trustedNetwork: true
   cluster: {tokenFile: /etc/blockring/member.token}
   {{- else }}
   tls: {certificate: /etc/blockring/node.pem, key: /etc/blockring/node-key.pem}

@@ -80,6 +80,10 @@ class HelmChartIT {
     NodeSettings node = settings("--set 'gate.labels=null,settings.security.hostNames={proxy}'");
     assertThat(node.security().cluster().isOn()).isTrue();
     assertThat(node.security().hostNames()).containsExactly("proxy", "blockring.cache.svc");
+    assertThat(work.resolve("node.yaml"))
+        .content()
+        .as("what 0.3 reads too")
+        .doesNotContain("network:");
   }
 
   @Test
