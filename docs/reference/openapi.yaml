@@ -2118,7 +2118,7 @@ components:
         node: {type: string}
         done: {type: integer, description: 'The blocks that are as requested, whether they changed or not.'}
         doneBytes: {type: integer, format: int64}
-        absent: {type: integer, description: The blocks that were gone when the node came to them.}
+        absent: {type: integer, description: The blocks that the node was to unpin and does not have.}
         refused: {type: integer, description: 'Blocks that had no room for a pin, or that are pinned and so were not evicted.'}
         reason: {type: string, description: 'The reason for the first refusal, with values and limits.'}
     KeptPage:

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places that an operator's key can make a node read, by a declared volume or a probe. Only the
- * node's own settings widen them.
+ * The places that an operator's key can make a node read, by a declared volume. Only the node's own
+ * settings widen them.
  *
  * @param own the settings without declared volumes
  */

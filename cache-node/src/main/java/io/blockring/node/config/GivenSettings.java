@@ -119,7 +119,7 @@ final class GivenSettings {
       if (at(defaults, key).isMissingNode() && takesValue(at(key))) {
         Given old = Objects.requireNonNull(given.get(key));
         warnings.add(lines(at(key)));
-        if (old.text() == null || old.text().isEmpty()) {
+        if (old.text() == null || old.text().matches("|0s")) {
           continue;
         }
         if (RetiredSettings.REFUSED.contains(key.getLast())) {

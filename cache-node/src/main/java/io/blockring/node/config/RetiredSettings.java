@@ -8,8 +8,11 @@ import java.util.Set;
  * {@code retired.yaml} has their keys. A value is ignored, unless a present key can say the same.
  */
 final class RetiredSettings {
-  /** Without these a node would sign as somebody else, who may have more rights. */
-  static final Set<String> REFUSED = Set.of("roleArn", "accessKeyId");
+  /**
+   * Without these a node would sign as somebody else, or the pins and the freshness of a warm set
+   * would never end.
+   */
+  static final Set<String> REFUSED = Set.of("roleArn", "accessKeyId", "ttl");
 
   private RetiredSettings() {}
 

@@ -59,7 +59,7 @@ class DeclaredWarmSetsTest {
 
   @Test
   void a_set_is_as_it_was_applied_however_it_is_written() throws Exception {
-    Map<String, String> said = Map.of("paths", "/models\n/data/a, b", "ttl", "24h", "pin", "true");
+    Map<String, String> said = Map.of("paths", "/models\n/data/a, b", "ttl", "0s", "pin", "true");
     assertThat(declared.put(Kind.WARM_SET, "sd", "platform", said, false).getChange())
         .isEqualTo(Change.CREATED);
     assertThat(declared.one(Kind.WARM_SET, "sd").getState()).isEqualTo(State.AS_APPLIED);
@@ -102,6 +102,8 @@ class DeclaredWarmSetsTest {
     assertThat(problems(Map.of("paths", "/m", "pin", "yes"))).contains("warmSets.sd.pin: 'yes'");
     assertThat(problems(Map.of("paths", "/m", "replicas", "-1")))
         .contains("warmSets.sd.replicas is '-1'");
+    assertThat(problems(Map.of("paths", "/m", "freshness", "immutable", "ttl", "1d")))
+        .contains("warmSets.sd.ttl", "cachectl warmup --ttl");
     assertThat(problems(Map.of())).contains("warmSets.sd.paths");
   }
 
