@@ -56,6 +56,8 @@ final class GivenSettings {
       Pattern.compile(
           "(.*_)?(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT|PORT_\\d+_(TCP|UDP|SCTP)(_.*)?)");
 
+  private static final List<String> NETWORK = List.of("security", "network");
+
   private static final Map<String, String> SHORT_FLAGS =
       Map.of(
           "--insecure",
@@ -115,6 +117,8 @@ final class GivenSettings {
 
   /** Carries retired keys over, and returns their warnings. Call it after the last source. */
   Set<String> retire() {
+    // A forgotten old key must not open what the new one closes.
+    Given network = given.get(NETWORK);
     for (List<String> key : List.copyOf(given.keySet())) {
       if (at(defaults, key).isMissingNode() && takesValue(at(key))) {
         Given old = Objects.requireNonNull(given.get(key));
@@ -127,6 +131,9 @@ final class GivenSettings {
         }
         RetiredSettings.carryOver(key, old.text(), this);
       }
+    }
+    if (network != null) {
+      given.put(NETWORK, network);
     }
     return warnings;
   }

@@ -136,6 +136,7 @@ class RetiredSettingsTest {
           --security.insecure --security.trustedNetwork | --insecure
           --security.trustedNetwork | --trusted-network
           --insecure=false | --security.network=untrusted
+          --security.insecure --security.network=untrusted | --security.network=untrusted
           --s3.domain=s3.acme --security.hostNames=lb | --security.hostNames=lb,*.s3.acme
           --security.declaredEndpoints=https://m | --security.declaredOrigins=s3://,az://,gs://,https://m
           --credentials.c.anonymous | --credentials.c.entry=anonymous
