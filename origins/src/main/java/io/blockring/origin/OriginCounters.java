@@ -25,9 +25,6 @@ public final class OriginCounters {
   /** Requests that repeated or hedged another. */
   public final LongAdder retries = new LongAdder();
 
-  /** Failures passed on at once because the retry budget was spent. */
-  public final LongAdder notRetried = new LongAdder();
-
   /** Body bytes given to readers. */
   public final LongAdder bytes = new LongAdder();
 

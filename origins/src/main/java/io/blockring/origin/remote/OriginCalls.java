@@ -370,7 +370,7 @@ public final class OriginCalls {
     if (retries.mayRetry()) {
       return true;
     }
-    counters.notRetried.increment();
+
     return false;
   }
 

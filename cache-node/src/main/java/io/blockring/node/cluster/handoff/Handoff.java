@@ -392,8 +392,6 @@ public final class Handoff implements AutoCloseable {
     /** Blocks that others took over from this node. */
     public final LongAdder givenBlocks = new LongAdder();
 
-    public final LongAdder givenBytes = new LongAdder();
-
     /** Offered blocks that the receiver had already. */
     public final LongAdder hadBlocks = new LongAdder();
 

@@ -236,7 +236,7 @@ final class HandoffWalk {
     account.addDone(block.getLength(), outcome == Outcome.MOVED);
     if (outcome == Outcome.MOVED) {
       handoff.counters.givenBlocks.increment();
-      handoff.counters.givenBytes.add(block.getLength());
+
     } else {
       handoff.counters.hadBlocks.increment();
     }
