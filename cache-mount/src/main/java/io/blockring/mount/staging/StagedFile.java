@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -191,6 +192,11 @@ public final class StagedFile {
 
   /** Creates the file that an earlier daemon has saved. */
   StagedFile(StagingDirectory directory, String name, Properties saved) {
+    // A wrong key or offset would damage a good object. Version 0.3 has saved neither of these two.
+    if ((saved.containsKey("check") || saved.containsKey("boot"))
+        && !checkOf(saved).equals(saved.get("check"))) {
+      throw new IllegalArgumentException("the fields do not match their sum");
+    }
     this.directory = directory;
     this.name = name;
     this.data = new StagedBytes(directory, name);
@@ -206,7 +212,7 @@ public final class StagedFile {
     this.isSynced = Boolean.parseBoolean(saved.getProperty("isSynced"));
     this.writeErrno = Integer.parseInt(saved.getProperty("writeErrno"));
     this.failedAt = Long.parseLong(saved.getProperty("failedAt"));
-    this.failure = saved.getProperty("failure");
+    this.failure = saved.getProperty("failure", "");
     // Version 0.3 has not saved the next six.
     this.changes = new Changes(saved.getProperty("changes", size + " " + size));
     this.user = Integer.parseInt(saved.getProperty("user", "0"));
@@ -231,7 +237,12 @@ public final class StagedFile {
         distrustSavedBytes();
       }
     }
-    if (hasBytes && state != State.SAVED && !Files.exists(path())) {
+    // No sum shows that a file has lost its end. What is left of an append is still worth saving.
+    long needed =
+        changes.isAppend() ? changes.savedEnd() : Long.parseLong(saved.getProperty("size"));
+    if (hasBytes
+        && state != State.SAVED
+        && (!Files.exists(path()) || (isSynced && size < needed))) {
       hasBytes = false;
       writeErrno = Errno.EIO;
     }
@@ -246,6 +257,13 @@ public final class StagedFile {
         openUploads.add(new OpenUpload(words[2], saved.getProperty(field)));
       }
     }
+  }
+
+  /** Sums the fields that decide what is saved. Java specifies these hash codes. */
+  private static String checkOf(Properties saved) {
+    Map<Object, Object> fields = new HashMap<>(saved);
+    fields.keySet().removeAll(List.of("check", "boot", "failure"));
+    return Integer.toHexString(fields.hashCode());
   }
 
   /** A power loss may have taken the staged copy of lines that the bucket has. */
@@ -298,6 +316,7 @@ public final class StagedFile {
     handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
     writers.forEach(process -> saved.setProperty("writer " + process, ""));
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
+    saved.setProperty("check", checkOf(saved));
     // The handles of a busy log come and go with each record, and a power loss ends them anyway.
     boolean isBusyLog = journaledSize >= 0 && state == State.CHANGED && changes.isAppend();
     // A write in place may reach the disk long after later deletions. Of a young file, nothing is

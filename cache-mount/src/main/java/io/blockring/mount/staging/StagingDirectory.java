@@ -17,6 +17,7 @@ import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -157,7 +158,11 @@ public final class StagingDirectory implements AutoCloseable {
           Files.deleteIfExists(file);
         } else if (name.group(2).equals("state")) {
           Properties state = new Properties();
-          state.load(new StringReader(Files.readString(file)));
+          try {
+            state.load(new StringReader(Files.readString(file)));
+          } catch (CharacterCodingException | IllegalArgumentException e) {
+            state.clear(); // The caller refuses it by its name, as any other damaged state.
+          }
           states.put(name.group(1), state);
         }
       }

@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Nodes without a cache, before a bucket in memory. */
-final class FakeBucket implements Namespace, WriteClient.Nodes {
+class FakeBucket implements Namespace, WriteClient.Nodes {
   static final VolumeInfo VOLUME =
       new VolumeInfo(
           "runs", VolumeId.parse("00112233445566778899aabbccddeeff"), 1 << 20, 1, Duration.ZERO);
