@@ -106,8 +106,8 @@ final class Directories {
       throws ErrnoException {
     ReadScope scope = pending.scope();
     Replies.Names names = pending.replies().new Names(asked);
-    for (long dots = asked.offset() + 1; dots <= DirectoryStream.AFTER_DOTS; dots++) {
-      names.add(".".repeat((int) dots), dots, shown(directory.attributes()));
+    for (long at = asked.offset(); at < DirectoryStream.AFTER_DOTS; at++) {
+      names.add(at == 0 ? "." : "..", at + 1, shown(directory.attributes()));
     }
     List<Attributes.Entry> given = new ArrayList<>();
     DirectoryStream stream = stream(directory, asked.handle());

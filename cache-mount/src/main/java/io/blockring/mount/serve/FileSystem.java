@@ -327,6 +327,9 @@ public final class FileSystem {
       }
       case FuseRequest.RemoveDirectory asked ->
           names.removeDirectory(pending.user(), changing(id), asked);
+      // The kernel sends this if the name has got a new inode between its two look-ups.
+      case FuseRequest.Rename asked
+          when asked.newDirectory() == id && Objects.equals(asked.name(), asked.newName()) -> {}
       case FuseRequest.Rename asked -> {
         names.rename(pending.user(), changing(id), changing(asked.newDirectory()), asked);
         String to = inodes.pathOf(asked.newDirectory()) + asked.newName() + "/";

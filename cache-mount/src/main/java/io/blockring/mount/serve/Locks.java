@@ -8,7 +8,6 @@ import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.Replies;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +41,11 @@ final class Locks {
    */
   private record Claim(long inode, String path, FileLock lock) {
     static final Gson JSON = new Gson();
+
+    Claim { // Gson gives null for what a damaged file lacks.
+      Objects.requireNonNull(path);
+      Objects.requireNonNull(lock.type());
+    }
 
     boolean isOn(long otherInode, String otherPath) {
       return inode == otherInode || (!path.isEmpty() && path.equals(otherPath));
@@ -70,8 +75,10 @@ final class Locks {
       if (saved != null && Files.exists(saved)) {
         held.addAll(List.of(Claim.JSON.fromJson(Files.readString(saved), Claim[].class)));
       }
-    } catch (IOException e) {
-      throw new UncheckedIOException(saved + " cannot be read", e);
+    } catch (IOException | RuntimeException e) {
+      // Each further daemon would fail here too, and the mount would end for all its users.
+      LoggerFactory.getLogger(Locks.class)
+          .warn("the locks in {} are lost: {}", saved, e.toString());
     }
   }
 

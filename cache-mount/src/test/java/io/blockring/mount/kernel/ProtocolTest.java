@@ -3,6 +3,7 @@ package io.blockring.mount.kernel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.mount.Fuzzer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
@@ -158,5 +159,25 @@ class ProtocolTest {
             new MountPoint.Mounted(
                 "0:52", "/", "/mnt/a b", "fuse.blockring", "blockring:/models", false));
     assertThat(MountPoint.table(table).get("/mnt/a")).isNull();
+  }
+
+  @Test
+  void odd_bytes_are_a_request_or_are_refused_with_their_length() {
+    Fuzzer.run(
+        5_000,
+        odd -> {
+          ByteBuffer message = message(odd.below(54), odd.below(100));
+          for (int at = odd.oneIn(20) ? 0 : 8; at + 4 <= message.limit(); at += 4) {
+            message.putInt(
+                at,
+                odd.pick(
+                    List.of(0, 1, -1, Integer.MAX_VALUE, odd.below(64), odd.random().nextInt())));
+          }
+          try {
+            assertThat(RequestReader.read(message).header().unique()).isEqualTo(message.getLong(8));
+          } catch (IllegalArgumentException e) {
+            assertThat(e).hasMessageMatching(".*FUSE.* \\d+ bytes.*");
+          }
+        });
   }
 }

@@ -2,10 +2,12 @@ package io.blockring.mount.serve;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.mount.Fuzzer;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FileLock;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.tree.InodeTable;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +18,19 @@ class LocksTest {
     assertThat(lockInNewDaemon(state, Long.MIN_VALUE + 1)).isZero();
     assertThat(lockInNewDaemon(state, Long.MIN_VALUE + 2)).isEqualTo(Errno.EAGAIN);
     assertThat(lockInNewDaemon(state, Long.MIN_VALUE + 1)).isZero();
+  }
+
+  @Test
+  void a_daemon_serves_locks_whatever_has_happened_to_the_saved_ones(@TempDir Path state)
+      throws Exception {
+    lockInNewDaemon(state, 1);
+    byte[] good = Files.readAllBytes(state.resolve("locks"));
+    Fuzzer.run(
+        50,
+        odd -> {
+          Files.write(state.resolve("locks"), odd.bytes(good));
+          assertThat(lockInNewDaemon(state, 2)).isIn(0, Errno.EAGAIN);
+        });
   }
 
   private static int lockInNewDaemon(Path state, long owner) throws InterruptedException {

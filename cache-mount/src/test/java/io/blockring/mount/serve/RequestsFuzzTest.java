@@ -1,0 +1,268 @@
+package io.blockring.mount.serve;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.blockring.client.names.FolderOwner;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.ReadAhead;
+import io.blockring.mount.Fuzzer;
+import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FileLock;
+import io.blockring.mount.kernel.FuseRequest;
+import io.blockring.mount.kernel.KernelChannel;
+import io.blockring.mount.kernel.Ownership;
+import io.blockring.mount.staging.Bucket;
+import io.blockring.mount.staging.Commits;
+import io.blockring.mount.staging.Journal;
+import io.blockring.mount.staging.ListedBucket;
+import io.blockring.mount.staging.StagedFiles;
+import io.blockring.mount.staging.StagingDirectory;
+import io.blockring.mount.tree.InodeTable;
+import io.blockring.wire.v1.User;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Sends a writable mount the odd fields that programs can choose, while the bucket names odd
+ * owners. What the kernel itself rules out, such as a negative offset, is left out.
+ */
+class RequestsFuzzTest {
+  private static final Duration TIMEOUT = Duration.ofMillis(1);
+
+  /** A size between these would be a good one, and its save would take long. */
+  private static final List<Long> OFFSETS =
+      List.of(0L, 0L, 1L, 4_095L, 4_096L, 1L << 52, Long.MAX_VALUE);
+
+  private static final List<Integer> IDS = List.of(0, 0, 1, 1, 2, -2);
+
+  private final Set<Class<?>> succeeded = new HashSet<>();
+
+  @Test
+  @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void each_request_gets_an_answer_or_an_error_number(@TempDir Path folder) {
+    Fuzzer.run(
+        8,
+        odd -> {
+          try (var directory = new StagingDirectory(Files.createTempDirectory(folder, ""))) {
+            new Kernel(odd, directory).run();
+          }
+        });
+    assertThat(succeeded).contains(FuseRequest.Change.class.getPermittedSubclasses());
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void a_rename_of_an_open_file_onto_itself_changes_nothing(@TempDir Path folder)
+      throws IOException {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      long root = InodeTable.ROOT;
+      kernel.request = new FuseRequest.Create(kernel.header(root), "a", 0);
+      kernel.send();
+      kernel.request = new FuseRequest.Rename(kernel.header(root), "a", root, "a", true);
+      kernel.send();
+
+      assertThat(succeeded).contains(FuseRequest.Rename.class);
+      assertThat(kernel.journal.files().named("runs", "a")).isNotNull();
+    }
+  }
+
+  private record Handle(long inode, long number) {}
+
+  private final class Kernel implements KernelChannel {
+    private final ListedBucket nodes = new ListedBucket();
+    private final List<Long> folders = new ArrayList<>(List.of(InodeTable.ROOT));
+    private final List<Long> inodes = new ArrayList<>(folders);
+    private final List<Handle> handles = new ArrayList<>();
+    private final Fuzzer odd;
+    private final Journal journal;
+    private final FileSystem files;
+    private volatile FuseRequest request;
+    private long unique;
+
+    Kernel(Fuzzer odd, StagingDirectory directory) throws IOException {
+      this.odd = odd;
+      Bucket bucket = new Bucket(nodes, User.getDefaultInstance(), TIMEOUT);
+      StagedFiles staged = new StagedFiles(directory, nodes, bucket, TIMEOUT, false);
+      journal = new Journal(staged, new Commits(staged, bucket), bucket);
+      var writing = new FileSystem.Writing(bucket, staged, journal.commits(), journal);
+      var options =
+          new FileSystem.Options(
+              "runs", "", TIMEOUT, null, 16 << 20, new Ownership(0, 0, 0644), null);
+      files =
+          new FileSystem(
+              nodes,
+              nodes,
+              new ReadAhead(nodes, 4),
+              options,
+              null,
+              writing,
+              () -> unique * 100_000_000);
+      request = new FuseRequest.Lookup(header(InodeTable.ROOT), "a");
+    }
+
+    void run() {
+      nodes.put("a/", "");
+      List.of("a/a", "a/b.rclonelink", "b").forEach(key -> nodes.put(key, odd.text("x y")));
+      for (int i = 0; i < 400; i++) {
+        nodes.refusePuts(odd.oneIn(5));
+        nodes.headers =
+            Map.of(FolderOwner.METADATA, odd.text("1:2:750"), ObjectMetadata.MADE, odd.text("1"));
+        List<Journal.Entry> unsaved = journal.entries(0, "/");
+        send();
+        // Only the journal's command knows user 7.
+        if (request.header().userId() == 7) {
+          assertThat(journal.entries(0, "/")).as("after %s", request).isEqualTo(unsaved);
+        }
+        request = handles.isEmpty() || odd.oneIn(2) ? aboutName() : about(odd.pick(handles));
+      }
+      ListedBucket.close(journal.files());
+    }
+
+    /** Does what {@link KernelSession} does, but lets an internal error through. */
+    private void send() {
+      var pending = new KernelSession.PendingRequest(files, this, request);
+      try {
+        if (!files.isQuick(request)) {
+          files.handle(pending);
+        }
+        pending.mayBlock = true;
+        if (!pending.isAnswered()) {
+          files.handle(pending);
+        }
+        files.interruptLocking(request.header().unique());
+        assertThat(pending.isAnswered()).as("%s has an answer", request).isTrue();
+      } catch (ErrnoException e) {
+        assertThat(e.errno()).isPositive();
+        assertThat(e.getCause() instanceof RuntimeException).as("%s: %s", request, e).isFalse();
+      } catch (RuntimeException e) {
+        throw new AssertionError(request + ": " + e, e);
+      }
+    }
+
+    private FuseRequest aboutName() {
+      FuseRequest.Header folder = header(odd.pick(folders));
+      FuseRequest.Header any = header(odd.pick(inodes));
+      int bits = odd.random().nextInt();
+      return switch (odd.below(18)) {
+        case 0, 1 -> new FuseRequest.Create(folder, name(), bits);
+        case 2 -> new FuseRequest.MakeDirectory(folder, name(), bits);
+        case 3 -> new FuseRequest.MakeLink(folder, name(), UTF_8.encode(odd.text("../a")));
+        case 4 -> new FuseRequest.Unlink(folder, name());
+        case 5 -> new FuseRequest.RemoveDirectory(folder, name());
+        case 6 -> new FuseRequest.Rename(folder, name(), odd.pick(folders), name(), odd.oneIn(2));
+        case 7 ->
+            new FuseRequest.ReadDirectory(folder, folder.inode(), offset(), 4_096, odd.oneIn(2));
+        case 8 -> new FuseRequest.GetXattr(any, attribute(), odd.pick(List.of(0, 1, 65_536)));
+        case 9 ->
+            command(
+                odd.oneIn(2)
+                    ? folder
+                    : new FuseRequest.Header(0, ++unique, folder.inode(), 0, 7, 7));
+        case 10 ->
+            new FuseRequest.SetAttributes(
+                any, odd.oneIn(2) ? -1 : offset(), bits, odd.pick(IDS), -1);
+        case 11 -> new FuseRequest.Open(any, bits, odd.oneIn(5));
+        case 12 -> new FuseRequest.ReadLink(any);
+        case 13 -> new FuseRequest.Access(any, bits & 7);
+        case 14 -> new FuseRequest.GetAttributes(any);
+        default -> new FuseRequest.Lookup(folder, name());
+      };
+    }
+
+    private FuseRequest about(Handle handle) {
+      FuseRequest.Header file = header(handle.inode);
+      long number = handle.number;
+      return switch (odd.below(8)) {
+        case 0 -> new FuseRequest.Read(file, number, offset(), odd.below(10_000));
+        case 1 -> new FuseRequest.Allocate(file, offset());
+        case 2 -> new FuseRequest.Flush(file, number, odd.below(3));
+        case 3 -> new FuseRequest.Sync(file, number);
+        case 4 -> {
+          FileLock.Type type = odd.pick(List.of(FileLock.Type.values()));
+          var lock = new FileLock(number, odd.below(3), offset(), offset(), type, 1, odd.oneIn(2));
+          yield new FuseRequest.Locking(file, lock, odd.oneIn(3), true);
+        }
+        case 5 -> {
+          handles.remove(handle);
+          yield new FuseRequest.Release(file, number);
+        }
+        default ->
+            new FuseRequest.Write(
+                file, number, offset(), UTF_8.encode(odd.text("x") + "\n"), odd.oneIn(2));
+      };
+    }
+
+    private FuseRequest command(FuseRequest.Header header) {
+      List<Journal.Entry> entries = journal.entries(0, "/");
+      String good =
+          (odd.oneIn(2) ? "retry " : "discard ")
+              + (entries.isEmpty() ? "" : odd.pick(entries).id());
+      return new FuseRequest.SetXattr(header, attribute(), odd.oneIn(2) ? good : odd.text(good));
+    }
+
+    private FuseRequest.Header header(long inode) {
+      return new FuseRequest.Header(0, ++unique, inode, 0, odd.pick(IDS), odd.pick(IDS));
+    }
+
+    private long offset() {
+      return odd.pick(OFFSETS);
+    }
+
+    private @Nullable String attribute() {
+      return odd.oneIn(8) ? name() : odd.oneIn(4) ? Journal.UNSAVED : Journal.ATTRIBUTE;
+    }
+
+    private @Nullable String name() {
+      if (odd.oneIn(4)) {
+        return odd.oneIn(8) ? null : "b" + odd.text("x.rclonelink");
+      }
+      return odd.pick(List.of("a", "b", "c"));
+    }
+
+    /** Notes the inodes and handles that an answer gives. */
+    @Override
+    public boolean reply(long to, int errno, ByteBuffer... pieces) {
+      if (errno != 0) {
+        return true;
+      }
+      succeeded.add(request.getClass());
+      long inode = request.header().inode();
+      boolean isCreate = request instanceof FuseRequest.Create;
+      if (isCreate
+          || request instanceof FuseRequest.Lookup
+          || request instanceof FuseRequest.MakeDirectory) {
+        inode = pieces[0].getLong(0);
+        if (inode != 0) {
+          inodes.add(inode);
+        }
+        if (pieces[0].getInt(100) >> 12 == 4) { // S_IFDIR
+          folders.add(inode);
+        }
+      }
+      if (isCreate || request instanceof FuseRequest.Open) {
+        handles.add(new Handle(inode, to));
+      }
+      return true;
+    }
+
+    @Override
+    public @Nullable FuseRequest receive() {
+      return null;
+    }
+  }
+}
