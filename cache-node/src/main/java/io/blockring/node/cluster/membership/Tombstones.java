@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes tombstones when there are many. One member does it for all: it marks those that it has,
  * and deletes them a minute later, if it has been in touch with the cluster all that time. By then
- * it has every older write, and the authors of newer writes keep theirs. See ADR 0057 and 0057.
+ * it has every older write, and the authors of newer writes keep theirs. See ADR 0057.
  *
  * <p>Only one thread may use it at a time.
  */
