@@ -177,7 +177,7 @@ public final class OriginCalls {
     Call(Question question, long deadlineNanos) {
       this.question = question;
       this.deadlineNanos = deadlineNanos;
-      this.retry = newRetry().maxAttempts(limits.maxAttempts()).budget(OriginCalls.this::mayRetry);
+      this.retry = newRetry().maxAttempts(limits.maxAttempts()).budget(retries::mayRetry);
       retries.asked();
     }
 
@@ -364,14 +364,6 @@ public final class OriginCalls {
     public String toString() {
       return question.what();
     }
-  }
-
-  private boolean mayRetry() {
-    if (retries.mayRetry()) {
-      return true;
-    }
-
-    return false;
   }
 
   /**

@@ -125,6 +125,8 @@ class S3OriginIT extends OriginContract {
 
   @Test
   void the_servers_answer_for_a_missing_key_needs_no_confirmation() {
+    // The first miss shows that the bucket exists.
+    assertFails(Kind.NOT_FOUND, () -> origin.head("first", in(60_000)));
     // Only the refusal of a confirming GET would have a code.
     assertFails(
         Kind.NOT_FOUND, () -> origin.head("missing", in(60_000)), "404 without an S3 error code");

@@ -236,7 +236,6 @@ final class HandoffWalk {
     account.addDone(block.getLength(), outcome == Outcome.MOVED);
     if (outcome == Outcome.MOVED) {
       handoff.counters.givenBlocks.increment();
-
     } else {
       handoff.counters.hadBlocks.increment();
     }
