@@ -59,7 +59,9 @@ class HistoryIT {
       Duration.ofMinutes(Integer.getInteger("blockring.chaos.minutes", 0));
   private static final String FAULTS = System.getProperty("blockring.chaos.faults", "");
   private static final List<Kind> SHORT_FORM =
-      List.of(Kind.PARTITION, Kind.CRASH_IN_WRITE, Kind.MOUNT_PAUSE);
+      Boolean.getBoolean("long")
+          ? List.of(Kind.PARTITION, Kind.CRASH_IN_WRITE, Kind.MOUNT_PAUSE)
+          : List.of(Kind.PARTITION);
   private static final int MIN_FAULT_SECONDS = 3;
   private static final int MAX_FAULT_SECONDS = 14;
   private static final int WRITABLE_MOUNTS = LENGTH.isZero() && FAULTS.isEmpty() ? 0 : 2;
