@@ -304,8 +304,14 @@ class ArchitectureTest {
     DescribedPredicate<JavaMethod> setter =
         describe("a setter of something to call", ArchitectureTest::isSetter);
     // A Retry is no part of a node. It is made for one call, and its options follow in a chain.
+    // A connection is complete without an exchange, and gets a new one with each request.
     check(
-        noMethods().that().areNotDeclaredIn(OURS + "client.flow.Retry").should(be(setter)),
+        noMethods()
+            .that()
+            .areNotDeclaredIn(OURS + "client.flow.Retry")
+            .and()
+            .haveFullNameNotMatching(".*\\.HttpConnection\\.begin\\(.*")
+            .should(be(setter)),
         "PortThatIsCompletedLater.onClose");
   }
 
