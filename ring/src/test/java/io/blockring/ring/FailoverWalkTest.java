@@ -60,6 +60,26 @@ final class FailoverWalkTest {
     assertThat(refusing).isPositive();
   }
 
+  @ParameterizedTest
+  @CsvSource({"0", "20000"})
+  void only_a_full_member_refuses_and_only_after_its_latest_slot(int epsilonPpm) {
+    Ring ring = Ring.of(new RingParameters(10, epsilonPpm, 0), MemberSets.logNormal(40, 2));
+    Race race = ring.race();
+    int[] caps = Matching.caps(race.slotCount(), epsilonPpm, race.weights());
+    for (int racer = 0; racer < race.size(); racer++) {
+      int[] owned = ring.slotsOf(race.member(racer).id()).toArray();
+      long latest = 0;
+      for (int slot : owned) {
+        latest = Math.max(latest, race.arrival(racer, slot));
+      }
+      for (int slot = 0; slot < race.slotCount(); slot++) {
+        long arrival = race.arrival(racer, slot);
+        assertThat(ring.wouldRefuse(arrival))
+            .isEqualTo(owned.length == caps[racer] && arrival > latest);
+      }
+    }
+  }
+
   @Test
   void a_departed_members_slots_spread_over_all_others() {
     List<RingMember> members = MemberSets.equal(20);

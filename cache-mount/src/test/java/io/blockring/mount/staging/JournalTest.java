@@ -14,6 +14,8 @@ import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.Change.Kind;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.WriteReply.Status;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -293,6 +295,74 @@ class JournalTest extends TwoHosts {
     assertThat(bucket.sent(Kind.CHECK)).isEmpty();
     here.journal.retryPending();
     assertThat(file.baseEtag).isEqualTo("\"1\"");
+  }
+
+  @Test
+  void a_deletion_does_not_wait_for_a_save_that_nobody_retries() throws Exception {
+    here.close();
+    here = new Host(folder, bucket, Duration.ofHours(1));
+    failedSave(Fault.DENIED, KEY);
+
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/old"));
+  }
+
+  @Test
+  void an_empty_log_is_due_when_a_close_has_promised_it() throws Exception {
+    StagedFile log = open(Mode.APPEND).file();
+    log.journaledSize = 0;
+    log.changedNanos = secondsAgo(5);
+
+    here.journal.publishDueLogs();
+
+    assertThat(bucket.objects).containsOnlyKeys(KEY);
+  }
+
+  @Test
+  void bytes_stay_while_the_state_on_the_disk_still_needs_them() throws Exception {
+    StagedFile file = failedSave(Fault.DENIED, KEY);
+    // No new state can be written or cleared away under this name.
+    Path obstacle = Files.createDirectories(file.path().resolveSibling(file.name + ".next/x"));
+
+    file.releaseBytes();
+
+    Files.delete(obstacle);
+    Files.delete(file.path().resolveSibling(file.name + ".next"));
+    here.restart(false);
+    here.journal.retry(1, "/", "");
+    assertThat(bucket.text(KEY)).isEqualTo("failed");
+  }
+
+  @Test
+  void a_started_journal_retries_publishes_aborts_and_drops_by_itself() throws Exception {
+    Handle saved = here.open(1, "a/1", Mode.TRUNCATE);
+    saved.close();
+    StagedFile unused = saved.file();
+    unused.usedNanos = secondsAgo(6);
+    Handle log = here.open(1, "log", Mode.APPEND).write("x");
+    log.file().changedNanos = secondsAgo(30);
+    here.files
+        .unnamed(VOLUME, "b/1", "", 0)
+        .openUploads
+        .add(new StagedFile.OpenUpload("b/1", "id"));
+    failedSave(Fault.AWAY, KEY);
+    List<StagedFile> all = List.copyOf(here.files.all());
+
+    here.journal.start();
+
+    while (bucket.text(KEY).isEmpty()
+        || bucket.text("log").isEmpty()
+        || bucket.sent(Kind.ABORT_UPLOAD).isEmpty()
+        || here.files.all().contains(unused)) {
+      Thread.sleep(10);
+    }
+    // The tasks outlive this test, so they must find no more work.
+    assertThat(log.close()).isZero();
+    while (!here.files.all().isEmpty()) {
+      all.forEach(file -> file.usedNanos = secondsAgo(6));
+      here.journal.dropUnused();
+      Thread.sleep(1);
+    }
+    all.forEach(file -> file.locked().close());
   }
 
   /** Starts a call, and returns when it waits. */

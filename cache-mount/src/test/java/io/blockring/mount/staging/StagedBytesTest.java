@@ -110,17 +110,19 @@ class StagedBytesTest {
     assertThat(bucket.text("file")).isEqualTo("one\ntwo\n");
   }
 
-  @Test
-  void the_next_daemon_repeats_a_write_that_lacks_its_sums() throws Exception {
-    Host.Handle open = host.open(1, "file", Host.Mode.TRUNCATE).write("abcd");
+  @ParameterizedTest
+  @ValueSource(ints = {1, 8_191})
+  void the_next_daemon_repeats_a_write_that_lacks_its_sums(int offset) throws Exception {
+    String head = "a".repeat(offset);
+    Host.Handle open = host.open(1, "file", Host.Mode.TRUNCATE).write(head + "bcd");
     byte[] sums = Files.readAllBytes(file(".sums"));
-    ByteBuffer.wrap(sums).putLong(1).putLong(3);
+    ByteBuffer.wrap(sums).putLong(offset).putLong(offset + 2L);
     Files.write(file(".sums"), sums);
-    Files.writeString(file(".data"), "aXYd");
+    Files.writeString(file(".data"), head + "XYd");
     host.restart(true);
 
-    assertThat(open.write(1, "XY").close()).isZero();
-    assertThat(bucket.text("file")).isEqualTo("aXYd");
+    assertThat(open.write(offset, "XY").close()).isZero();
+    assertThat(bucket.text("file")).isEqualTo(head + "XYd");
   }
 
   private void failSave() throws ErrnoException {

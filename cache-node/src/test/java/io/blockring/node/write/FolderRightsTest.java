@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.names.FolderOwner;
+import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.config.KeysFileSettings.Key.RoleName;
 import io.blockring.node.config.Secret;
@@ -229,6 +230,24 @@ class FolderRightsTest {
   })
   void only_the_marker_of_a_top_folder_holds_an_owner(String key, boolean holds) throws Exception {
     assertThat(rights.holdsOwner(data, key)).isEqualTo(holds);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"own, false", "own, true", "zz, false", "zz, true"})
+  void no_stranger_hides_a_folder_on_any_page_whether_or_not_its_name_is_cached(
+      String name, boolean isCached, @TempDir Path folder) throws Exception {
+    try (LoneCache fresh = new LoneCache(folder, Duration.ZERO)) {
+      fresh.put(name + "/", Map.of(FolderOwner.METADATA, "1:10:700"));
+      for (int i = 0; i < 2_100; i++) {
+        fresh.put("x" + i, Map.of());
+      }
+      if (isCached) {
+        fresh.cache.client.find(data.info(), name + "/", ReadScope.forReader(60_000));
+      }
+
+      assertVerdict(
+          () -> rightsOf(fresh).admit(MOUNT, data, change(3, "fill", name).build()), "replace");
+    }
   }
 
   @Test
