@@ -4,6 +4,7 @@ import static io.blockring.store.disk.PageCache.dropPages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
@@ -54,6 +55,24 @@ class DiskFileTest {
       file.read(read.clear(), 2 * BYTES);
       assertThat(read.flip()).isEqualTo(filled(BYTES, (byte) 7));
       assertThat(file.size()).isEqualTo(3 * BYTES);
+    }
+  }
+
+  @Test
+  void a_range_is_detached_also_where_the_file_system_cannot_zero_it() throws IOException {
+    Path tmpfs = Path.of("/dev/shm");
+    assumeTrue(Files.isWritable(tmpfs));
+    Path path = Files.createTempFile(tmpfs, "blockring", "");
+    try (DiskFile file = DiskFile.open(path)) {
+      file.write(filled(BYTES, (byte) 7), 0);
+
+      file.detach(0, BYTES);
+
+      ByteBuffer read = ByteBuffer.allocateDirect(BYTES);
+      file.read(read, 0);
+      assertThat(read.flip()).isEqualTo(filled(BYTES, (byte) 0));
+    } finally {
+      Files.delete(path);
     }
   }
 

@@ -382,4 +382,44 @@ class MetadataClientTest {
     }
     assertThat(order).hasToString("abcd" + "abcd" + "badc");
   }
+
+  @Test
+  void the_splits_of_all_folders_together_are_bounded() throws Exception {
+    List<String> splits = IntStream.range(0, 50_001).mapToObj(Integer::toString).toList();
+    page = listing(T);
+    terms = reply -> asked.size() == 1 ? reply.clearPages().addAllSplits(splits) : reply;
+    for (String key : List.of("d/a", "e/a")) {
+      asked.clear();
+      client.findKnown(VOLUME, key, scope);
+    }
+    client.endLeases();
+
+    client.findKnown(VOLUME, "d/a", scope);
+    client.findKnown(VOLUME, "e/a", scope);
+
+    assertThat(asked.subList(2, 4)).extracting(PageRequest::getSplits).containsOnly(0, 50_001);
+  }
+
+  @Test
+  void a_failing_owner_is_listened_to_with_pauses_until_its_lease_has_ended() throws Exception {
+    BlockingQueue<Thread> calls = new LinkedBlockingQueue<>(100);
+    MetadataClient deaf =
+        new MetadataClient(
+            new OwnerCalls(OwnerCallsTest.routes(owners), peer -> {}, () -> 0),
+            this::answer,
+            (owner, request) -> {
+              calls.add(Thread.currentThread());
+              throw new ControlException(
+                  ControlException.Kind.REFUSED, "scripted", new IOException());
+            },
+            () -> micros * 1_000);
+    terms = reply -> reply.setShowsWrites(true);
+    long begun = System.nanoTime();
+
+    deaf.findKnown(VOLUME, "d/a", scope);
+    calls.take().join();
+
+    assertThat(System.nanoTime() - begun).isGreaterThan(Validity.REVOCABLE_LEASE.toNanos());
+    assertThat(calls).hasSizeLessThan(20);
+  }
 }

@@ -24,6 +24,7 @@ import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.PageRequest.Need;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -382,5 +383,25 @@ class OwnersTest {
     assertThat(reply.getFreshnessMicros()).isEqualTo(2_000_000);
     assertThat(reply.getFreshnessMicrosByNameMap())
         .isEqualTo(Map.of("a/b/", 4_000_000L, "a/k", 1_000_000L, "a/k/", 2_000_000L));
+  }
+
+  @Test
+  void a_new_version_is_in_the_files_of_both_owners_before_a_reader_sees_it() throws Exception {
+    start(2);
+    load("k");
+    caches.nodes.forEach(one -> one.cache.store.commit());
+    caches.bucket.objects.put("k", 2);
+    caches.pass(Duration.ofMinutes(2));
+
+    assertThat(caches.open(0, "k")).isEqualTo(2);
+
+    for (Node one : caches.nodes) {
+      Path killed = Files.copy(one.file(), folder.resolve(one.id + ".killed"));
+      Files.createFile(folder.resolve(one.id + ".killed.in-use"));
+      try (PageStore left = new PageStore(killed, 1 << 30, one.cache.clock)) {
+        assertThat(left.read(folder(""), "k", "", 1).getFirst().fact("k").entry().size())
+            .isEqualTo(2);
+      }
+    }
   }
 }

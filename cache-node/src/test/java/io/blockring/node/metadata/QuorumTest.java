@@ -253,4 +253,43 @@ class QuorumTest {
 
     assertThat(caches.open(0, "k")).isEqualTo(2);
   }
+
+  @Test
+  void a_lone_owner_that_has_just_regained_its_vote_answers_in_an_outage() throws Exception {
+    start(1, "writable", "true");
+    caches.bucket.objects.put("k", 1);
+    caches.open(0, "k");
+    caches.beginOutage();
+    caches.vote();
+    node.cache.pages.unsettle();
+
+    assertThat(caches.open(0, "k")).isOne();
+  }
+
+  @Test
+  void only_the_owners_of_a_name_keep_its_mark() throws Exception {
+    start(3, "writable", "true");
+    Folder root = new Folder(caches.volume.id(), "");
+
+    caches.mark("k", Outcome.RUNNING);
+
+    for (Node one : caches.nodes) {
+      assertThat(one.cache.marked.count()).isEqualTo(one.cache.quorum.isOwner(root, "k") ? 1 : 0);
+    }
+  }
+
+  @Test
+  void the_expiry_makes_room_for_new_leases() throws Exception {
+    start(1, "writable", "true");
+    Folder heavy = new Folder(caches.volume.id(), "x".repeat(2 * Leases.MAX_LEASES) + "/");
+    for (int holder = 1; holder <= 100; holder++) {
+      node.cache.leases.grant(holder, heavy, 1, false);
+    }
+    assertThat(node.cache.leases.grant(101, heavy, 1, false)).isZero();
+    caches.pass(Duration.ofSeconds(1));
+
+    node.cache.expire();
+
+    assertThat(node.cache.leases.grant(101, heavy, 1, false)).isOne();
+  }
 }

@@ -2,6 +2,8 @@ package io.blockring.node.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.metadata.Folder;
+import io.blockring.client.metadata.Page;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.metadata.TestedCaches.Node;
@@ -174,5 +176,22 @@ class RefresherTest {
 
     assertThat(checksUntil(60)).containsExactly("48 s: 0+1", "49 s: 0+1", "50 s: 0+1");
     assertThat(caches.counters.overBudget()).isEmpty();
+  }
+
+  @Test
+  void at_most_50000_pages_are_followed() throws Exception {
+    List<String> keys = load(2, 1);
+    checksUntil(7);
+    for (int i = 1; i < 50_000; i++) {
+      Page page = Page.unknown(new Folder(caches.volume.id(), i + "/"), "", Folder.END);
+      node.cache.refresher.note(
+          node.volumes.of("data", caches.volume.id()),
+          new Refresher.Used(page, i + "/k", 30_000_000, 0, 0));
+    }
+
+    use(keys);
+    caches.pass(Duration.ofSeconds(17));
+
+    assertThat(checksUntil(25)).containsExactly("25 s: 1+0");
   }
 }

@@ -98,4 +98,17 @@ class UnlinkTest {
     caches.beginOutage();
     assertThat(caches.names(0, "d/", "/")).contains("d/0");
   }
+
+  @Test
+  void a_save_beside_an_unlink_without_an_end_does_not_bring_the_file_back() throws Exception {
+    begin("d/0");
+    caches.pass(Duration.ofSeconds(10));
+    caches.mark("d/1", WriteMark.Outcome.RUNNING);
+    caches.mark("d/1", WriteMark.Outcome.WRITTEN);
+    node.stop();
+    node.start();
+    caches.beginOutage();
+
+    assertThat(caches.names(0, "d/", "/")).hasSize(FILES).doesNotContain("d/0");
+  }
 }
