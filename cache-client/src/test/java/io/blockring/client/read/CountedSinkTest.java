@@ -36,6 +36,28 @@ class CountedSinkTest {
   }
 
   @Test
+  void a_write_that_breaks_off_counts_only_what_the_reader_took() {
+    CountedSink leaving =
+        new CountedSink(
+            new ByteSink() {
+              @Override
+              public ByteBuffer claim(int maxBytes) {
+                return ByteBuffer.allocate(10);
+              }
+
+              @Override
+              public void commit(int bytes, TierName tier) throws IOException {
+                throw new IOException("the reader has left");
+              }
+            });
+
+    assertThatThrownBy(() -> leaving.write(ByteBuffer.allocate(30), TierName.PEER))
+        .isInstanceOf(IOException.class);
+
+    assertThat(leaving.delivered()).isEqualTo(10);
+  }
+
+  @Test
   void a_transfer_ends_where_the_page_cache_does() throws IOException {
     BlockRange block = BlockRange.whole(version, 0);
     assertThat(sink.transfer(cachedUpTo(0), block, TierName.ORIGIN)).isZero();
