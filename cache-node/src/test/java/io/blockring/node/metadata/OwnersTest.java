@@ -404,4 +404,46 @@ class OwnersTest {
       }
     }
   }
+
+  @Test
+  void a_wait_for_a_warm_name_counts_also_when_the_bucket_refuses() throws Exception {
+    start(1);
+    load("k");
+    caches.pass(TestedCaches.FRESHNESS);
+    caches.bucket.refusal = OriginException.Kind.DENIED;
+    long begun = System.nanoTime();
+
+    assertThat(ask(request(Need.ENTRY, "k")).hasTrouble()).isTrue();
+
+    assertThat(caches.counters.originWaits.sum()).isOne();
+    assertThat(caches.counters.originWaitNanos.sum()).isBetween(1L, System.nanoTime() - begun);
+  }
+
+  @Test
+  void a_reply_tells_how_long_no_folder_has_come_or_gone() throws Exception {
+    start(1);
+    assertThat(ask(request(Need.KNOWN, "k")).getCalmMicros()).isGreaterThan(1L << 50);
+    load("a/k", "b/k");
+    caches.pass(Duration.ofSeconds(40));
+    caches.open(0, "a/k");
+    assertThat(ask(request(Need.KNOWN, "k")).getCalmMicros() / 1_000_000).isEqualTo(40);
+
+    caches.bucket.objects.remove("b/k");
+    ask(request(Need.LISTING, ""));
+
+    assertThat(ask(request(Need.KNOWN, "k")).getCalmMicros() / 1_000_000).isZero();
+  }
+
+  @Test
+  void a_listing_ends_before_its_first_old_page() throws Exception {
+    start(1);
+    load(IntStream.range(1_000, 1_500).mapToObj(Integer::toString).toArray(String[]::new));
+    caches.pass(TestedCaches.FRESHNESS);
+    ask(request(Need.LISTING, "").setMaxNames(125));
+
+    PageReply reply = ask(request(Need.LISTING, "").setMaxNames(1_000));
+
+    assertThat(reply.getPagesList()).extracting(page -> page.getFactsCount()).containsExactly(125);
+    assertThat(caches.bucket.requests()).containsExactly(0, 0, 1);
+  }
 }

@@ -10,14 +10,24 @@ import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
+import io.blockring.wire.v1.StoredMark;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.h2.mvstore.MVMap;
+import org.h2.mvstore.MVStore;
+import org.h2.mvstore.MVStoreException;
+import org.h2.mvstore.type.ByteArrayDataType;
+import org.h2.mvstore.type.StringDataType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The pages on one disk, and what other members have yet to get of them. */
 class PageStoreTest {
@@ -162,5 +172,99 @@ class PageStoreTest {
     store.commit();
     assertThat(store.evict()).isZero();
     assertThat(first(FOLDER).size()).isEqualTo(3);
+  }
+
+  @Test
+  void among_the_pages_of_one_hour_the_oldest_evidence_is_evicted() {
+    put(FOLDER, 3, 100);
+    long one = store.bytes();
+    close();
+    open(one);
+
+    for (int i = 0; i < 10; i++) {
+      put(new Folder(FOLDER.volume(), i + "/"), 3, 10);
+      assertThat(store.evict()).isOne();
+    }
+
+    assertThat(first(FOLDER).size()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"heads, 3", "heads, 4", "heads, 20", "bodies, 0", "bodies, 20"})
+  void a_damaged_page_is_unknown_between_its_neighbours_until_it_is_learnt_again(
+      String map, int bytesLeft) {
+    put(FOLDER, 375, 10);
+
+    cutSecondValue(map, bytesLeft);
+
+    assertThat(store.read(FOLDER, "d/1200", "", 1))
+        .extracting(Page::data)
+        .containsExactly(Page.unknown(FOLDER, "d/1124", "d/1249").data());
+    put(FOLDER, 375, 20);
+    assertThat(store.read(FOLDER, "d/1000", Folder.END, 999))
+        .extracting(Page::size)
+        .containsExactly(125, 125, 125);
+  }
+
+  @Test
+  void a_damaged_mark_or_unsent_range_is_dropped_alone() {
+    put(FOLDER, 250, 10, "a");
+    List.of("1", "2")
+        .forEach(id -> store.commitMark(id, StoredMark.newBuilder().setUntil(7).build()));
+
+    cutSecondValue("marks", 1);
+    cutSecondValue("unsent", 1);
+
+    assertThat(store.marks()).containsOnlyKeys("1");
+    assertThat(unsent("a")).containsExactly("");
+    assertThat(store.unsentRanges()).isOne();
+  }
+
+  private void cutSecondValue(String name, int bytesLeft) {
+    close();
+    try (MVStore file = MVStore.open(folder.resolve("pages").toString())) {
+      MVMap<String, byte[]> map =
+          file.openMap(
+              name,
+              new MVMap.Builder<String, byte[]>()
+                  .keyType(StringDataType.INSTANCE)
+                  .valueType(ByteArrayDataType.INSTANCE));
+      map.computeIfPresent(map.getKey(1), (_, value) -> Arrays.copyOf(value, bytesLeft));
+    }
+    open();
+  }
+
+  @Test
+  void a_store_that_has_failed_begins_again_without_pages_in_a_new_file() {
+    put(FOLDER, 3, 10);
+
+    store.planSending(
+        null,
+        _ -> {
+          throw new MVStoreException(0, "scripted");
+        });
+
+    assertThat(first(FOLDER).isUnknown()).isTrue();
+    put(FOLDER, 2, 20);
+    close();
+    open();
+    assertThat(first(FOLDER).size()).isEqualTo(2);
+  }
+
+  @Test
+  void sending_is_planned_once_for_each_of_many_pages_and_stays_in_its_folder() {
+    IntStream.range(0, 1_001).forEach(i -> put(new Folder(FOLDER.volume(), i + "/"), 1, 10));
+    List<Folder> planned = new ArrayList<>();
+
+    store.planSending(new Shard(FOLDER, "", Folder.END), _ -> List.of("a"));
+    store.planSending(
+        null,
+        page -> {
+          planned.add(page.folder());
+          return List.of();
+        });
+
+    assertThat(store.membersBehind()).isEmpty();
+    assertThat(planned).hasSize(1_001).doesNotHaveDuplicates();
   }
 }

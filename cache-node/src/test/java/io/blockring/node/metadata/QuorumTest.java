@@ -292,4 +292,23 @@ class QuorumTest {
 
     assertThat(node.cache.leases.grant(101, heavy, 1, false)).isOne();
   }
+
+  @Test
+  void an_owner_asks_the_other_holders_again_only_after_a_lapse() throws Exception {
+    start(2, "writable", "true");
+    Folder root = new Folder(caches.volume.id(), "");
+    node.cache.pages.read(root, "k", "", 1, false);
+    caches.askForVotes();
+    caches.calls.clear();
+    node.cache.pages.read(root, "k", "", 1, false);
+    assertThat(caches.calls).doesNotContain("GetPages");
+
+    caches.pass(Duration.ofSeconds(5));
+    assertThatThrownBy(() -> node.cache.quorum.awaitRoster(ReadScope.forReader(0)))
+        .hasMessageContaining("has 0 of the 1 votes");
+    caches.vote();
+    node.cache.pages.read(root, "k", "", 1, false);
+
+    assertThat(caches.calls).contains("GetPages");
+  }
 }

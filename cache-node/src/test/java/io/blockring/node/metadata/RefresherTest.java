@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Page;
+import io.blockring.client.metadata.Validity;
 import io.blockring.client.read.ReadException;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.metadata.TestedCaches.Node;
 import io.blockring.node.volumes.Volume;
+import io.blockring.wire.v1.PageRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,6 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** When names in use are checked, to the second. The freshness is 30 s. */
 @Timeout(120)
@@ -193,5 +198,106 @@ class RefresherTest {
     caches.pass(Duration.ofSeconds(17));
 
     assertThat(checksUntil(25)).containsExactly("25 s: 1+0");
+  }
+
+  private void note(String key, long freshness, long left, int namesInCopy) {
+    Page page = node.cache.store.read(Folder.ofKey(caches.volume.id(), key), key, "", 1).getFirst();
+    node.cache.refresher.note(
+        node.volumes.of("data", caches.volume.id()),
+        new Refresher.Used(page, key, freshness, left, namesInCopy));
+  }
+
+  private List<Integer> requestsAfter(long millis) throws InterruptedException {
+    caches.pass(Duration.ofMillis(millis));
+    caches.refresh();
+    return caches.bucket.requests();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000, 300", "4000, 2200", "100000, 60000"})
+  void a_check_comes_a_fifth_ahead_but_a_second_at_least_and_half_at_most(
+      long freshnessMillis, long dueMillis) throws Exception {
+    List<String> keys = load(1, 2);
+
+    note(keys.get(0), freshnessMillis * 1_000, freshnessMillis * 800, 0);
+    note(keys.get(1), freshnessMillis * 1_000, freshnessMillis * 800 + 1, 0);
+
+    assertThat(requestsAfter(dueMillis - 10)).containsOnly(0);
+    assertThat(requestsAfter(20)).containsExactly(0, 1, 0);
+  }
+
+  @Test
+  void a_page_that_was_never_listed_needs_twelve_names_in_use_or_known() throws Exception {
+    start(1);
+    note("a/a/k", 30_000_000, 0, 11);
+    assertThat(requestsAfter(0)).containsOnly(0);
+    note("a/a/k", 30_000_000, 0, 12);
+    assertThat(requestsAfter(0)).containsExactly(0, 0, 1);
+
+    note("b/a/k", 30_000_000, 0, 9);
+    note("b/b/k", 30_000_000, 0, 2);
+    note("b/c/k", 30_000_000, 0, 2);
+    assertThat(requestsAfter(0)).containsOnly(0);
+    note("b/b/k", 30_000_000, 0, 3);
+    assertThat(requestsAfter(0)).as("busy neighbours count together").containsExactly(0, 0, 2);
+
+    for (int known = 1; known <= 12; known++) {
+      caches.bucket.objects.put("c/a/" + known, 1);
+      caches.open(0, "c/a/" + known);
+      if (known >= 11) {
+        requestsAfter(31_000);
+        note("c/a/1", 30_000_000, 0, 3);
+        assertThat(requestsAfter(0)).containsExactly(0, 0, known - 11);
+      }
+    }
+  }
+
+  @Test
+  void an_immutable_page_is_listed_once_and_nothing_is_checked_in_an_outage() throws Exception {
+    String key = load(1, 3).getFirst();
+    note(key, 0, 0, 3);
+    assertThat(requestsAfter(0)).as("it is never fresh").containsOnly(0);
+    note(key, Validity.IMMUTABLE, 0, 3);
+    assertThat(checksUntil(60)).containsExactly("1 s: 0+1");
+
+    caches.beginOutage();
+    note(key, 30_000_000, 1, 3);
+
+    assertThat(requestsAfter(1_000)).containsOnly(0);
+    assertThat(caches.counters.overBudget()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RENEWAL, READ, 7, 0, 0, 0",
+    "RENEWAL, READ, 7, 1, 1, 0",
+    "RENEWAL, READ, 7, 3, 0, 1",
+    "RENEWAL, READ, 31, 3, 0, 0",
+    "KNOWN, READ, 7, 0, 1, 0",
+    "KNOWN, READ, 31, 3, 0, 0",
+    "ENTRY, READ, 31, 3, 0, 1",
+    "ENTRY, WARM_UP, 7, 3, 0, 0",
+    "STAT, READ, 7, 3, 0, 0",
+    "READ, READ, 31, 3, 0, 0"
+  })
+  void a_question_causes_a_check_only_if_that_would_spare_a_reader_its_wait(
+      PageRequest.Need need, TrafficClass traffic, int second, int namesUsed, int heads, int lists)
+      throws Exception {
+    String key = load(1, 3).getFirst();
+    caches.pass(Duration.ofSeconds(second));
+
+    node.cache.resolver.answer(
+        PageRequest.newBuilder()
+            .setVolumeId(caches.volume.id().toString())
+            .setVolumeName("data")
+            .setFolder("d/00/")
+            .setName(key)
+            .setNeed(need)
+            .setNamesUsed(namesUsed)
+            .build(),
+        TestedCaches.scope().as(traffic));
+
+    caches.bucket.requests();
+    assertThat(requestsAfter(18_000)).containsExactly(0, heads, lists);
   }
 }

@@ -229,4 +229,60 @@ class SweepsTest {
       assertThat(bucket.requests().get(2)).isPositive();
     }
   }
+
+  /** Reports the folders in turn, and returns the numbers of those that have begun a sweep. */
+  private List<Integer> sweepers(int folders, long freshnessMillis) {
+    TestedCaches.Node node = caches.nodes.getFirst();
+    List<Integer> sweepers = new ArrayList<>();
+    for (int i = 0; i < folders; i++) {
+      SweepReply reply =
+          node.cache.sweeps.ask(
+              node.volumes.of("data", caches.volume.id()),
+              new Folder(caches.volume.id(), "train/%03d/".formatted(i)),
+              freshnessMillis * 1_000,
+              TestedCaches.scope());
+      if (reply.getRequests() > 0) {
+        sweepers.add(i);
+      }
+    }
+    return sweepers;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"225, 2000, [11]", "226, 2000, []", "75, 2000, [9]", "1, 1999, []"})
+  void a_sweep_needs_four_folders_in_900_keys_and_two_seconds_of_freshness(
+      int files, long freshnessMillis, String expected) throws Exception {
+    start(1);
+    warm(12 * files, i -> "train/%03d/%d".formatted(i / files, i));
+
+    assertThat(sweepers(12, freshnessMillis)).hasToString(expected);
+  }
+
+  @Test
+  void a_sweep_counts_for_half_a_freshness_and_its_demand_for_two() throws Exception {
+    start(1);
+    warm(300, i -> "train/%03d/%d".formatted(i / 25, i));
+    assertThat(sweepers(12, 10_000)).containsExactly(9);
+
+    caches.pass(Duration.ofSeconds(4));
+    assertThat(sweepers(12, 10_000)).isEmpty();
+    caches.pass(Duration.ofSeconds(1));
+    assertThat(sweepers(12, 10_000)).containsExactly(0);
+    caches.pass(Duration.ofSeconds(19));
+    assertThat(sweepers(12, 10_000)).containsExactly(0);
+    caches.pass(Duration.ofSeconds(20));
+    assertThat(sweepers(12, 10_000)).containsExactly(6);
+  }
+
+  @Test
+  void a_stretch_may_grow_by_32_keys_for_each_of_any_number_of_sweeps() throws Exception {
+    start(1);
+    warm(12, "train/%03d/k"::formatted);
+    for (int round = 0; round < 34; round++) {
+      assertThat(sweepers(12, 30_000)).hasSize(1);
+      assertThat(askForSweep("train/011/k", TestedCaches.scope()).getIsSwept()).isTrue();
+      IntStream.range(0, 32).forEach(i -> bucket.objects.put("train/000/" + i, 1));
+      caches.pass(TestedCaches.FRESHNESS);
+    }
+  }
 }
