@@ -1,12 +1,14 @@
 package io.blockring.node.read;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
@@ -21,7 +23,9 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.MemoryTier;
+import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ObjectReads;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.Prefetch;
 import io.blockring.client.read.ReadAhead;
@@ -32,6 +36,7 @@ import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Eventually;
+import io.blockring.node.metadata.LoneCache;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.read.fill.FillCounters;
@@ -41,6 +46,7 @@ import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,6 +60,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A node that owns all blocks, as its readers and its ports see it. Store and bucket are fakes. */
 @Timeout(120)
@@ -295,6 +302,40 @@ class NodeReadsTest {
     assertThat(refusal("k", "c:aa@r", 6)).containsInstanceOf(Answer.Changed.class);
     assertThat(refusal("other", "c:aa@r", 5)).containsInstanceOf(Answer.Changed.class);
     assertThat(refusal("unreachable", "c:aa@r", 5)).contains(new Answer.Failed("no owner"));
+  }
+
+  @Test
+  void a_read_without_an_identity_asks_its_volume_and_a_change_ends_the_lease(@TempDir Path folder)
+      throws Exception {
+    try (LoneCache names = new LoneCache(folder, Duration.ZERO)) {
+      NodeNamespace namespace =
+          new NodeNamespace(
+              volumes,
+              names.cache,
+              new ObjectReads(reads, budget, new ReadAhead(reads, 4), 1),
+              blocks);
+      VolumeInfo data = names.volumes.volumes().getFirst();
+      OpenObject object =
+          OpenObject.of(
+              data, new ObjectName(data.id(), "k"), new ObjectMetadata(null, 1, 0, "", ""));
+      ByteSink sink = new ByteSink.IntoBuffer(ByteBuffer.allocate(1));
+      names.put("k", Map.of());
+      assertThat(namespace.openAnew(data, "k", scope).size()).isOne();
+      namespace.open(data, "k", Namespace.Intent.READ, scope);
+
+      assertThatThrownBy(() -> namespace.read(object, 0, 1, sink, scope))
+          .hasMessageContaining("has no volume data");
+      assertThat(namespace.openNonBlocking(data, "k")).isNotNull();
+
+      volumes.put("data", TestVolumes.of(data, bucket, MINUTE));
+      assertThatThrownBy(() -> namespace.read(object, 0, 1, sink, scope.as(TrafficClass.WARM_UP)))
+          .hasMessageContaining("has changed");
+      assertThat(namespace.openNonBlocking(data, "k")).isNull();
+
+      assertThatThrownBy(() -> namespace.open(data, "absent", Namespace.Intent.READ, scope))
+          .isInstanceOf(ReadException.class);
+      assertThat(counters.failures(ReadException.Kind.NOT_FOUND)).isEqualTo(2);
+    }
   }
 
   private Optional<Answer> refusal(String key, String identity, long size) {
