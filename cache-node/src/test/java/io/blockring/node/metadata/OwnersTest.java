@@ -24,6 +24,7 @@ import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.PageRequest.Need;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -382,5 +383,67 @@ class OwnersTest {
     assertThat(reply.getFreshnessMicros()).isEqualTo(2_000_000);
     assertThat(reply.getFreshnessMicrosByNameMap())
         .isEqualTo(Map.of("a/b/", 4_000_000L, "a/k", 1_000_000L, "a/k/", 2_000_000L));
+  }
+
+  @Test
+  void a_new_version_is_in_the_files_of_both_owners_before_a_reader_sees_it() throws Exception {
+    start(2);
+    load("k");
+    caches.nodes.forEach(one -> one.cache.store.commit());
+    caches.bucket.objects.put("k", 2);
+    caches.pass(Duration.ofMinutes(2));
+
+    assertThat(caches.open(0, "k")).isEqualTo(2);
+
+    for (Node one : caches.nodes) {
+      Path killed = Files.copy(one.file(), folder.resolve(one.id + ".killed"));
+      Files.createFile(folder.resolve(one.id + ".killed.in-use"));
+      try (PageStore left = new PageStore(killed, 1 << 30, one.cache.clock)) {
+        assertThat(left.read(folder(""), "k", "", 1).getFirst().fact("k").entry().size())
+            .isEqualTo(2);
+      }
+    }
+  }
+
+  @Test
+  void a_wait_for_a_warm_name_counts_also_when_the_bucket_refuses() throws Exception {
+    start(1);
+    load("k");
+    caches.pass(TestedCaches.FRESHNESS);
+    caches.bucket.refusal = OriginException.Kind.DENIED;
+    long begun = System.nanoTime();
+
+    assertThat(ask(request(Need.ENTRY, "k")).hasTrouble()).isTrue();
+
+    assertThat(caches.counters.originWaits.sum()).isOne();
+    assertThat(caches.counters.originWaitNanos.sum()).isBetween(1L, System.nanoTime() - begun);
+  }
+
+  @Test
+  void a_reply_tells_how_long_no_folder_has_come_or_gone() throws Exception {
+    start(1);
+    assertThat(ask(request(Need.KNOWN, "k")).getCalmMicros()).isGreaterThan(1L << 50);
+    load("a/k", "b/k");
+    caches.pass(Duration.ofSeconds(40));
+    caches.open(0, "a/k");
+    assertThat(ask(request(Need.KNOWN, "k")).getCalmMicros() / 1_000_000).isEqualTo(40);
+
+    caches.bucket.objects.remove("b/k");
+    ask(request(Need.LISTING, ""));
+
+    assertThat(ask(request(Need.KNOWN, "k")).getCalmMicros() / 1_000_000).isZero();
+  }
+
+  @Test
+  void a_listing_ends_before_its_first_old_page() throws Exception {
+    start(1);
+    load(IntStream.range(1_000, 1_500).mapToObj(Integer::toString).toArray(String[]::new));
+    caches.pass(TestedCaches.FRESHNESS);
+    ask(request(Need.LISTING, "").setMaxNames(125));
+
+    PageReply reply = ask(request(Need.LISTING, "").setMaxNames(1_000));
+
+    assertThat(reply.getPagesList()).extracting(page -> page.getFactsCount()).containsExactly(125);
+    assertThat(caches.bucket.requests()).containsExactly(0, 0, 1);
   }
 }
