@@ -2,7 +2,7 @@
 
 Arguments: the mounted file, its SHA-256, --file-cache-dir (a small tmpfs), the supervisor's process id.
 """
-import glob, hashlib, mmap, os, signal, subprocess, sys, time
+import glob, hashlib, mmap, os, shutil, signal, subprocess, sys, time
 
 path, expected, local, supervisor = sys.argv[1:]
 size = os.path.getsize(path)
@@ -67,7 +67,11 @@ await_no_handles()
 
 # The copy has just begun when another program fills the disk.
 (data,) = glob.glob(local + "/copies/*.data")
+free = shutil.disk_usage(local).free
 os.remove(data)
+# The room comes back only when the daemon and the kernel have closed the file. It must not come after the disk is filled.
+while shutil.disk_usage(local).free < free + size:
+    time.sleep(0.02)
 with open(data.replace(".data", ".part"), "wb") as part:
     part.truncate(size)
 os.truncate(data.replace(".data", ".sums"), 0)
