@@ -46,7 +46,9 @@ class LauncherTest {
 
     write("cache-node.practised.aot", "");
 
-    assertThat(serve()).contains("-XX:Tier4InvocationThreshold=15000");
+    assertThat(serve())
+        .contains("-XX:Tier4InvocationThreshold=15000", "-XX:TieredOldPercentage=50000000")
+        .noneMatch(flag -> flag.startsWith("-XX:CompileCommand"));
   }
 
   @Test

@@ -30,6 +30,9 @@ record HubApi(HubClient client, AllowList allowed) {
   private static final Pattern NAME =
       Pattern.compile(".*/api/(?:models|datasets)/(.+?)(?:/auth-check)?");
 
+  /** The types into which answers are parsed. */
+  static final List<Class<?>> ANSWERS = List.of(Description.class, Entry[].class, JsonNode.class);
+
   /** A document must fit into one message between members. */
   private static final int MAX_DOCUMENT_CHARACTERS = 1 << 20;
 

@@ -67,8 +67,21 @@ public final class HubOrigin implements Origin, Registry {
     this.doubts = new Doubts(new AtomicInteger(), new AtomicBoolean());
     this.isRestricted = false;
     this.mayBeOwnCluster = !settings.endpoint().isEmpty();
-    // Until SHA-1 is compiled, a tokenizer's hash takes 0.1 s. The training run does not help.
-    Thread.startVirtualThread(() -> Digest.algorithm("SHA-1").digest(new byte[2 << 20]));
+    Thread.startVirtualThread(HubOrigin::prepare);
+  }
+
+  /**
+   * Does the work of a first use that no ahead-of-time cache holds, before a reader waits for it.
+   */
+  private static void prepare() {
+    for (Class<?> question : Question.class.getPermittedSubclasses()) {
+      var _ = HubClient.JSON.writerFor(question);
+    }
+    for (Class<?> answer : HubApi.ANSWERS) {
+      var _ = HubClient.JSON.readerFor(answer);
+    }
+    // Until SHA-1 is compiled, a tokenizer's hash takes 0.1 s.
+    var _ = Digest.algorithm("SHA-1").digest(new byte[2 << 20]);
   }
 
   private HubOrigin(HubOrigin open) {
