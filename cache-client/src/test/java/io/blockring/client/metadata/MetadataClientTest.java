@@ -422,4 +422,15 @@ class MetadataClientTest {
     assertThat(System.nanoTime() - begun).isGreaterThan(Validity.REVOCABLE_LEASE.toNanos());
     assertThat(calls).hasSizeLessThan(20);
   }
+
+  @Test
+  void of_several_pages_the_one_that_covers_the_name_answers() throws Exception {
+    terms =
+        one ->
+            one.clearPages()
+                .addPages(page.slice("", "d/a").data())
+                .addPages(page.slice("d/a", Folder.END).data());
+
+    assertThat(client.pageAfter(VOLUME, "d/", "d/b", scope).after()).isEqualTo("d/a");
+  }
 }

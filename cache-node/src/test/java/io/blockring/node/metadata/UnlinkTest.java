@@ -111,4 +111,15 @@ class UnlinkTest {
 
     assertThat(caches.names(0, "d/", "/")).hasSize(FILES).doesNotContain("d/0");
   }
+
+  @Test
+  void a_deletion_without_a_stored_mark_is_recorded_before_the_answer() throws Exception {
+    for (int i = 0; i < FILES; i++) {
+      caches.pass(Duration.ofSeconds(10));
+      caches.mark("d/" + i, WriteMark.Outcome.RUNNING);
+      caches.mark("d/" + i, WriteMark.Outcome.DELETED);
+
+      assertThat(node.cache.marked.count()).isZero();
+    }
+  }
 }
