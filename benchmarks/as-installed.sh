@@ -15,6 +15,7 @@
 #     tls      three servers with TLS: the first read from the warm cluster, through a mount and through the S3 port, after a restart
 #     local    one machine: a mount reads from the node's SSD, beside JuiceFS reading from its own cache
 #     small    three servers with TLS: 16 threads read shuffled warm files of 110 KB and 315 KB through a mount, beside the same
+#     bench    three servers with TLS: what `cachectl bench` prints for a writable folder
 #     busy     how often a mount and the Java API blame healthy nodes while all processors are busy, for BUSY_SECONDS (300)
 #     ssd      one GET of an object from the SSD of one machine, beside nginx
 #     start    a start on sparse stores: 8 disks of 7.68 TB whose budgets of 80 % are full, and 30 million small blocks
@@ -33,14 +34,14 @@ profiles=
 . "$(dirname "$0")/java.sh"
 [ "${1-}" != --profile ] || { profiles=$folder/profiles; shift; }
 
-[ $# -gt 0 ] || set -- flight window stop cold fill cold-small save save-tls save-small tls local small busy ssd start
+[ $# -gt 0 ] || set -- flight window stop cold fill cold-small save save-tls save-small tls local small bench busy ssd start
 for row; do
   case $row in
-    flight | window | stop | busy | start) ;;
+    flight | window | stop | bench | busy | start) ;;
     cold | fill | save-tls | probe | tls | ssd) needs perf ;;
     cold-small) needs juicefs ;;
     local | small | save | save-small) needs perf juicefs ;;
-    *) fail 64 "'$row' is none of flight, window, stop, cold, fill, cold-small, save, save-tls, save-small, probe, tls, local, small, busy, ssd and start" ;;
+    *) fail 64 "'$row' is none of flight, window, stop, cold, fill, cold-small, save, save-tls, save-small, probe, tls, local, small, bench, busy, ssd and start" ;;
   esac
 done
 [ -x "$launcher" ] || fail 64 "RELEASE must be the folder of an unpacked release"

@@ -14,7 +14,7 @@ public enum ExitCode {
   INCOMPLETE(
       3,
       "`warmup --wait`, `gate`, `purge`, `import`: something is missing, or it was cancelled; `node"
-          + " drain --wait`: `--timeout` was over"),
+          + " drain --wait`: `--timeout` was over; `bench`: a read, a save or a deletion failed"),
   DOES_NOT_FIT(
       4,
       "`warmup --wait` or `--dry-run`, `node drain --wait`: the owners have no room for all"

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
@@ -154,6 +155,43 @@ class MountWritesIT {
       })
   void programs_can_rely_on(String rule) throws Exception {
     check(rule, rule);
+  }
+
+  @Test
+  void bench_reads_from_the_nodes_and_deletes_what_it_saves() throws Exception {
+    Path folder = Files.createDirectories(here.path("bench"));
+    Path small = Files.write(folder.resolve("small"), new byte[110_000]);
+    Path large = Files.write(folder.resolve("large"), new byte[(16 << 20) + 1]);
+    Files.readAllBytes(small);
+    Files.readAllBytes(large);
+    long before = deliveredBytes();
+
+    CachectlRun run =
+        CachectlRun.at(
+            stage.node(1), "bench", "" + folder, "--time=200ms", "--streams=1", "-o", "json");
+
+    run.assertSuccess();
+    List<Json> rows = Json.parse(run.out()).objects("rows");
+    assertThat(Json.textsOf(rows, "name"))
+        .startsWith("save")
+        .endsWith("warm, one stream", "warm, large", "warm, small");
+    assertThat(there.path("bench").toFile().list()).containsExactlyInAnyOrder("small", "large");
+    long read = Json.sum(rows.subList(1, rows.size()), "bytes");
+    Await.until(
+        "the nodes have sent what was counted, although the page cache has it",
+        WITHIN,
+        () -> deliveredBytes() - before >= read ? null : "they have sent less than " + read);
+  }
+
+  private static long deliveredBytes() throws CommandFailure {
+    String status = CachectlRun.at(stage.node(1), "status", "-o", "json").out();
+    return Json.parse(status).object("clusterStats").number("deliveredBytes");
+  }
+
+  @Test
+  void bench_refuses_a_directory_outside_of_the_mounts() {
+    assertThat(CachectlRun.at(stage.node(1), "bench", "" + home).err())
+        .contains(home + " is no directory in a mount");
   }
 
   @Test

@@ -35,6 +35,7 @@ public final class AsInstalledBenchmark {
           case "local" -> new SsdRows(bench).throughMount();
           case "ssd" -> new SsdRows(bench).throughS3();
           case "small" -> new SmallRow(bench).run();
+          case "bench" -> new CommandRow(bench).run();
           case "busy" -> new BusyRow(bench, busy).run();
           case "start" -> new StartRow(bench).run();
           default -> throw new IllegalArgumentException("there is no row '" + row + "'");

@@ -53,6 +53,7 @@ public final class Cachectl {
     COMMANDS.put("nodes", NodesCommand::new);
     COMMANDS.put("top", TopCommand::new);
     COMMANDS.put("why", WhyCommand::new);
+    COMMANDS.put("bench", BenchCommand::new);
     COMMANDS.put("audit", AuditCommand::new);
     COMMANDS.put("node", NodesCommand.Node::new);
     COMMANDS.put("ring", RingCommand::new);

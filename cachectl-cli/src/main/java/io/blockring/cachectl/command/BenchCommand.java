@@ -1,0 +1,330 @@
+package io.blockring.cachectl.command;
+
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.Objects.requireNonNull;
+
+import io.blockring.cachectl.CommandFailure;
+import io.blockring.cachectl.ExitCode;
+import io.blockring.cachectl.admin.AdminClient;
+import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Request;
+import io.blockring.cachectl.screen.Human;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "bench",
+    description = {
+      "Measures reads and saves through this host's mount, and names what limits them.",
+      "Takes about a minute at full load. Uses only free room of the cache, and deletes what it saves."
+    },
+    footer = {"  cachectl bench /mnt/models/sd", "  cachectl bench /mnt/checkpoints -o json"})
+final class BenchCommand extends Subcommand {
+  /** The nodes judge readers by windows of this length. */
+  private static final Duration WINDOW = Duration.ofSeconds(10);
+
+  private static final int CPUS = Runtime.getRuntime().availableProcessors();
+  private static final int MIB = 1 << 20;
+  private static final long PIECE_BYTES = 64 * MIB;
+  private static final String FULL = "a node would have to evict blocks";
+
+  private enum Work {
+    SAVE,
+    COLD,
+    WARM
+  }
+
+  private record Piece(Path file, long offset, long bytes) {}
+
+  @Parameters(paramLabel = "PATH", description = "A directory in a mount of this host.")
+  private String path = "";
+
+  @Option(names = "--streams", paramLabel = "N", description = "Default: half the CPUs, 4 to 64.")
+  private int streams = Math.clamp(CPUS / 2, 4, 64);
+
+  @Option(names = "--time", paramLabel = "TIME", description = "Length of each row. Default: 10s.")
+  private Duration time = WINDOW;
+
+  private final List<Map<String, Object>> rows = new ArrayList<>();
+  private final Map<String, String> skipped = new LinkedHashMap<>();
+
+  /** Completes at Ctrl-C or at the first failure, and ends all streams. */
+  private final CompletableFuture<String> stop = new CompletableFuture<>();
+
+  @Override
+  public Integer call() throws Exception {
+    if (streams < 1 || streams > 128) {
+      throw CommandFailure.mustBe("--streams", streams, "from 1 to 128");
+    }
+    Path folder = isMounted(Path.of(path)) ? Path.of(path) : Path.of("/mnt", invocation.path(path));
+    if (!isMounted(folder)) {
+      throw new CommandFailure(ExitCode.NOT_FOUND, path + " is no directory in a mount here");
+    }
+    path = invocation.path(folder.toRealPath() + "/");
+    String version = invocation.client().ask(Request.get("status")).text("version");
+    Path own = folder.resolve(".cachectl-bench-" + UUID.randomUUID());
+    CompletableFuture<Boolean> cleaned = new CompletableFuture<>();
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> interrupt(cleaned)));
+    try {
+      // Each stream gets some pieces of the saved file to read.
+      Piece file = new Piece(own, 0, Math.min(room(), Math.max(16, streams) * PIECE_BYTES));
+      boolean isWritable = Files.isWritable(folder);
+      List<Piece> saved = isWritable && file.bytes >= 16 * MIB ? List.of(file) : List.of();
+      measure("save", Work.SAVE, saved, 1, isWritable ? FULL : "this user cannot write there");
+      evict(own);
+      List<Piece> large = readCold("large", folder, 16 * MIB, Long.MAX_VALUE, streams);
+      List<Piece> small = readCold("small", folder, 1, MIB, 4 * streams);
+      measure("warm, one stream", Work.WARM, large, 1, "it has no warm large file to read");
+      measure("warm, large", Work.WARM, large, streams, "it has no warm large file to read");
+      measure("warm, small", Work.WARM, small, 4 * streams, "it has no warm small file to read");
+    } finally {
+      evict(own);
+      if (!own.toFile().delete() && !Files.notExists(own)) {
+        invocation.err().println("cachectl: " + own + " could not be deleted: remove it with rm");
+        stop.complete("a file is left");
+      }
+      cleaned.complete(true);
+    }
+    String report = Json.object("version", version, "cpus", CPUS, "rows", rows, "skipped", skipped);
+    invocation.print(Json.parse(report), this::print);
+    return (stop.isDone() ? ExitCode.INCOMPLETE : ExitCode.OK).code();
+  }
+
+  private static boolean isMounted(Path folder) throws IOException {
+    return Files.isDirectory(folder) && Files.getFileStore(folder).type().equals("fuse.blockring");
+  }
+
+  private void interrupt(CompletableFuture<Boolean> cleaned) {
+    stop.complete("the command was interrupted");
+    cleaned.completeOnTimeout(false, 5, TimeUnit.MINUTES).join();
+  }
+
+  private void evict(Path own) {
+    try {
+      String body = Json.object("path", path + own.getFileName());
+      if (Files.exists(own)) {
+        invocation.client().ask(Request.post(body, "blocks", "evict"));
+      }
+    } catch (CommandFailure e) {
+      // Only an operator may evict. The blocks of a deleted file also go when their room is needed.
+    }
+  }
+
+  /** Any owner might get all new blocks. The rest of its room is for read-ahead and for jobs. */
+  private long room() throws CommandFailure {
+    List<Long> free = new ArrayList<>();
+    for (Json node : invocation.client().ask(Request.get("nodes")).objects("nodes")) {
+      Json stats = node.objectOrNull("stats");
+      if (stats != null && node.number("weight") > 0) {
+        free.add(stats.number("storeCapacityBytes") - stats.number("storeUsedBytes"));
+      }
+    }
+    return free.isEmpty() ? 0 : Collections.min(free) / 3;
+  }
+
+  /** Measures files of which no byte is cached, and returns all pieces that are warm afterwards. */
+  private List<Piece> readCold(String kind, Path folder, long least, long most, int count)
+      throws Exception {
+    AdminClient client = invocation.client();
+    Request list = Request.get("list").with("path", path).with("limit", "1000");
+    List<Piece> cold = new ArrayList<>();
+    List<Piece> warm = new ArrayList<>();
+    String lack = "it found no such file";
+    long room = room();
+    List<Json> entries = client.ask(list).objects("entries");
+    long end = System.nanoTime() + WINDOW.toNanos() / 2;
+    for (Json entry : entries) {
+      Path file = Path.of(folder.toString(), entry.text("path").substring(path.length()));
+      long size = entry.number("sizeBytes");
+      if (size < least || size > most || isOver(end) || !Files.isReadable(file)) {
+        continue;
+      }
+      if (size >= MIB && hasFileCache(file)) {
+        lack = "the mount's file cache would answer in place of the cluster";
+        continue;
+      }
+      Json stat = client.ask(Request.get("stat").with("path", entry.text("path")));
+      long cached = stat.number("residentBytes");
+      for (long at = 0; at < size && (cached == 0 || cached == size); at += PIECE_BYTES) {
+        Piece piece = new Piece(file, at, Math.min(PIECE_BYTES, size - at));
+        room -= cached == 0 ? piece.bytes : 0;
+        if (cached > 0 || room >= 0) {
+          (cached > 0 ? warm : cold).add(piece);
+        }
+      }
+      lack = room < 0 ? FULL : "the files that it found are cached, wholly or in part";
+    }
+    warm.addAll(measure("cold, " + kind, Work.COLD, cold, count, lack));
+    return warm;
+  }
+
+  private static boolean hasFileCache(Path file) {
+    var attributes = Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
+    try {
+      return attributes.size("blockring.local") > 0;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private boolean isOver(long endNanos) {
+    return stop.isDone() || System.nanoTime() > endNanos;
+  }
+
+  /** Adds a row, or the reason why there is none. Returns the pieces that it has finished. */
+  private List<Piece> measure(String name, Work work, List<Piece> pieces, int most, String lack)
+      throws Exception {
+    int count = stop.isDone() ? 0 : Math.min(most, pieces.size());
+    boolean isSmall = pieces.stream().allMatch(piece -> piece.offset + piece.bytes <= MIB);
+    if (isSmall) {
+      Collections.shuffle(pieces); // The mount would fetch ahead of a reader that keeps the order.
+    }
+    invocation.err().println((count > 0 ? "measuring: " : "skipping: ") + name);
+    HostLoad host = HostLoad.read(Path.of("/"));
+    List<Stream> all = new ArrayList<>();
+    for (int i = 0, size = pieces.size(); i < count; i++) {
+      // Two streams at one place would share a fetch, and count its bytes twice.
+      all.add(new Stream(work, pieces.subList(i * size / count, (i + 1) * size / count)));
+    }
+    long start = System.nanoTime();
+    for (Thread thread : all.stream().map(Thread.ofPlatform().name("bench")::start).toList()) {
+      thread.join(); // The mount's timeout bounds each call.
+    }
+    long millis = Math.ceilDiv(System.nanoTime() - start, 1_000_000);
+    if (count == 0 || stop.isDone()) {
+      skipped.put(name, stop.getNow(lack));
+      return List.of();
+    }
+    long bytes = all.stream().mapToLong(one -> one.bytes).sum();
+    Map<String, Object> row = new TreeMap<>();
+    row.putAll(Map.of("name", name, "streams", count, "bytes", bytes, "millis", millis));
+    row.put("dataBytes", Math.min(bytes, pieces.stream().mapToLong(Piece::bytes).sum()));
+    if (isSmall) {
+      row.put("filesPerSecond", all.stream().mapToLong(one -> one.done).sum() * 1_000 / millis);
+    }
+    host.addTo(row, millis);
+    // The window of a short warm row would also hold the cold ones.
+    Json seen = work == Work.WARM && time.compareTo(WINDOW) < 0 ? null : samples(work);
+    row.put("limit", limit(row, seen == null ? List.of() : seen.objects("shares")));
+    if (work == Work.WARM && seen != null && seen.number("bucketBytes") > bytes / 100) {
+      skipped.put(name, "the cache did not keep the files, so they came from the bucket");
+    } else {
+      rows.add(row);
+    }
+    return all.stream().flatMap(one -> one.pieces.stream().limit(one.done)).toList();
+  }
+
+  /** One thread's reads or writes. The kernel moves the bytes, so the compiler does not matter. */
+  private final class Stream implements Runnable {
+    final ByteBuffer buffer = ByteBuffer.allocateDirect(2 * MIB - 1).alignedSlice(MIB);
+    final Work work;
+    final List<Piece> pieces;
+    final OpenOption[] options;
+    long bytes;
+    int done;
+
+    Stream(Work work, List<Piece> pieces) throws ReflectiveOperationException {
+      this.work = work;
+      this.pieces = pieces;
+      // Direct reads pass the page cache by. The compiler would warn of this option's class.
+      Object direct =
+          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
+      options =
+          work == Work.SAVE
+              ? new OpenOption[] {CREATE_NEW, WRITE}
+              : new OpenOption[] {(OpenOption) direct};
+      new Random().longs(work == Work.SAVE ? MIB / Long.BYTES : 0).forEach(buffer::putLong);
+    }
+
+    @Override
+    public void run() {
+      long end = System.nanoTime() + time.toNanos();
+      while ((done < pieces.size() || work == Work.WARM) && !isOver(end)) {
+        Piece piece = pieces.get(done % pieces.size());
+        try (FileChannel file = FileChannel.open(piece.file, options)) {
+          long moved = 0;
+          while (moved < piece.bytes && !isOver(end)) {
+            buffer.clear();
+            int count =
+                work == Work.SAVE ? file.write(buffer) : file.read(buffer, piece.offset + moved);
+            if (count < 0) {
+              throw new IOException("the file has become shorter");
+            }
+            moved += count;
+          }
+          bytes += moved;
+          done += moved < piece.bytes ? 0 : 1;
+        } catch (IOException | UnsupportedOperationException e) {
+          stop.complete(piece.file + ": " + e);
+        }
+      }
+    }
+  }
+
+  /** Returns what {@code cachectl why} says of this host. */
+  private @Nullable Json samples(Work work) throws CommandFailure, IOException {
+    Json report = invocation.client().ask(Request.get("reads").with("path", path));
+    for (Json host : work == Work.SAVE ? WhyCommand.writers(report) : report.objects("readers")) {
+      if (NetworkInterface.getByInetAddress(InetAddress.ofLiteral(host.text("client"))) != null) {
+        return host;
+      }
+    }
+    return null;
+  }
+
+  /** Names a full link or full processors, or else the longest wait. Adds the waits to the row. */
+  static String limit(Map<String, Object> row, List<Json> shares) throws CommandFailure {
+    Map<String, Double> waits = new TreeMap<>();
+    row.put("waitPercent", waits);
+    for (Json share : shares) {
+      String what = share.text("cause").replace("not_warm", "bucket").replaceFirst(".*_", "");
+      waits.merge(what, requireNonNull(share.decimal("percent")), Double::sum);
+    }
+    for (String kind : List.of("link", "cpu")) {
+      if (row.get(kind + "Percent") instanceof Long percent && percent >= 85) {
+        return kind;
+      }
+    }
+    var longest = waits.entrySet().stream().max(Map.Entry.comparingByValue());
+    return longest.map(Map.Entry::getKey).orElse("unknown: the nodes have no samples of this row");
+  }
+
+  private void print(Json report) throws CommandFailure {
+    new Columns()
+        .add("ROW", row -> row.text("name"))
+        .add(">STREAMS", row -> row.number("streams"))
+        .add(">DATA", row -> Human.bytes(row.number("dataBytes")))
+        .add(">SPEED", row -> Human.speed(row.number("bytes"), row.number("millis")))
+        .add(">FILES/S", row -> row.has("filesPerSecond") ? row.number("filesPerSecond") : "-")
+        .add(">CPU", row -> row.number("cpuPercent") + " %")
+        .add(">DISKS", row -> Human.speed(row.number("diskBytes"), row.number("millis")))
+        .add(">LINK", row -> Human.speed(row.number("linkBytes"), row.number("millis")))
+        .add(">FULL", row -> row.has("linkPercent") ? row.number("linkPercent") + " %" : "unrated")
+        .add("LIMIT", row -> row.text("limit"))
+        .printSection(invocation.out(), report.objects("rows"), rows.size());
+    skipped.forEach((row, why) -> invocation.out().println("No row '" + row + "': " + why + "."));
+  }
+}

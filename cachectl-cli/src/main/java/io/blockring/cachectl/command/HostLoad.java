@@ -1,0 +1,61 @@
+package io.blockring.cachectl.command;
+
+import static java.lang.Long.parseLong;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** The kernel's counters of processors, disks and links, by the first word of their lines. */
+record HostLoad(Path root, Map<String, String[]> lines) {
+  static HostLoad read(Path root) throws IOException {
+    Map<String, String[]> lines = new HashMap<>();
+    for (String table : new String[] {"proc/stat", "proc/vmstat", "proc/net/dev"}) {
+      for (String line : Files.readAllLines(root.resolve(table))) {
+        String[] words = line.strip().split(" +", -1);
+        lines.put(words[0], words);
+      }
+    }
+    return new HostLoad(root, lines);
+  }
+
+  /** Adds what all programs of this host have used since these counters were read. */
+  void addTo(Map<String, Object> row, long millis) throws IOException {
+    HostLoad now = read(root);
+    long busy = growth(now, "cpu", 1, 2, 3, 6, 7, 8);
+    row.put("cpuPercent", 100 * busy / Math.max(1, busy + growth(now, "cpu", 4, 5)));
+    row.put("diskBytes", 1024 * (growth(now, "pgpgin", 1) + growth(now, "pgpgout", 1)));
+    String link = "lo";
+    long most = 0;
+    for (String name : lines.keySet()) {
+      boolean isLink = name.endsWith(":") && !name.equals("lo:");
+      long bytes = isLink ? Math.max(growth(now, name, 1), growth(now, name, 9)) : 0;
+      link = bytes > most ? name.replace(":", "") : link;
+      most = Math.max(most, bytes);
+    }
+    row.putAll(Map.of("link", link, "linkBytes", most));
+    long megabits = megabits(root.resolve("sys/class/net/" + link));
+    if (megabits > 0) {
+      row.put("linkPercent", 100 * 8 * most / (megabits * 1_000 * millis));
+    }
+  }
+
+  private long growth(HostLoad now, String name, int... columns) {
+    return lines.get(name) instanceof String[] from && now.lines.get(name) instanceof String[] to
+        ? IntStream.of(columns).mapToLong(at -> parseLong(to[at]) - parseLong(from[at])).sum()
+        : 0;
+  }
+
+  /** Returns 0 for a virtual link, because the speed that it claims does not limit it. */
+  private static long megabits(Path link) {
+    boolean isReal = Files.exists(link.resolve("device")) || Files.exists(link.resolve("bonding"));
+    try {
+      return isReal ? parseLong(Files.readString(link.resolve("speed")).strip()) : 0;
+    } catch (IOException e) {
+      return 0;
+    }
+  }
+}
