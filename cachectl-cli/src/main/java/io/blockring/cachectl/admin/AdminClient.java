@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends each request to the first node of a cluster that can be reached. It tries the next node
  * only when nothing was sent, or when the request can be repeated safely. Later requests go to the
- * node that answered, because that node is the first to know of a change. Not safe for many
- * threads.
+ * node that answered, because that node is the first to know of a change. Safe for many threads.
  */
 public final class AdminClient {
   private static final Duration MAX_CONNECT = Duration.ofSeconds(3);
@@ -30,10 +29,10 @@ public final class AdminClient {
   private final List<Address> addresses;
   private final Duration timeout;
   private final Login login;
-  private int current;
+  private volatile int current;
 
   /** It keeps the sessions, so that a poll needs no full handshake. */
-  private @Nullable SSLSocketFactory tls;
+  private volatile @Nullable SSLSocketFactory tls;
 
   /**
    * @param addresses at least one, in the order in which they are tried
@@ -68,8 +67,8 @@ public final class AdminClient {
 
   private <T> T first(Request request, Reader<T> reader) throws CommandFailure {
     StringBuilder tried = new StringBuilder();
-    for (int i = 0; i < addresses.size(); i++) {
-      int index = (current + i) % addresses.size();
+    for (int i = 0, first = current; i < addresses.size(); i++) {
+      int index = (first + i) % addresses.size();
       Address address = addresses.get(index);
       boolean isSent = false;
       try {

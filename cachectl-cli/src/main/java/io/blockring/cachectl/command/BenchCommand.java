@@ -1,12 +1,11 @@
 package io.blockring.cachectl.command;
 
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
-import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.screen.Human;
@@ -22,13 +21,16 @@ import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -49,6 +51,7 @@ final class BenchCommand extends Subcommand {
   private static final int CPUS = Runtime.getRuntime().availableProcessors();
   private static final int MIB = 1 << 20;
   private static final long PIECE_BYTES = 64 * MIB;
+  private static final String NONE = "a short search found no such file";
   private static final String FULL = "a node would have to evict blocks";
 
   private enum Work {
@@ -69,7 +72,7 @@ final class BenchCommand extends Subcommand {
   private Duration time = WINDOW;
 
   private final List<Map<String, Object>> rows = new ArrayList<>();
-  private final Map<String, String> skipped = new LinkedHashMap<>();
+  private final Map<String, String> skipped = new TreeMap<>();
 
   /** Completes at Ctrl-C or at the first failure, and ends all streams. */
   private final CompletableFuture<String> stop = new CompletableFuture<>();
@@ -96,7 +99,7 @@ final class BenchCommand extends Subcommand {
       measure("save", Work.SAVE, saved, 1, isWritable ? FULL : "this user cannot write there");
       evict(own);
       List<Piece> large = readCold("large", folder, 16 * MIB, Long.MAX_VALUE, streams);
-      List<Piece> small = readCold("small", folder, 1, MIB, 4 * streams);
+      List<Piece> small = readCold("small", folder, 1, MIB - 1, 4 * streams);
       measure("warm, one stream", Work.WARM, large, 1, "it has no warm large file to read");
       measure("warm, large", Work.WARM, large, streams, "it has no warm large file to read");
       measure("warm, small", Work.WARM, small, 4 * streams, "it has no warm small file to read");
@@ -125,9 +128,7 @@ final class BenchCommand extends Subcommand {
   private void evict(Path own) {
     try {
       String body = Json.object("path", path + own.getFileName());
-      if (Files.exists(own)) {
-        invocation.client().ask(Request.post(body, "blocks", "evict"));
-      }
+      invocation.client().ask(Request.post(body, "blocks", "evict"));
     } catch (CommandFailure e) {
       // Only an operator may evict. The blocks of a deleted file also go when their room is needed.
     }
@@ -148,37 +149,47 @@ final class BenchCommand extends Subcommand {
   /** Measures files of which no byte is cached, and returns all pieces that are warm afterwards. */
   private List<Piece> readCold(String kind, Path folder, long least, long most, int count)
       throws Exception {
-    AdminClient client = invocation.client();
-    Request list = Request.get("list").with("path", path).with("limit", "1000");
     List<Piece> cold = new ArrayList<>();
     List<Piece> warm = new ArrayList<>();
-    String lack = "it found no such file";
+    String lack = NONE;
     long room = room();
-    List<Json> entries = client.ask(list).objects("entries");
-    long end = System.nanoTime() + WINDOW.toNanos() / 2;
-    for (Json entry : entries) {
-      Path file = Path.of(folder.toString(), entry.text("path").substring(path.length()));
-      long size = entry.number("sizeBytes");
-      if (size < least || size > most || isOver(end) || !Files.isReadable(file)) {
-        continue;
-      }
-      if (size >= MIB && hasFileCache(file)) {
+    for (Json stat : stats(least, most)) {
+      Path file = Path.of(folder.toString(), stat.text("path").substring(path.length()));
+      long size = stat.number("sizeBytes");
+
+      // This opens the file, which may fetch its first block. So it is done once.
+      if (size >= MIB && lack.equals(NONE) && hasFileCache(file)) {
         lack = "the mount's file cache would answer in place of the cluster";
-        continue;
+        break;
       }
-      Json stat = client.ask(Request.get("stat").with("path", entry.text("path")));
       long cached = stat.number("residentBytes");
-      for (long at = 0; at < size && (cached == 0 || cached == size); at += PIECE_BYTES) {
+      boolean isUsable = (cached == 0 || cached == size) && Files.isReadable(file);
+      for (long at = 0; at < size && isUsable; at += PIECE_BYTES) {
         Piece piece = new Piece(file, at, Math.min(PIECE_BYTES, size - at));
         room -= cached == 0 ? piece.bytes : 0;
         if (cached > 0 || room >= 0) {
           (cached > 0 ? warm : cold).add(piece);
         }
       }
-      lack = room < 0 ? FULL : "the files that it found are cached, wholly or in part";
+      lack = room < 0 ? FULL : "the files that it can read are cached, wholly or in part";
     }
     warm.addAll(measure("cold, " + kind, Work.COLD, cold, count, lack));
     return warm;
+  }
+
+  private List<Json> stats(long least, long most) throws CommandFailure, InterruptedException {
+    var client = invocation.client();
+    Request list = Request.get("list").with("path", path).with("limit", "1000");
+    List<Callable<Json>> calls = new ArrayList<>();
+    for (Json file : client.ask(list).objects("entries")) {
+      if (file.number("sizeBytes") >= least && file.number("sizeBytes") <= most && !stop.isDone()) {
+        calls.add(() -> client.ask(Request.get("stat").with("path", file.text("path"))));
+      }
+    }
+    try (var threads = Executors.newFixedThreadPool(8)) {
+      var all = threads.invokeAll(calls, 5, TimeUnit.SECONDS).stream();
+      return all.filter(one -> one.state() == Future.State.SUCCESS).map(Future::resultNow).toList();
+    }
   }
 
   private static boolean hasFileCache(Path file) {
@@ -194,12 +205,11 @@ final class BenchCommand extends Subcommand {
     return stop.isDone() || System.nanoTime() > endNanos;
   }
 
-  /** Adds a row, or the reason why there is none. Returns the pieces that it has finished. */
+  /** Adds a row, or the reason why there is none. Returns the pieces that it has made warm. */
   private List<Piece> measure(String name, Work work, List<Piece> pieces, int most, String lack)
       throws Exception {
     int count = stop.isDone() ? 0 : Math.min(most, pieces.size());
-    boolean isSmall = pieces.stream().allMatch(piece -> piece.offset + piece.bytes <= MIB);
-    if (isSmall) {
+    if (name.endsWith("small")) {
       Collections.shuffle(pieces); // The mount would fetch ahead of a reader that keeps the order.
     }
     invocation.err().println((count > 0 ? "measuring: " : "skipping: ") + name);
@@ -219,10 +229,10 @@ final class BenchCommand extends Subcommand {
       return List.of();
     }
     long bytes = all.stream().mapToLong(one -> one.bytes).sum();
-    Map<String, Object> row = new TreeMap<>();
-    row.putAll(Map.of("name", name, "streams", count, "bytes", bytes, "millis", millis));
+    Map<String, Object> row = new TreeMap<>(Map.of("name", name, "streams", count));
+    row.putAll(Map.of("bytes", bytes, "millis", millis));
     row.put("dataBytes", Math.min(bytes, pieces.stream().mapToLong(Piece::bytes).sum()));
-    if (isSmall) {
+    if (name.endsWith("small")) {
       row.put("filesPerSecond", all.stream().mapToLong(one -> one.done).sum() * 1_000 / millis);
     }
     host.addTo(row, millis);
@@ -234,15 +244,16 @@ final class BenchCommand extends Subcommand {
     } else {
       rows.add(row);
     }
-    return all.stream().flatMap(one -> one.pieces.stream().limit(one.done)).toList();
+    return all.stream().flatMap(one -> one.warmed.stream()).toList();
   }
 
   /** One thread's reads or writes. The kernel moves the bytes, so the compiler does not matter. */
   private final class Stream implements Runnable {
     final ByteBuffer buffer = ByteBuffer.allocateDirect(2 * MIB - 1).alignedSlice(MIB);
+    final List<Piece> warmed = new ArrayList<>();
     final Work work;
     final List<Piece> pieces;
-    final OpenOption[] options;
+    final Set<OpenOption> options;
     long bytes;
     int done;
 
@@ -250,12 +261,8 @@ final class BenchCommand extends Subcommand {
       this.work = work;
       this.pieces = pieces;
       // Direct reads pass the page cache by. The compiler would warn of this option's class.
-      Object direct =
-          Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
-      options =
-          work == Work.SAVE
-              ? new OpenOption[] {CREATE_NEW, WRITE}
-              : new OpenOption[] {(OpenOption) direct};
+      var direct = Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT");
+      options = work == Work.SAVE ? Set.of(CREATE, WRITE) : Set.of((OpenOption) direct.get(null));
       new Random().longs(work == Work.SAVE ? MIB / Long.BYTES : 0).forEach(buffer::putLong);
     }
 
@@ -267,15 +274,17 @@ final class BenchCommand extends Subcommand {
         try (FileChannel file = FileChannel.open(piece.file, options)) {
           long moved = 0;
           while (moved < piece.bytes && !isOver(end)) {
-            buffer.clear();
-            int count =
-                work == Work.SAVE ? file.write(buffer) : file.read(buffer, piece.offset + moved);
-            if (count < 0) {
+            long at = piece.offset + moved;
+            int n = work == Work.SAVE ? file.write(buffer.clear()) : file.read(buffer.clear(), at);
+            if (n < 0) {
               throw new IOException("the file has become shorter");
             }
-            moved += count;
+            moved += n;
           }
           bytes += moved;
+          if (work == Work.COLD && moved > 0) {
+            warmed.add(new Piece(piece.file, piece.offset, moved));
+          }
           done += moved < piece.bytes ? 0 : 1;
         } catch (IOException | UnsupportedOperationException e) {
           stop.complete(piece.file + ": " + e);

@@ -44,7 +44,9 @@ record HostLoad(Path root, Map<String, String[]> lines) {
   }
 
   private long growth(HostLoad now, String name, int... columns) {
-    return lines.get(name) instanceof String[] from && now.lines.get(name) instanceof String[] to
+    String[] from = lines.get(name);
+    String[] to = now.lines.get(name);
+    return from != null && to != null
         ? IntStream.of(columns).mapToLong(at -> parseLong(to[at]) - parseLong(from[at])).sum()
         : 0;
   }
