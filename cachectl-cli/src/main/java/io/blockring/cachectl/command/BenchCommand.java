@@ -273,7 +273,7 @@ final class BenchCommand extends Subcommand {
         Piece piece = pieces.get(done % pieces.size());
         try (FileChannel file = FileChannel.open(piece.file, options)) {
           long moved = 0;
-          while (moved < piece.bytes && !isOver(end)) {
+          while (moved == 0 || (moved < piece.bytes && !isOver(end))) {
             long at = piece.offset + moved;
             int n = work == Work.SAVE ? file.write(buffer.clear()) : file.read(buffer.clear(), at);
             if (n < 0) {
@@ -282,7 +282,7 @@ final class BenchCommand extends Subcommand {
             moved += n;
           }
           bytes += moved;
-          if (work == Work.COLD && moved > 0) {
+          if (work == Work.COLD) {
             warmed.add(new Piece(piece.file, piece.offset, moved));
           }
           done += moved < piece.bytes ? 0 : 1;
