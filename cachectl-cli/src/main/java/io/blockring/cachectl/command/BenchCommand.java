@@ -51,7 +51,6 @@ final class BenchCommand extends Subcommand {
   private static final int CPUS = Runtime.getRuntime().availableProcessors();
   private static final int MIB = 1 << 20;
   private static final long PIECE_BYTES = 64 * MIB;
-  private static final String NONE = "a short search found no such file";
   private static final String FULL = "a node would have to evict blocks";
 
   private enum Work {
@@ -151,17 +150,12 @@ final class BenchCommand extends Subcommand {
       throws Exception {
     List<Piece> cold = new ArrayList<>();
     List<Piece> warm = new ArrayList<>();
-    String lack = NONE;
+    String lack = "a short search found no such file";
     long room = room();
     for (Json stat : stats(least, most)) {
       Path file = Path.of(folder.toString(), stat.text("path").substring(path.length()));
       long size = stat.number("sizeBytes");
 
-      // This opens the file, which may fetch its first block. So it is done once.
-      if (size >= MIB && lack.equals(NONE) && hasFileCache(file)) {
-        lack = "the mount's file cache would answer in place of the cluster";
-        break;
-      }
       long cached = stat.number("residentBytes");
       boolean isUsable = (cached == 0 || cached == size) && Files.isReadable(file);
       for (long at = 0; at < size && isUsable; at += PIECE_BYTES) {
@@ -172,6 +166,10 @@ final class BenchCommand extends Subcommand {
         }
       }
       lack = room < 0 ? FULL : "the files that it can read are cached, wholly or in part";
+    }
+    List<Piece> probed = warm.isEmpty() ? cold : warm; // An open may fetch the first block.
+    if (least > MIB && !probed.isEmpty() && hasFileCache(probed.getLast().file)) {
+      return measure("cold, " + kind, Work.COLD, List.of(), 0, "the mount has a file cache");
     }
     warm.addAll(measure("cold, " + kind, Work.COLD, cold, count, lack));
     return warm;
