@@ -110,6 +110,15 @@ public final class ClusterWatch implements Routes, AutoCloseable {
 
   @Override
   public List<Member> candidates(long placementHash, int replicas) {
+    return candidates(placementHash, replicas, MAX_CANDIDATES);
+  }
+
+  @Override
+  public List<Member> allCandidates(long placementHash) {
+    return candidates(placementHash, 1, Integer.MAX_VALUE);
+  }
+
+  private List<Member> candidates(long placementHash, int replicas, int most) {
     View now = view;
     int slot = now.ring().slotOf(placementHash);
     Set<Member> alive = new LinkedHashSet<>();
@@ -125,14 +134,14 @@ public final class ClusterWatch implements Routes, AutoCloseable {
       now.ring().owners(slot, replicas).forEach(add);
     }
     for (RingMember next : now.ring().failoverWalk(slot)) {
-      if (alive.size() >= MAX_CANDIDATES) {
+      if (alive.size() >= most) {
         break;
       }
       add.accept(next);
     }
     // We may still reach a member that looks away to the node that we asked, so it comes last.
     alive.addAll(away);
-    return List.copyOf(alive).subList(0, Math.min(alive.size(), MAX_CANDIDATES));
+    return List.copyOf(alive).subList(0, Math.min(alive.size(), most));
   }
 
   @Override

@@ -30,6 +30,7 @@ final class WriteCall {
   private boolean isRequestSent;
   private boolean mayBeKept;
   private boolean isNodeGone;
+  private boolean isTurnedAway;
   private long sent;
 
   WriteCall(WriteRequest request, Body body, WriteClient.Progress progress) {
@@ -67,6 +68,11 @@ final class WriteCall {
     return isNodeGone;
   }
 
+  /** Whether the node has refused to hear the request, as those of version 0.3 do. */
+  boolean isTurnedAway() {
+    return isTurnedAway;
+  }
+
   private WriteReply exchange(PeerConnection connection, String token)
       throws PeerFault, IOException {
     StringBuilder text = new StringBuilder(BlockWire.WRITE_LINE).append("\r\n");
@@ -81,6 +87,7 @@ final class WriteCall {
       ReplyHead head = connection.readHead();
       WriteReply reply = head.writeReply();
       if (reply == null) {
+        isTurnedAway = !isRequestSent;
         return unanswered(
             connection.peer(),
             "takes no writes: " + head.readRefusal(connection).message().strip());

@@ -15,6 +15,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -89,23 +91,33 @@ public final class WriteClient {
   public WriteReply send(Change change, Bytes bytes, Progress progress) throws IOException {
     long now = System.nanoTime();
     silentSinceNanos.values().removeIf(since -> now - since > AVOIDED.toNanos());
-    Routes.Member node =
-        routes.candidates(placementHash(change)).stream()
-            .min(
-                Comparator.comparingLong(
-                    member -> silentSinceNanos.getOrDefault(member.id(), Long.MIN_VALUE)))
-            .orElse(null);
-    if (node == null) {
-      return WriteReply.newBuilder().setMessage("no node takes writes").build();
-    }
     WriteRequest request = WriteRequest.newBuilder().setChange(change).build();
     WriteCall.Body body = (to, offset, maxBytes) -> sendSome(to, bytes, offset, maxBytes, progress);
-    WriteReply reply =
-        new WriteCall(request, body, progress).send(peers.writesTo(node), token.get());
-    if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
-      silentSinceNanos.put(node.id(), System.nanoTime());
+    WriteReply reply = WriteReply.newBuilder().setMessage("no node takes writes").build();
+    for (Routes.Member node : nodes(placementHash(change))) {
+      WriteCall call = new WriteCall(request, body, progress);
+      reply = call.send(peers.writesTo(node), token.get());
+      if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
+        silentSinceNanos.put(node.id(), System.nanoTime());
+      }
+      if (!call.isTurnedAway() || progress.remainingNanos() <= 0) {
+        break;
+      }
     }
     return reply;
+  }
+
+  /** Early in an upgrade, the only node that takes writes may be far from the owner. */
+  private List<Routes.Member> nodes(long hash) {
+    List<Routes.Member> near = routes.candidates(hash);
+    boolean areAllAvoided =
+        near.stream().map(Routes.Member::id).allMatch(silentSinceNanos::containsKey);
+    Map<String, Long> silent = new HashMap<>(silentSinceNanos); // A sort needs values that stay.
+    return (areAllAvoided ? routes.allCandidates(hash) : near)
+        .stream()
+            .sorted(
+                Comparator.comparingLong(node -> silent.getOrDefault(node.id(), Long.MIN_VALUE)))
+            .toList();
   }
 
   /**

@@ -41,6 +41,11 @@ public interface Routes {
    */
   List<Member> candidates(long placementHash, int replicas);
 
+  /** Like {@link #candidates(long)}, but a client's list goes on to the last member. */
+  default List<Member> allCandidates(long placementHash) {
+    return candidates(placementHash);
+  }
+
   /** The first of the {@link #candidates}, which keep the block. The very first one fills it. */
   default List<Member> owners(long placementHash, int replicas) {
     List<Member> all = candidates(placementHash, replicas);

@@ -15,10 +15,13 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -60,6 +63,41 @@ class WriteCallTest {
     assertThat(reply.getStatus()).isEqualTo(WriteReply.Status.TRY_AGAIN);
     assertThat(reply.getIsWorking()).isFalse();
     assertThat(reply.getNodeIsCutOff()).isTrue();
+  }
+
+  @Test
+  void the_second_attempt_finds_the_only_new_node_among_many_of_version_0_3() throws Exception {
+    try (ServerSocket old =
+            answering(
+                "HTTP/1.1 405 No\r\nx-blockring-reason: method\r\ncontent-length: 0\r\n\r\n");
+        ServerSocket upgraded = answering(wants(Integer.MAX_VALUE));
+        PeerClient client =
+            new PeerClient(PeerSettings.of(PATIENT), PeerCredentials.none(), (_, _) -> {})) {
+      List<Integer> ports = new ArrayList<>(Collections.nCopies(20, old.getLocalPort()));
+      ports.add(upgraded.getLocalPort());
+      WriteClient writes = new WriteClient(client, new Ports(ports, ""), () -> "");
+      Change put = PUT.getChange().toBuilder().setVolumeId("0".repeat(32)).build();
+
+      assertThat(writes.send(put, (_, _) -> {}, PATIENT::toNanos).getMessage())
+          .contains("takes no writes");
+      assertThat(writes.send(put, (_, _) -> {}, PATIENT::toNanos).getMessage())
+          .contains(":" + upgraded.getLocalPort());
+    }
+  }
+
+  private static ServerSocket answering(String said) throws IOException {
+    ServerSocket node = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    Thread.startVirtualThread(
+        new FutureTask<>(
+            () -> {
+              while (true) {
+                try (Socket socket = node.accept()) {
+                  socket.getOutputStream().write(said.getBytes(StandardCharsets.US_ASCII));
+                  socket.getInputStream().readAllBytes();
+                }
+              }
+            }));
+    return node;
   }
 
   private static String wants(int bytes) {
@@ -120,7 +158,8 @@ class WriteCallTest {
     try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         PeerClient client =
             new PeerClient(PeerSettings.of(PATIENT), PeerCredentials.none(), (_, _) -> {})) {
-      WriteClient writes = new WriteClient(client, new OneNode(node.getLocalPort(), ""), () -> "");
+      WriteClient writes =
+          new WriteClient(client, new Ports(List.of(node.getLocalPort()), ""), () -> "");
       Thread.startVirtualThread(new FutureTask<>(() -> writes.send(put, bytes, () -> 0)));
       try (Socket socket = node.accept()) {
         socket.getOutputStream().write(said.getBytes(StandardCharsets.US_ASCII));
@@ -129,10 +168,17 @@ class WriteCallTest {
     }
   }
 
-  private record OneNode(int port, String fingerprint) implements Routes {
+  private record Ports(List<Integer> ports, String fingerprint) implements Routes {
     @Override
     public List<Member> candidates(long placementHash, int replicas) {
-      return List.of(new Member("a", "127.0.0.1", port, 0, false, true));
+      return allCandidates(placementHash).stream().limit(MAX_CANDIDATES).toList();
+    }
+
+    @Override
+    public List<Member> allCandidates(long placementHash) {
+      return IntStream.range(0, ports.size())
+          .mapToObj(i -> new Member("node-" + i, "127.0.0.1", ports.get(i), 0, false, true))
+          .toList();
     }
 
     @Override
