@@ -214,6 +214,7 @@ final class FileWrites {
         if (files.write(file, asked.offset(), asked.bytes(), asked.isAppend(), mayBlock)) {
           // The kernel itself writes the pages of a memory map.
           if (asked.header().processId() != 0) {
+            file.adopt(asked.handle(), pending::user);
             noteWriter(file, asked.handle(), asked.header().processId());
           }
           pending.answer(Replies.length(asked.bytes().remaining()));
@@ -231,6 +232,7 @@ final class FileWrites {
       }
       case FuseRequest.Allocate asked -> files.resize(file, asked.size(), false);
       case FuseRequest.Flush asked -> {
+        file.adopt(asked.handle(), pending::user);
         int thread = asked.header().processId();
         if (file.isWritableBy(asked.handle())
             && (writingThreads.getOrDefault(asked.handle(), Set.of()).contains(thread)
@@ -240,6 +242,7 @@ final class FileWrites {
         }
       }
       case FuseRequest.Sync asked -> {
+        file.adopt(asked.handle(), pending::user);
         // A reader must not publish another user's unfinished file, or retry a failed one.
         if (file.isWritableBy(asked.handle()) || file.obeys(asked.header().userId())) {
           commits.commit(file);

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,9 @@ public final class StagedFile {
 
   /** This handle stands for all that had opened the inode before this file took it over. */
   private static final long EARLIER_READERS = -1;
+
+  /** The user of a file that was open for writing under version 0.3. No process has this uid. */
+  private static final int UNKNOWN_USER = -1;
 
   private static final User NOBODY = User.newBuilder().setUid(65_534).build();
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -215,7 +219,9 @@ public final class StagedFile {
     this.failure = saved.getProperty("failure", "");
     // Version 0.3 has not saved the next six.
     this.changes = new Changes(saved.getProperty("changes", size + " " + size));
-    this.user = Integer.parseInt(saved.getProperty("user", "0"));
+    boolean isOpen =
+        saved.entrySet().stream().anyMatch(field -> field.toString().matches("handle .*=true"));
+    this.user = Integer.parseInt(saved.getProperty("user", isOpen ? "" + UNKNOWN_USER : "0"));
     this.holdsBack = Boolean.parseBoolean(saved.getProperty("holdsBack"));
     this.isShutOut = Boolean.parseBoolean(saved.getProperty("isShutOut"));
     this.etagAtFailure = saved.getProperty("etagAtFailure", baseEtag);
@@ -515,6 +521,15 @@ public final class StagedFile {
     actor = writer;
     if (!holdsBack && !state.isFailed()) {
       count(writer.getUid(), bytes -> bytes);
+    }
+  }
+
+  /** Gives a file of version 0.3 to the first user who works with one of its writable handles. */
+  public void adopt(long handle, Supplier<User> writer) {
+    if (user == UNKNOWN_USER && isWritableBy(handle)) {
+      actor = writer.get();
+      count(actor.getUid(), bytes -> bytes);
+      saveIfPossible();
     }
   }
 

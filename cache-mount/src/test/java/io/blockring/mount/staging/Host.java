@@ -65,6 +65,20 @@ final class Host implements AutoCloseable {
     start(isTakeover);
   }
 
+  /** Takes over from a daemon of version 0.3, whose states have fewer fields. */
+  void upgrade() throws IOException {
+    close();
+    for (StagedFile file : files.all()) {
+      Path state = folder.resolve(file.name + ".state");
+      Files.writeString(
+          state,
+          Files.readString(state)
+              .replaceAll(
+                  "(?m)^(boot|check|changes|user|actor|holdsBack|isShutOut|etagAtFailure)=.*", ""));
+    }
+    start(true);
+  }
+
   /** Starts after a power loss that has left these bytes in each staged file. */
   void losePower(String left) throws IOException {
     close();

@@ -375,4 +375,32 @@ class JournalTest extends TwoHosts {
     assertThat(task.isDone()).as("has ended without a wait").isFalse();
     return task;
   }
+
+  @Test
+  void a_file_that_was_open_under_version_0_3_gets_the_rights_of_its_writer_and_not_of_root()
+      throws Exception {
+    Handle open = open(Mode.TRUNCATE).write("x");
+    open.addReader();
+    here.upgrade();
+    assertThat(open.file().actor.getUid()).isNotZero();
+
+    open.file().adopt(open.number + 1, () -> Host.user(2));
+    open.file().adopt(open.number, () -> Host.user(1));
+    here.restart(true);
+    open.file().adopt(open.number, () -> Host.user(2));
+
+    assertThat(open.file().actor).isEqualTo(Host.user(1));
+    assertThat(open.file().obeys(1)).isTrue();
+  }
+
+  @Test
+  void a_failed_save_of_version_0_3_obeys_only_root_and_is_tried_again() throws Exception {
+    failedSave(Fault.AWAY, KEY);
+    here.upgrade();
+
+    assertFails(Errno.EACCES, () -> here.journal.discard(2, "/", ""));
+    here.journal.retryPending();
+
+    assertThat(bucket.objects).containsOnlyKeys(KEY);
+  }
 }
