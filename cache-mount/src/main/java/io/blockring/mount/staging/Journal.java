@@ -314,7 +314,7 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
 
   void dropUnused() {
     files.all().stream()
-        .filter(Journal::isUnused)
+        .filter(this::isUnused)
         .forEach(file -> file.unlessLocked(() -> dropIfUnused(file)));
   }
 
@@ -324,14 +324,16 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
     }
   }
 
-  private static boolean isUnused(StagedFile file) {
+  private boolean isUnused(StagedFile file) {
     // A program may be killed between the two halves of its truncating open.
     boolean wasNeverOpened =
         file.state == State.CHANGED && file.size == 0 && !file.changes.isAppend();
+    // The kernel lets the second half wait while another call changes the same folder.
+    Duration linger = file.isNamed ? StagedFiles.LINGER.plus(files.timeout) : StagedFiles.LINGER;
     return (file.state == State.SAVED || wasNeverOpened)
         && file.handles.isEmpty()
         && file.openUploads.isEmpty()
         && file.runningParts.get() == 0
-        && System.nanoTime() - file.usedNanos > StagedFiles.LINGER.toNanos();
+        && System.nanoTime() - file.usedNanos > linger.toNanos();
   }
 }

@@ -60,7 +60,7 @@ public final class StagedFiles {
   final StagingDirectory directory;
   private final Namespace cluster;
   private final Bucket bucket;
-  private final Duration timeout;
+  final Duration timeout;
   private final Map<Long, StagedFile> byId = new ConcurrentHashMap<>();
   private final Map<Long, StagedFile> bySharedInode = new ConcurrentHashMap<>();
   private final Map<String, StagedFile> byReadAs = new ConcurrentHashMap<>();

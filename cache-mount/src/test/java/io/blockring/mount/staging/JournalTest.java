@@ -403,4 +403,26 @@ class JournalTest extends TwoHosts {
 
     assertThat(bucket.objects).containsOnlyKeys(KEY);
   }
+
+  @Test
+  void a_file_waits_for_the_second_half_of_its_open_as_long_as_another_call_may_take()
+      throws Exception {
+    put(KEY, "old");
+    try (Host slow = new Host(folder.resolve("slow"), bucket, Duration.ofHours(1))) {
+      StagedFile file =
+          slow.files.stage(
+              FakeBucket.VOLUME,
+              KEY,
+              slow.files.current(FakeBucket.VOLUME, KEY),
+              slow.files::empty);
+
+      file.usedNanos -= Duration.ofMinutes(40).toNanos();
+      slow.journal.dropUnused();
+      assertThat(file.isNamed).isTrue();
+
+      file.usedNanos -= Duration.ofMinutes(40).toNanos();
+      slow.journal.dropUnused();
+      assertThat(file.isNamed).isFalse();
+    }
+  }
 }
