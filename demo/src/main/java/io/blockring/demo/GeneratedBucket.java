@@ -271,9 +271,12 @@ public final class GeneratedBucket implements CountedBucket {
         switch (request.method()) {
           case "HEAD" -> head(out, "200 OK", 0, "");
           // s3fs begins with a GET of the bucket itself, and reads only its status.
-          case "GET" ->
-              head(out, request.target().contains("?") ? "501 Not Implemented" : "200 OK", 0, "");
-          default -> receiver.receive(key, head, in, out);
+          // AIStore asks whether it keeps versions, and an empty answer says no.
+case "GET" -> {
+boolean isKnown = request.target().matches("[^?]*(\\?versioning=?)?");
+head(out, isKnown ? "200 OK" : "501 Not Implemented", 0, "");
+}
+default -> receiver.receive(key, head, in, out);
         }
       }
     }

@@ -37,6 +37,10 @@ public final class AsInstalledBenchmark {
           case "small" -> new SmallRow(bench).run();
           case "busy" -> new BusyRow(bench, busy).run();
           case "start" -> new StartRow(bench).run();
+          case "dlio-large" -> new DlioRows(bench).largeSamples();
+          case "dlio-small" -> new DlioRows(bench).smallSamples();
+          case "dlio-checkpoints" -> new DlioRows(bench).checkpoints();
+          case "aistore" -> new AistoreRow(bench).run();
           default -> throw new IllegalArgumentException("there is no row '" + row + "'");
         }
         System.out.println(

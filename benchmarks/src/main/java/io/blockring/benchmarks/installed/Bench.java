@@ -11,6 +11,11 @@ record Bench(Path work, String launcher, DistantBucket bucket, @Nullable Profile
   static final long GIB = 1 << 30;
   static final String MEMBERS = "10.0.0.11,10.0.0.12,10.0.0.13";
 
+  /** Returns a size or a count, which is smaller in a trial run. */
+  static long scaled(long full) {
+    return System.getenv().getOrDefault("TRIAL", "").isEmpty() ? full : full / 16;
+  }
+
   /** One machine, without TLS between its programs. */
   Installation lone(String disks) throws IOException {
     return Installation.init(launcher, work, bucket, disks);
@@ -40,8 +45,17 @@ record Bench(Path work, String launcher, DistantBucket bucket, @Nullable Profile
    * returns their rounds.
    */
   List<Rounds> measure(int passing, List<Side> sides) throws IOException, InterruptedException {
+    return measure(passing, sides, () -> {});
+  }
+
+  /** Also does some work that does not count, right before the rounds that do. */
+  List<Rounds> measure(int passing, List<Side> sides, Cost.Read uncounted)
+      throws IOException, InterruptedException {
     List<Rounds> all = sides.stream().map(side -> new Rounds(side, passing)).toList();
     for (int round = 0; round < passing + Rounds.COUNTED; round++) {
+      if (round == passing) {
+        uncounted.run();
+      }
       for (Rounds rounds : all) {
         rounds.run(round, bucket, work.resolve("calls.perf"));
       }

@@ -11,10 +11,15 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,12 +30,13 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
  * A bucket that speaks HTTPS, answers after 40 ms and sends or takes 90 MB/s a stream, as Amazon's
  * S3 does. All objects repeat one array of random bytes, so that the bucket leaves the processors
- * to its readers.
+ * to its readers. Only those of {@link #putFiles} have bytes of their own.
  */
 final class DistantBucket implements AutoCloseable {
   static final String NAME = "bucket";
@@ -57,6 +63,8 @@ final class DistantBucket implements AutoCloseable {
   private final ByteBuffer twice = ByteBuffer.allocateDirect(2 * PERIOD_BYTES);
   private final LongAdder sent = new LongAdder();
   private final Map<Thread, Block> trickling = new ConcurrentHashMap<>();
+  private final Map<String, MemorySegment> files = new ConcurrentHashMap<>();
+  private Arena fileMemory = Arena.ofShared();
   private volatile long trickleFrom = Long.MAX_VALUE;
 
   /** Makes an authority and its own certificate in a folder. */
@@ -106,6 +114,32 @@ final class DistantBucket implements AutoCloseable {
     return IntStream.range(0, count).mapToObj(i -> put(prefix + i, bytes)).toList();
   }
 
+  /** Adds a folder's files under each prefix. They stay in memory, so the bucket uses no disk. */
+  void putFiles(Path folder, String... prefixes) throws IOException {
+    try (Stream<Path> all = Files.walk(folder)) {
+      for (Path file : all.filter(Files::isRegularFile).toList()) {
+        try (FileChannel in = FileChannel.open(file);
+            Arena mapping = Arena.ofConfined()) {
+          MemorySegment bytes =
+              fileMemory
+                  .allocate(in.size())
+                  .copyFrom(in.map(FileChannel.MapMode.READ_ONLY, 0, in.size(), mapping));
+          for (String prefix : prefixes) {
+            files.put(put(prefix + folder.relativize(file), in.size()), bytes);
+          }
+        }
+      }
+    }
+  }
+
+  /** Deletes the objects of {@link #putFiles}, and frees their memory. */
+  void forgetFiles() {
+    files.keySet().forEach(bucket::delete);
+    files.clear();
+    fileMemory.close();
+    fileMemory = Arena.ofShared();
+  }
+
   /** Returns the CRC32C of the first bytes of any object. */
   long checksum(long bytes) {
     CRC32C crc = new CRC32C();
@@ -151,7 +185,7 @@ final class DistantBucket implements AutoCloseable {
       int step = (int) Math.min(STEP_BYTES, end - at);
       long due = start + (at + step - from) * 1_000_000_000 / BYTES_PER_SECOND;
       pause(Duration.ofNanos(due - System.nanoTime()));
-      at += write(at, step, out);
+      at += write(file, at, step, out);
     }
   }
 
@@ -161,7 +195,7 @@ final class DistantBucket implements AutoCloseable {
     try {
       while (first >= trickleFrom && at + TRICKLE_BYTES < end) {
         trickling.put(Thread.currentThread(), new Block(file.path(), at / BLOCK_BYTES));
-        at += write(at, TRICKLE_BYTES, out);
+        at += write(file, at, TRICKLE_BYTES, out);
         out.flush();
         pause(TRICKLE_PAUSE);
       }
@@ -171,10 +205,15 @@ final class DistantBucket implements AutoCloseable {
     }
   }
 
-  private int write(long at, int maxBytes, OutputStream out) throws IOException {
+  private int write(SampleFile file, long at, int maxBytes, OutputStream out) throws IOException {
     int from = (int) (at % PERIOD_BYTES);
     int count = Math.min(maxBytes, PERIOD_BYTES - from);
-    out.write(content, from, count);
+    MemorySegment own = files.get(file.path());
+    if (own == null) {
+      out.write(content, from, count);
+    } else {
+      out.write(own.asSlice(at, count).toArray(ValueLayout.JAVA_BYTE));
+    }
     sent.add(count);
     return count;
   }

@@ -19,8 +19,8 @@ record OtherMounts(DistantBucket bucket, Installation installation) {
   private static final String LOAD =
       """
     juicefs sync --no-agent --inplace source/ jfs://jfs/ >log 2>&1
-    find chunks -type f -printf '%P %s\\n'; rm -r chunks source
     """;
+  private static final String SIZES = "find chunks -type f -printf '%P %s\\n'; rm -r chunks source";
 
   static boolean hasJuicefs() throws IOException {
     boolean isInstalled = !Programs.run("sh", "-c", "command -v juicefs || true").isBlank();
@@ -55,7 +55,7 @@ record OtherMounts(DistantBucket bucket, Installation installation) {
       }
     }
     for (String chunk :
-        Programs.run("sh", "-ec", FORMAT + LOAD, "" + installation.folder(), "jfs")
+        Programs.run("sh", "-ec", FORMAT + LOAD + SIZES, "" + installation.folder(), "jfs")
             .lines()
             .toList()) {
       bucket.put(chunk.split(" ", 2)[0], Long.parseLong(chunk.split(" ", 2)[1]));
@@ -63,9 +63,18 @@ record OtherMounts(DistantBucket bucket, Installation installation) {
     return juicefs("--read-only");
   }
 
-  Server.Mount writableJuicefs() throws IOException, InterruptedException {
+  /** Mounts the files in the installation's folder {@code source}, with their own bytes. */
+  Server.Mount juicefsWithSource(String options) throws IOException, InterruptedException {
+    Programs.run("sh", "-ec", FORMAT + LOAD, "" + installation.folder(), "files");
+    Path chunks = installation.folder().resolve("chunks");
+    bucket.putFiles(chunks, "");
+    Programs.run("rm", "-r", "" + chunks);
+    return juicefs("--read-only " + options);
+  }
+
+  Server.Mount writableJuicefs(String... options) throws IOException, InterruptedException {
     Programs.run("sh", "-ec", FORMAT, "" + installation.folder(), "saved");
-    return juicefs("--backup-meta 0");
+    return juicefs("--backup-meta 0 " + String.join(" ", options));
   }
 
   private Server.Mount juicefs(String options) throws IOException, InterruptedException {

@@ -19,7 +19,7 @@ import java.util.List;
  * bucket.
  */
 record SaveRows(Bench bench) {
-  private static final String S3FS = "parallel_count=16,multipart_size=16";
+  static final String S3FS = "parallel_count=16,multipart_size=16";
 
   /** A save fills the page cache twice, and the host takes freed memory back meanwhile. */
   private static final long TOUCHED_BYTES = 5 * GIB;
@@ -123,7 +123,7 @@ record SaveRows(Bench bench) {
     }
   }
 
-  private static List<Process> startWritable(Installation installation)
+  static List<Process> startWritable(Installation installation)
       throws IOException, InterruptedException {
     for (Server server : installation.servers()) {
       server.allowWrites();

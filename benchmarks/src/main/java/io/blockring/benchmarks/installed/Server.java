@@ -65,6 +65,10 @@ final class Server implements AutoCloseable {
     }
   }
 
+  String host() {
+    return host;
+  }
+
   /** The folder that this server sees as {@code /etc/blockring}. */
   Path etc() {
     return folder.resolve("etc");
@@ -137,6 +141,11 @@ final class Server implements AutoCloseable {
 
   /** A program that serves a directory, which this process reaches under that path. */
   record Mount(String name, Process process, Path directory) {
+    /** The directory as the server's own programs see it, without {@code /proc/PID/root}. */
+    Path inside() {
+      return Path.of("/").resolve(directory.subpath(3, directory.getNameCount()));
+    }
+
     /** Returns the nodes behind this mount, and its own program. */
     List<Process> with(List<Process> nodes) {
       return Stream.concat(nodes.stream(), Stream.of(process)).toList();
@@ -166,8 +175,7 @@ final class Server implements AutoCloseable {
         "--writable --mode=0666 --staging-dir=CACHE --write-token-file=/etc/blockring/write.token");
   }
 
-  private Mount mountWith(String javaOptions, String options)
-      throws IOException, InterruptedException {
+  Mount mountWith(String javaOptions, String options) throws IOException, InterruptedException {
     return mount(
         "blockring",
         "env BLOCKRING_JAVA_OPTIONS='%s' %s mount --foreground %s /models DIRECTORY"

@@ -1,0 +1,138 @@
+package io.blockring.benchmarks.installed;
+
+import static io.blockring.benchmarks.installed.Bench.MIB;
+
+import io.blockring.benchmarks.Goal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+
+/**
+ * The row {@code aistore}: curl reads from the S3 ports of our three nodes and of AIStore's three.
+ */
+record AistoreRow(Bench bench) {
+  /** Without these headers, AIStore fetches a cold object in one stream. */
+  private static final String IN_RANGES = "-H Ais-Blob-Threshold:1 -H Ais-Blob-Workers:8";
+
+  private static final List<Shape> SHAPES =
+      List.of(
+          new Shape("large", 4, Bench.scaled(128 * MIB), 4, IN_RANGES),
+          new Shape("small", (int) Bench.scaled(1_600), 110_000, 32, ""));
+
+  /** The objects of a round, and how many are read at once. */
+  private record Shape(String name, int count, long bytes, int streams, String headers) {
+    String folder(int round) {
+      return "peers/" + name + "/" + round + "/";
+    }
+  }
+
+  @FunctionalInterface
+  private interface Curl {
+    String get(Server server, String key) throws IOException;
+  }
+
+  private record Cache(String name, List<Process> programs, Curl curl) {
+    void read(Server server, Shape shape, int round, String target) throws IOException {
+      String printed =
+          server.run(
+              curl.get(server, shape.folder(round) + "[0-" + (shape.count - 1) + "]")
+                  + " --http1.1 --tlsv1.3 --tls13-ciphers TLS_AES_128_GCM_SHA256 -m 100 --no-progress-meter"
+                  + " -Z --parallel-immediate --parallel-max %d %s -o '%s' -w '%%{size_download}\\n'"
+                      .formatted(shape.streams, shape.headers, target));
+      if (!printed.equals((shape.bytes + "\n").repeat(shape.count))) {
+        throw new IOException(
+            name + " sent " + printed.lines().distinct().toList() + " bytes for " + shape);
+      }
+    }
+  }
+
+  private record Line(String name, long objectBytes, boolean isWarm, Rounds ours, Rounds theirs) {}
+
+  void run() throws Exception {
+    List<Line> lines = new ArrayList<>();
+    try (Installation fleet = bench.fleet()) {
+      int spare = bench.rounds(1);
+      for (Shape shape : SHAPES) {
+        for (int round = 0; round <= spare; round++) {
+          bench.bucket().put(shape.folder(round), shape.count, shape.bytes);
+        }
+      }
+      Cache ours = new Cache("Blockring", fleet.restart(""), Server::get);
+      Aistore aistore = Aistore.start(bench.bucket(), fleet);
+      List<Cache> both = List.of(ours, new Cache("AIStore", aistore.programs(), aistore::get));
+      for (Shape shape : SHAPES) {
+        for (Cache cache : both) {
+          check(fleet, cache, shape, spare);
+        }
+        // AIStore has no compiler to wait for.
+long passes = Bench.scaled(Rounds.PASSING * Bench.GIB) / (shape.count * shape.bytes);
+for (int pass = fleet.servers().size(); pass < passes; pass++) {
+ours.read(fleet.servers().get(pass % fleet.servers().size()), shape, spare, "/dev/null");
+}
+// A node may keep copies of what its own server reads, so the warm reads use another one.
+        Server other = fleet.servers().getLast();
+        lines.add(measure("cold", both, shape, fleet.first()));
+        lines.add(measure("warm, a server's first read", both, shape, other));
+        lines.add(measure("warm, its second read", both, shape, other));
+      }
+    }
+    print(lines);
+  }
+
+  /** Compares the bytes of a cold read, and of a warm read on each other server. */
+  private void check(Installation fleet, Cache cache, Shape shape, int round)
+      throws IOException, InterruptedException {
+    List<String> names = IntStream.range(0, shape.count).mapToObj(Integer::toString).toList();
+    for (Server server : fleet.servers()) {
+      Path copies = Files.createTempDirectory(fleet.folder(), "copies");
+      cache.read(server, shape, round, copies + "/#1");
+      bench.reader().readAll(copies, names, shape.bytes);
+      server.run("rm -r " + copies);
+    }
+  }
+
+  private Line measure(String state, List<Cache> both, Shape shape, Server server)
+      throws IOException, InterruptedException {
+    String name = shape.name + " objects, " + state;
+    List<Side> sides = new ArrayList<>();
+    for (Cache cache : both) {
+      sides.add(
+          new Side(
+              name + ", " + cache.name,
+              cache.programs,
+              shape.count * shape.bytes,
+              round -> cache.read(server, shape, round, "/dev/null")));
+    }
+    List<Rounds> rounds = bench.measure(1, sides);
+    return new Line(name, shape.bytes, !state.equals("cold"), rounds.getFirst(), rounds.getLast());
+  }
+
+  private static void print(List<Line> lines) {
+    System.out.printf(
+        "%n| at the S3 port | Blockring: MB/s | objects/s | CPU-s/GB | AIStore: MB/s | objects/s | CPU-s/GB |%n|---|%s%n",
+        "--:|".repeat(6));
+    for (Line line : lines) {
+      System.out.print("| " + line.name + " |");
+      for (Rounds side : List.of(line.ours, line.theirs)) {
+        System.out.printf(
+            Locale.ROOT,
+            " %,.0f | %,.1f | %.2f |",
+            side.speed() * 1e3,
+            side.speed() * 1e9 / line.objectBytes,
+            side.cpu());
+      }
+      System.out.println();
+    }
+    System.out.println();
+    double fetched = 0;
+    for (Line line : lines.stream().filter(Line::isWarm).toList()) {
+      Goal.atLeast(line.name + ", speed / AIStore", line.ours.speed() / line.theirs.speed(), 1);
+      fetched += line.ours.bucketBytes() + line.theirs.bucketBytes();
+    }
+    Goal.atMost("warm objects of both caches, bytes from the bucket", fetched, 0);
+  }
+}
