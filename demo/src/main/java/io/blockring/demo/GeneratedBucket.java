@@ -272,11 +272,11 @@ public final class GeneratedBucket implements CountedBucket {
           case "HEAD" -> head(out, "200 OK", 0, "");
           // s3fs begins with a GET of the bucket itself, and reads only its status.
           // AIStore asks whether it keeps versions, and an empty answer says no.
-case "GET" -> {
-boolean isKnown = request.target().matches("[^?]*(\\?versioning=?)?");
-head(out, isKnown ? "200 OK" : "501 Not Implemented", 0, "");
-}
-default -> receiver.receive(key, head, in, out);
+          case "GET" -> {
+            boolean isKnown = request.target().matches("[^?]*(\\?versioning=?)?");
+            head(out, isKnown ? "200 OK" : "501 Not Implemented", 0, "");
+          }
+          default -> receiver.receive(key, head, in, out);
         }
       }
     }

@@ -15,16 +15,13 @@ import java.util.stream.IntStream;
  * The row {@code aistore}: curl reads from the S3 ports of our three nodes and of AIStore's three.
  */
 record AistoreRow(Bench bench) {
-  /** Without these headers, AIStore fetches a cold object in one stream. */
-  private static final String IN_RANGES = "-H Ais-Blob-Threshold:1 -H Ais-Blob-Workers:8";
-
   private static final List<Shape> SHAPES =
       List.of(
-          new Shape("large", 4, Bench.scaled(128 * MIB), 4, IN_RANGES),
-          new Shape("small", (int) Bench.scaled(1_600), 110_000, 32, ""));
+          new Shape("large", 8, Bench.scaled(64 * MIB), 8),
+          new Shape("small", (int) Bench.scaled(1_600), 110_000, 32));
 
   /** The objects of a round, and how many are read at once. */
-  private record Shape(String name, int count, long bytes, int streams, String headers) {
+  private record Shape(String name, int count, long bytes, int streams) {
     String folder(int round) {
       return "peers/" + name + "/" + round + "/";
     }
@@ -41,8 +38,8 @@ record AistoreRow(Bench bench) {
           server.run(
               curl.get(server, shape.folder(round) + "[0-" + (shape.count - 1) + "]")
                   + " --http1.1 --tlsv1.3 --tls13-ciphers TLS_AES_128_GCM_SHA256 -m 100 --no-progress-meter"
-                  + " -Z --parallel-immediate --parallel-max %d %s -o '%s' -w '%%{size_download}\\n'"
-                      .formatted(shape.streams, shape.headers, target));
+                  + " -Z --parallel-immediate --parallel-max %d -o '%s' -w '%%{size_download}\\n'"
+                      .formatted(shape.streams, target));
       if (!printed.equals((shape.bytes + "\n").repeat(shape.count))) {
         throw new IOException(
             name + " sent " + printed.lines().distinct().toList() + " bytes for " + shape);
@@ -69,11 +66,11 @@ record AistoreRow(Bench bench) {
           check(fleet, cache, shape, spare);
         }
         // AIStore has no compiler to wait for.
-long passes = Bench.scaled(Rounds.PASSING * Bench.GIB) / (shape.count * shape.bytes);
-for (int pass = fleet.servers().size(); pass < passes; pass++) {
-ours.read(fleet.servers().get(pass % fleet.servers().size()), shape, spare, "/dev/null");
-}
-// A node may keep copies of what its own server reads, so the warm reads use another one.
+        long passes = Bench.scaled(Rounds.PASSING * Bench.GIB) / (shape.count * shape.bytes);
+        for (int pass = fleet.servers().size(); pass < passes; pass++) {
+          ours.read(fleet.servers().get(pass % fleet.servers().size()), shape, spare, "/dev/null");
+        }
+        // A node may keep copies of what its own server reads, so the warm reads use another one.
         Server other = fleet.servers().getLast();
         lines.add(measure("cold", both, shape, fleet.first()));
         lines.add(measure("warm, a server's first read", both, shape, other));

@@ -1,12 +1,12 @@
 package io.blockring.benchmarks.installed;
 
-import java.nio.file.Files;
 import static io.blockring.benchmarks.installed.Bench.GIB;
 
 import io.blockring.benchmarks.Goal;
 import io.blockring.benchmarks.Spread;
 import io.blockring.demo.Programs;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -90,26 +90,29 @@ record DlioRows(Bench bench) {
               + "workflow.generate_data=True workflow.train=False dataset.data_folder="
               + source);
       long bytes = bytesIn(source);
-// DLIO lists this empty folder, which a copy of the files would lose.
-Files.writeString(source.resolve("valid/none"), "\n");
+      // DLIO lists this empty folder, which a copy of the files would lose.
+      Files.writeString(source.resolve("valid/none"), "\n");
       // Our two mounts read different keys, so that the first epoch of each is cold.
       bench.bucket().putFiles(source, "samples/", "copies/");
       List<Process> nodes = fleet.restart("");
       Server server = fleet.first();
-      List<Place> ours = new ArrayList<>(List.of(new Place("Blockring", server.mount(""), "samples", nodes)));
-if (suitsFileCache) {
-Server.Mount caching = server.mountWith("", "--file-cache-dir=CACHE --file-cache-size=10GiB");
-ours.add(new Place("Blockring with a file cache", caching, "copies", nodes));
-}
-OtherMounts others = new OtherMounts(bench.bucket(), fleet);
-List<Place> peers = List.of(
-new Place("JuiceFS", others.juicefsWithSource(JUICEFS), "", List.of()),
-new Place("s3fs", others.s3fs(S3FS + ",ro"), "samples", List.of()));
-List<Place> places = new ArrayList<>(ours);
-places.addAll(peers);
-places.add(new Place(source));
+      List<Place> ours =
+          new ArrayList<>(List.of(new Place("Blockring", server.mount(""), "samples", nodes)));
+      if (suitsFileCache) {
+        Server.Mount caching =
+            server.mountWith("", "--file-cache-dir=CACHE --file-cache-size=10GiB");
+        ours.add(new Place("Blockring with a file cache", caching, "copies", nodes));
+      }
+      OtherMounts others = new OtherMounts(bench.bucket(), fleet);
+      List<Place> peers =
+          List.of(
+              new Place("JuiceFS", others.juicefsWithSource(JUICEFS), "", List.of()),
+              new Place("s3fs", others.s3fs(S3FS + ",ro"), "samples", List.of()));
+      List<Place> places = new ArrayList<>(ours);
+      places.addAll(peers);
+      places.add(new Place(source));
 
-List<Side> sides = new ArrayList<>();
+      List<Side> sides = new ArrayList<>();
       for (Place place : places) {
         String epoch =
             workload + "train.epochs=1 dataset.data_folder=" + place.folder + " train.seed=";
