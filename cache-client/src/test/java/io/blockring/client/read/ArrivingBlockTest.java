@@ -137,4 +137,21 @@ class ArrivingBlockTest {
         .isEqualTo(block.outcome());
     assertThat(block.copyTo(reader, 20, 30, block::tier, patient)).isEqualTo(new Answer.Complete());
   }
+
+  @Test
+  @Timeout(30)
+  void a_reader_that_lacks_one_byte_does_not_wait_for_a_second() throws IOException {
+    ArrivingBlock block = new ArrivingBlock(100, 0);
+    block.begin(ByteBuffer.allocate(100));
+    Thread reader = Thread.currentThread();
+    Thread.startVirtualThread(
+        () -> {
+          while (reader.getState() != Thread.State.TIMED_WAITING) {
+            LockSupport.parkNanos(1_000_000);
+          }
+          block.commit(1, TierName.ORIGIN);
+        });
+
+    assertThat(block.await(0, 1, false, ReadScope.forReader(600_000))).isOne();
+  }
 }

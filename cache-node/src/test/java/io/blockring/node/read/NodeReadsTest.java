@@ -338,6 +338,24 @@ class NodeReadsTest {
     }
   }
 
+  @Test
+  void scattered_reads_of_a_large_block_neither_fail_nor_leave_a_copy() {
+    Version large = new Version(version.name(), version.identity(), 4 << 20, 4 << 20);
+
+    for (int offset = 0; offset < large.size(); offset += 64 << 10) {
+      copies.onRead(new BlockRange(large, 0, offset, 100));
+    }
+
+    assertThat(store.commits).hasValue(0);
+  }
+
+  @Test
+  void a_caller_that_names_no_replicas_gets_the_candidates_too() {
+    Routes.Member owner = new Routes.Member("owner", "127.0.0.1", 1, 1, false, true);
+
+    assertThat(new FixedRoutes(owner).allCandidates(0)).containsExactly(owner);
+  }
+
   private Optional<Answer> refusal(String key, String identity, long size) {
     return Objects.requireNonNull(blocks.checkName(version(key, identity, size), scope))
         .toCompletableFuture()

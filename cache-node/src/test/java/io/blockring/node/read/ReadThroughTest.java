@@ -3,13 +3,16 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.TierCounts;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.Volume;
@@ -72,5 +75,22 @@ class ReadThroughTest {
       Files.setLastModifiedTime(Files.writeString(file, "other"), FileTime.fromMillis(1_000));
       assertThatThrownBy(read::call).hasMessageContaining("has changed");
     }
+  }
+
+  @Test
+  void the_request_gets_a_second_for_each_mib_that_it_skips_or_reads() {
+    FakeOrigin origin = new FakeOrigin();
+    Volume bound = TestVolumes.of(VOLUME, origin, Duration.ZERO);
+    ObjectName name = new ObjectName(VOLUME.id(), "gone");
+    OpenObject object = OpenObject.of(VOLUME, name, new ObjectMetadata(null, 5 << 20, 0, "", ""));
+    ByteSink sink = new ByteSink.IntoBuffer(ByteBuffer.allocate(0));
+    ReadCounters counters = new ReadCounters(_ -> _ -> {});
+    ReadScope scope = ReadScope.forReader(60_000);
+
+    assertThatThrownBy(
+            () -> NodeNamespace.readThrough(bound, object, 2 << 20, 3 << 20, sink, scope, counters))
+        .isInstanceOf(ReadException.class);
+
+    assertThat(Duration.ofNanos(origin.firstDeadlineNanos - scope.deadlineNanos())).hasSeconds(5);
   }
 }

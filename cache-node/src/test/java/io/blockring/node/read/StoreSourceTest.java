@@ -159,6 +159,7 @@ class StoreSourceTest {
     }
     assertThat(StoreSource.lease(store, BlockRange.whole(other, 0))).isNull();
     assertThat(store.contains(other.block(0))).isFalse();
+    assertThat(store.statistics().activeLeases()).isZero();
   }
 
   @Test

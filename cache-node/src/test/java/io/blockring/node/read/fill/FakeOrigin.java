@@ -46,6 +46,9 @@ public final class FakeOrigin implements Origin {
 
   volatile Permits.Holder holder = Permits.Holder.SELF;
 
+  /** The deadline of the last request for the first bytes of a key. */
+  public volatile long firstDeadlineNanos;
+
   /** What every request meets; null for none. */
   public volatile OriginException.@Nullable Kind refusal;
 
@@ -99,6 +102,7 @@ public final class FakeOrigin implements Origin {
 
   @Override
   public Body getFirst(String key, int maxBytes, long deadlineNanos) throws OriginException {
+    firstDeadlineNanos = deadlineNanos;
     gets.incrementAndGet();
     Stored stored = find(key);
     return new FakeBody(stored, 0, Math.min(maxBytes, stored.bytes().length));
