@@ -243,6 +243,23 @@ class TenantsTest {
   }
 
   @Test
+  void a_block_that_came_ahead_of_its_reader_lives_for_its_ttl() {
+    Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
+    for (int block = 0; block < 3; block++) {
+      assertThat(disk.table.expect(FingerprintMap.mix(block), OWN)).isTrue();
+      disk.isHit(OWN, block, EXTENT_BYTES);
+
+      seconds.addAndGet(Duration.ofHours(15).toSeconds());
+      expire(disk);
+      assertThat(disk.isHit(OWN, block, EXTENT_BYTES)).isTrue();
+
+      seconds.addAndGet(Duration.ofHours(3).toSeconds());
+      expire(disk);
+      assertThat(disk.table.blocks()).isZero();
+    }
+  }
+
+  @Test
   void the_last_small_blocks_of_a_volume_expire_too() {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
     disk.isHit(OWN, false, 1, 10_000);
