@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileStoreAttributeView;
@@ -284,6 +285,24 @@ class UpkeepTest {
       assertThat(disk.log.bytes()).isEqualTo(4096);
     }
     assertThat(requireNonNull(disk.table.find(FingerprintMap.mix(3))).extent()).isZero();
+  }
+
+  @Test
+  void a_rewrite_closes_the_old_index_so_that_its_space_is_free() throws IOException {
+    disk.log.rewrite(disk.table::copyCommitted);
+
+    List<String> open = new ArrayList<>();
+    try (var descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+      for (Path descriptor : descriptors) {
+        try {
+          open.add(Files.readSymbolicLink(descriptor).toString());
+        } catch (NoSuchFileException e) {
+          // Another thread has closed it.
+        }
+      }
+    }
+    String index = path.toRealPath().resolve(DiskFormat.INDEX).toString();
+    assertThat(open).filteredOn(name -> name.startsWith(index)).containsOnly(index);
   }
 
   @Test

@@ -7,6 +7,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class DiskQueueTest {
 
@@ -41,5 +42,17 @@ class DiskQueueTest {
     mayGoOn.countDown();
     assertThat(threads.awaitEnd(Duration.ofSeconds(30))).isTrue();
     assertThat(done).hasValue(3);
+  }
+
+  @Test
+  @Timeout(20)
+  void a_call_whose_state_cannot_be_read_counts_as_waiting_for_the_device() throws Exception {
+    DeviceCalls calls = new DeviceCalls();
+    Thread.ofPlatform().start(calls::begins).join();
+
+    // The thread leaves /proc a moment after its end.
+    while (!calls.isWaitingForDevice()) {
+      Thread.sleep(1);
+    }
   }
 }
