@@ -102,4 +102,16 @@ final class RaceTest {
       assertThat(order.hasNext()).isFalse();
     }
   }
+
+  @Test
+  void a_racer_that_reaches_every_slot_by_the_horizon_arrives_once_at_each() {
+    Race race = race(10, MemberSets.equal(1));
+    long[] first = new long[race.slotCount()];
+    long[] second = new long[race.slotCount()];
+
+    race.findEarliest(0, Race.NEVER, first, second);
+
+    assertThat(first).doesNotContain(Race.NEVER);
+    assertThat(second).containsOnly(Race.NEVER);
+  }
 }
