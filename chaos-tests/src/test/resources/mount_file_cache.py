@@ -79,6 +79,6 @@ subprocess.run(["cp", "/dev/zero", local + "/other"], stderr=subprocess.DEVNULL)
 with open(path, "rb") as file:
     check(file.read())
 # Below the disk's floor, the unfinished file stays and gets no block.
-assert glob.glob(local + "/copies/*.part") and percent() == 0
+assert glob.glob(local + "/copies/*.part") and percent() == 0, (percent(), shutil.disk_usage(local), subprocess.check_output(["ls", "-lsR", local]))
 os.remove(local + "/other")
 print("read with a full disk")
