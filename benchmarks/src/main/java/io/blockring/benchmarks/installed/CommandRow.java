@@ -8,12 +8,9 @@ record CommandRow(Bench bench) {
     bench.bucket().put("bench/large/", 2, Bench.GIB);
     bench.bucket().put("bench/small/", 900, 110_000);
     try (Installation fleet = bench.fleet()) {
-      for (Server server : fleet.servers()) {
-        server.allowWrites();
-      }
-      fleet.restart("");
+      SaveRows.startWritable(fleet);
       Server first = fleet.first();
-      Path mounted = first.etc().resolveSibling(first.mountWritable().directory().getFileName());
+      Path mounted = first.mountWritable().inside();
       System.out.print(first.run(first.cachectl("bench " + mounted.resolve("bench"))));
     }
   }
