@@ -158,6 +158,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long") // The command searches for only 5 s, which a starved machine can miss.
   void bench_reads_from_the_nodes_and_deletes_what_it_saves() throws Exception {
     Path folder = Files.createDirectories(here.path("bench"));
     Path small = Files.write(folder.resolve("small"), new byte[110_000]);
