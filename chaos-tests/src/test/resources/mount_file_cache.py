@@ -75,10 +75,13 @@ while shutil.disk_usage(local).free < free + size:
 with open(data.replace(".data", ".part"), "wb") as part:
     part.truncate(size)
 os.truncate(data.replace(".data", ".sums"), 0)
-subprocess.run(["cp", "/dev/zero", local + "/other"], stderr=subprocess.DEVNULL)
 with open(path, "rb") as file:
+    subprocess.run(["cp", "/dev/zero", local + "/other"], stderr=subprocess.DEVNULL)
     check(file.read())
-# Below the disk's floor, the unfinished file stays and gets no block.
-assert glob.glob(local + "/copies/*.part") and percent() == 0, (percent(), shutil.disk_usage(local), subprocess.check_output(["ls", "-lsR", local]))
+    # Below the disk's floor, the unfinished file gets no block. It stays only while it is open.
+    assert glob.glob(local + "/copies/*.part")
+    assert percent() == 0
+while glob.glob(local + "/copies/*.part"):
+    time.sleep(0.02)
 os.remove(local + "/other")
 print("read with a full disk")
