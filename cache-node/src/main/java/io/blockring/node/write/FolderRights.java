@@ -122,14 +122,35 @@ public final class FolderRights {
   }
 
   /**
-   * Judges a mount's change. Returns it without its {@code folder_owner} if that must not count.
+   * Whether a key is a top-level marker that the bucket does not show as everybody's. A writer that
+   * names no user may only create such a marker, because a user's mkdir may overtake its request.
    */
+  public boolean mayOnlyCreate(ApiKey writer, Volume volume, String key) throws IOException {
+    try {
+      return !writer.mayChange()
+          && isTopMarker(key)
+          && owner(markers.openAnew(volume.info(), key, lookUp())) != null;
+    } catch (ReadException e) {
+      if (e.kind() != ReadException.Kind.NOT_FOUND) {
+        throw unknown(volume, key, e);
+      }
+      return true;
+    }
+  }
+
+  private static ReadScope lookUp() {
+    return ReadScope.of(TrafficClass.READ, LOOKUP_TIMEOUT);
+  }
+
+  /** Judges a mount's change, and returns it without what must not count. */
   Change admit(ApiKey key, Volume volume, Change change) throws DeniedException, IOException {
     Asker asker = new Asker(key, key.mayStateUser() && change.hasUser() ? change.getUser() : null);
     if (asker.isRoot() || change.getKind() == Change.Kind.CHECK_STORE) {
       return change;
     }
     Act act = act(change);
+    boolean isFree =
+        asker.user == null && act != Act.CREATE && mayOnlyCreate(key, volume, change.getKey());
     try {
       require(asker, volume, change.getKey(), act);
     } catch (IOException e) {
@@ -137,6 +158,10 @@ public final class FolderRights {
       if (change.getKind() != Change.Kind.CHECK) {
         throw e;
       }
+    }
+    if (isFree && change.getFolderOwner().isEmpty()) {
+      Change.Kind kind = act == Act.REMOVE ? Change.Kind.CHECK : change.getKind();
+      return change.toBuilder().setKind(kind).clearExpectedEtag().build();
     }
     return change.getFolderOwner().isEmpty() || setsOwner(asker, volume, change, act)
         ? change
@@ -282,7 +307,7 @@ public final class FolderRights {
         return known.entry() != null;
       }
       // A listing also answers for the next files, and the first one covers most volumes.
-      scope = ReadScope.of(TrafficClass.READ, LOOKUP_TIMEOUT);
+      scope = lookUp();
       ListPage page = names.listFolder(volume.info(), "", "", scope).page();
       if (!page.nextStartAfter().isEmpty() && Folder.isBefore(page.nextStartAfter(), top)) {
         page = names.listFolder(volume.info(), "", Folder.justBefore(top), scope).page();
@@ -295,8 +320,7 @@ public final class FolderRights {
 
   private @Nullable OpenObject marker(Volume volume, String top) throws IOException {
     try {
-      return markers.openSettled(
-          volume.info(), top, ReadScope.of(TrafficClass.READ, LOOKUP_TIMEOUT));
+      return markers.openSettled(volume.info(), top, lookUp());
     } catch (ReadException e) {
       throw unknown(volume, top, e);
     }

@@ -76,6 +76,9 @@ final class Write {
   /** The keys whose current version this write may change. */
   private final List<String> changed = new ArrayList<>();
 
+  /** The missing markers that a DeleteObjects reports as deleted, and keeps from the bucket. */
+  private final List<String> spared = new ArrayList<>();
+
   /** Whether the query or a DeleteObjects names a version. */
   private boolean namesVersions;
 
@@ -150,13 +153,22 @@ final class Write {
     if (remakesOwnedFolder(body)) {
       requireRights(Act.CREATE);
       body.next();
-      WriteResult unchanged = new WriteResult(200, Map.of("etag", EMPTY_ETAG), Element.NONE);
-      entries.answer = unchanged;
-      unchanged.passOn(volume, request, reply);
-      return unchanged;
+      return unchanged(new WriteResult(200, Map.of("etag", EMPTY_ETAG), Element.NONE), reply);
     }
+    boolean isFree = mayOnlyCreate(request.key());
     requireRights(act());
     requireConditionsHonoured();
+    if (isFree && operation == WriteOperation.DELETE_OBJECT) {
+      return unchanged(new WriteResult(204, Map.of(), Element.NONE), reply);
+    } else if (operation == WriteOperation.DELETE_OBJECTS && spared.size() == changed.size()) {
+      Element none = new Element("DeleteResult", "", List.of());
+      return unchanged(new WriteResult(200, Map.of(), none).withDeleted(spared), reply);
+    }
+    boolean addsCondition =
+        isFree
+            && operation == WriteOperation.PUT_OBJECT
+            && honours(new OriginWriter.Conditional(OriginWriter.Operation.PUT, false))
+            && headers.put("if-none-match", "*") == null;
     boolean isCached = volume.settings().cacheOnWrite();
     if (isCached && request.isUpload()) {
       long offset =
@@ -175,15 +187,32 @@ final class Write {
     }
     try {
       WriteResult answer = send(body, document, progress, head -> keepAlive(head, reply));
+      if (addsCondition && (answer.status() == 409 || answer.status() == 412)) {
+        throw unavailable("Nothing was written: another writer has just made this folder");
+      }
       if (isCached && answer.isSuccess()) {
         cache(answer, document);
       }
-      answer.passOn(volume, request, reply);
+      answer.withDeleted(spared).passOn(volume, request, reply);
       return answer;
     } finally {
       if (blocks != null) {
         writes.cache().release(blocks);
       }
+    }
+  }
+
+  private WriteResult unchanged(WriteResult answer, S3Reply reply) throws IOException {
+    entries.answer = answer;
+    answer.passOn(volume, request, reply);
+    return answer;
+  }
+
+  private boolean mayOnlyCreate(String key) throws S3Exception {
+    try {
+      return writes.rights().mayOnlyCreate(writer, volume, key);
+    } catch (IOException e) {
+      throw notDone(e);
     }
   }
 
@@ -265,13 +294,17 @@ final class Write {
 
   private void requireHonoured(OriginWriter.Conditional conditional, String header)
       throws S3Exception {
+    if (!honours(conditional)) {
+      throw new S3Exception(
+          S3Code.NOT_IMPLEMENTED,
+          "Nothing was written: the store of volume %s does not honour %s on this request"
+              .formatted(volume.name(), header));
+    }
+  }
+
+  private boolean honours(OriginWriter.Conditional conditional) throws S3Exception {
     try {
-      if (!writes.honours(volume, conditional, changed.getFirst())) {
-        throw new S3Exception(
-            S3Code.NOT_IMPLEMENTED,
-            "Nothing was written: the store of volume %s does not honour %s on this request"
-                .formatted(volume.name(), header));
-      }
+      return writes.honours(volume, conditional, changed.getFirst());
     } catch (OriginException e) {
       throw e.kind() == OriginException.Kind.DENIED && !e.isOfCredentials()
           ? S3Exception.denied(e.getMessage())
@@ -356,7 +389,7 @@ final class Write {
       case PUT_OBJECT, COMPLETE_UPLOAD -> Outcome.WRITTEN;
       // The deletion of one version may uncover another.
       case DELETE_OBJECT, DELETE_OBJECTS ->
-          hasErrors || namesVersions ? Outcome.UNKNOWN : Outcome.DELETED;
+          hasErrors || namesVersions || !spared.isEmpty() ? Outcome.UNKNOWN : Outcome.DELETED;
       case PUT_TAGS, DELETE_TAGS -> Outcome.QUESTIONED;
       case CREATE_UPLOAD, UPLOAD_PART, ABORT_UPLOAD, LIST_PARTS, LIST_UPLOADS -> Outcome.KEPT;
     };
@@ -495,6 +528,10 @@ final class Write {
       changed.add(allowed(volume.name(), key));
       namesVersions |= !object.all("VersionId").isEmpty();
       namesEtags |= !object.all("ETag").isEmpty();
+      if (mayOnlyCreate(key)) {
+        spared.add(volume.inBucket(key));
+        continue;
+      }
       xml.open("Object").element("Key", volume.inBucket(key));
       for (String field : List.of("VersionId", "ETag", "LastModifiedTime", "Size")) {
         for (Element given : object.all(field)) {

@@ -4,6 +4,8 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.origin.cloud.Element;
 import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -54,6 +56,16 @@ record WriteResult(int status, Map<String, String> headers, Element document) {
 
   String versionId() {
     return headers.getOrDefault("x-amz-version-id", "");
+  }
+
+  /** Adds keys of the bucket to the success of a DeleteObjects. */
+  WriteResult withDeleted(List<String> keys) {
+    List<Element> all = new ArrayList<>(document.children());
+    keys.forEach(
+        key -> all.add(new Element("Deleted", "", List.of(new Element("Key", key, List.of())))));
+    return keys.isEmpty() || !isSuccess()
+        ? this
+        : new WriteResult(status, headers, new Element(document.name(), "", all));
   }
 
   /** Sets the status and the headers of the client's answer. */

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,6 +18,9 @@ final class BucketLine implements AutoCloseable {
   private static final Pattern REQUEST = Pattern.compile("([A-Z]+ /\\S*) HTTP/1.1\r\n");
 
   final List<String> requests = new CopyOnWriteArrayList<>();
+
+  /** Gets the start of each request, with its headers, before the bucket does. */
+  volatile Consumer<String> beforeRequest = _ -> {};
 
   /** Gets the request line when the bucket answers; false cuts the connection. */
   volatile Predicate<String> passesAnswer = _ -> true;
@@ -50,6 +54,7 @@ final class BucketLine implements AutoCloseable {
           if (line.lookingAt()) {
             last.set(line.group(1));
             requests.add(line.group(1));
+            beforeRequest.accept(text);
           }
           return true;
         });

@@ -49,6 +49,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -189,6 +190,7 @@ class S3WritesTest {
 
   @AfterEach
   void mend() {
+    line.beforeRequest = _ -> {};
     line.passesAnswer = _ -> true;
   }
 
@@ -321,6 +323,37 @@ class S3WritesTest {
     }
 
     assertThat(send(ANN, change(Kind.PUT, "seized/file"))).isEqualTo(Status.SHUT_OUT);
+  }
+
+  @Test
+  void the_key_of_all_users_sends_nothing_that_could_undo_a_mkdir_of_the_same_moment()
+      throws Exception {
+    line.requests.clear();
+    one.deleteObject(d -> d.bucket("data").key("next/"));
+    assertThat(delete(two, "next/")).containsExactly("next/");
+    assertThat(send("w-", user(BOB), change(Kind.DELETE, "next/"))).isEqualTo(Status.DONE);
+    assertThat(line.requests).allMatch(request -> request.matches("(GET|HEAD) .*"));
+
+    line.beforeRequest =
+        head -> {
+          if (head.startsWith("POST ")) {
+            put(bucket, "bucket", "prod/next/", content(0));
+          }
+        };
+    assertThat(delete(one, "next/", "harmless")).containsExactlyInAnyOrder("next/", "harmless");
+    assertThat(get(bucket, "bucket", "prod/next/")).isEmpty();
+
+    List<String> heads = new CopyOnWriteArrayList<>();
+    line.beforeRequest = heads::add;
+    put(one, "data", "next-1/", content(0));
+    assertThat(send("w-", user(BOB), chmod("next-2/", ""))).isEqualTo(Status.DONE);
+    assertThat(heads)
+        .filteredOn(head -> head.startsWith("PUT /bucket/prod/next-"))
+        .hasSize(2)
+        .allSatisfy(head -> assertThat(head).containsIgnoringCase("if-none-match: *"));
+
+    one.deleteObject(d -> d.bucket("data").key("next-1/"));
+    assertRefused("NoSuchKey", () -> get(bucket, "bucket", "prod/next-1/"));
   }
 
   @Test
