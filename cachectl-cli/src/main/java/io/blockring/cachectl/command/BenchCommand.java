@@ -1,21 +1,18 @@
 package io.blockring.cachectl.command;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
+import io.blockring.cachectl.command.BenchStream.Piece;
+import io.blockring.cachectl.command.BenchStream.Work;
 import io.blockring.cachectl.screen.Human;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.time.Duration;
@@ -23,8 +20,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -52,14 +47,6 @@ final class BenchCommand extends Subcommand {
   private static final int MIB = 1 << 20;
   private static final long PIECE_BYTES = 64 * MIB;
   private static final String FULL = "a node would have to evict blocks";
-
-  private enum Work {
-    SAVE,
-    COLD,
-    WARM
-  }
-
-  private record Piece(Path file, long offset, long bytes) {}
 
   @Parameters(paramLabel = "PATH", description = "A directory in a mount of this host.")
   private String path = "";
@@ -94,7 +81,7 @@ final class BenchCommand extends Subcommand {
       // Each stream gets some pieces of the saved file to read.
       Piece file = new Piece(own, 0, Math.min(room(), Math.max(16, streams) * PIECE_BYTES));
       boolean isWritable = Files.isWritable(folder);
-      List<Piece> saved = isWritable && file.bytes >= 16 * MIB ? List.of(file) : List.of();
+      List<Piece> saved = isWritable && file.bytes() >= 16 * MIB ? List.of(file) : List.of();
       measure("save", Work.SAVE, saved, 1, isWritable ? FULL : "this user cannot write there");
       evict(own);
       List<Piece> large = readCold("large", folder, 16 * MIB, Long.MAX_VALUE, streams);
@@ -155,12 +142,11 @@ final class BenchCommand extends Subcommand {
     for (Json stat : stats(least, most)) {
       Path file = Path.of(folder.toString(), stat.text("path").substring(path.length()));
       long size = stat.number("sizeBytes");
-
       long cached = stat.number("residentBytes");
       boolean isUsable = (cached == 0 || cached == size) && Files.isReadable(file);
       for (long at = 0; at < size && isUsable; at += PIECE_BYTES) {
         Piece piece = new Piece(file, at, Math.min(PIECE_BYTES, size - at));
-        room -= cached == 0 ? piece.bytes : 0;
+        room -= cached == 0 ? piece.bytes() : 0;
         if (cached > 0 || room >= 0) {
           (cached > 0 ? warm : cold).add(piece);
         }
@@ -168,7 +154,7 @@ final class BenchCommand extends Subcommand {
       lack = room < 0 ? FULL : "the files that it can read are cached, wholly or in part";
     }
     List<Piece> probed = warm.isEmpty() ? cold : warm; // An open may fetch the first block.
-    if (least > MIB && !probed.isEmpty() && hasFileCache(probed.getLast().file)) {
+    if (least > MIB && !probed.isEmpty() && hasFileCache(probed.getLast().file())) {
       return measure("cold, " + kind, Work.COLD, List.of(), 0, "the mount has a file cache");
     }
     warm.addAll(measure("cold, " + kind, Work.COLD, cold, count, lack));
@@ -199,10 +185,6 @@ final class BenchCommand extends Subcommand {
     }
   }
 
-  private boolean isOver(long endNanos) {
-    return stop.isDone() || System.nanoTime() > endNanos;
-  }
-
   /** Adds a row, or the reason why there is none. Returns the pieces that it has made warm. */
   private List<Piece> measure(String name, Work work, List<Piece> pieces, int most, String lack)
       throws Exception {
@@ -212,10 +194,11 @@ final class BenchCommand extends Subcommand {
     }
     invocation.err().println((count > 0 ? "measuring: " : "skipping: ") + name);
     HostLoad host = HostLoad.read(Path.of("/"));
-    List<Stream> all = new ArrayList<>();
+    List<BenchStream> all = new ArrayList<>();
     for (int i = 0, size = pieces.size(); i < count; i++) {
       // Two streams at one place would share a fetch, and count its bytes twice.
-      all.add(new Stream(work, pieces.subList(i * size / count, (i + 1) * size / count)));
+      List<Piece> share = pieces.subList(i * size / count, (i + 1) * size / count);
+      all.add(new BenchStream(work, share, time, stop));
     }
     long start = System.nanoTime();
     for (Thread thread : all.stream().map(Thread.ofPlatform().name("bench")::start).toList()) {
@@ -243,52 +226,6 @@ final class BenchCommand extends Subcommand {
       rows.add(row);
     }
     return all.stream().flatMap(one -> one.warmed.stream()).toList();
-  }
-
-  /** One thread's reads or writes. The kernel moves the bytes, so the compiler does not matter. */
-  private final class Stream implements Runnable {
-    final ByteBuffer buffer = ByteBuffer.allocateDirect(2 * MIB - 1).alignedSlice(MIB);
-    final List<Piece> warmed = new ArrayList<>();
-    final Work work;
-    final List<Piece> pieces;
-    final Set<OpenOption> options;
-    long bytes;
-    int done;
-
-    Stream(Work work, List<Piece> pieces) throws ReflectiveOperationException {
-      this.work = work;
-      this.pieces = pieces;
-      // Direct reads pass the page cache by. The compiler would warn of this option's class.
-      var direct = Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT");
-      options = work == Work.SAVE ? Set.of(CREATE, WRITE) : Set.of((OpenOption) direct.get(null));
-      new Random().longs(work == Work.SAVE ? MIB / Long.BYTES : 0).forEach(buffer::putLong);
-    }
-
-    @Override
-    public void run() {
-      long end = System.nanoTime() + time.toNanos();
-      while ((done < pieces.size() || work == Work.WARM) && !isOver(end)) {
-        Piece piece = pieces.get(done % pieces.size());
-        try (FileChannel file = FileChannel.open(piece.file, options)) {
-          long moved = 0;
-          while (moved == 0 || (moved < piece.bytes && !isOver(end))) {
-            long at = piece.offset + moved;
-            int n = work == Work.SAVE ? file.write(buffer.clear()) : file.read(buffer.clear(), at);
-            if (n < 0) {
-              throw new IOException("the file has become shorter");
-            }
-            moved += n;
-          }
-          bytes += moved;
-          if (work == Work.COLD) {
-            warmed.add(new Piece(piece.file, piece.offset, moved));
-          }
-          done += moved < piece.bytes ? 0 : 1;
-        } catch (IOException | UnsupportedOperationException e) {
-          stop.complete(piece.file + ": " + e);
-        }
-      }
-    }
   }
 
   /** Returns what {@code cachectl why} says of this host. */
