@@ -183,7 +183,17 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
     out.putInt(attributes.type() == Attributes.Type.DIRECTORY ? 2 : 1)
         .putInt(owner.userId())
         .putInt(owner.groupId());
-    return out.putInt(0).putInt(CACHE_PAGE).putInt(0);
+    return out.putInt(0).putInt(preferredBytes(attributes.size())).putInt(0);
+  }
+
+  /**
+   * Returns {@code st_blksize}, which is the size of Python's buffer. With one page, NumPy needs
+   * five requests for a small sample. A large buffer would delay a log, and widen the random reads
+   * of a large file.
+   */
+  private int preferredBytes(long size) {
+    boolean isReadOnly = (owner.fileMode() & 0222) == 0;
+    return isReadOnly && size > CACHE_PAGE && size <= 1 << 20 ? 128 << 10 : CACHE_PAGE;
   }
 
   private static ByteBuffer buffer(int bytes) {

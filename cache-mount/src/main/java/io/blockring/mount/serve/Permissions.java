@@ -96,8 +96,11 @@ final class Permissions {
 
   /** Whether a request has to be admitted. None has to in a mount of a read-only volume. */
   boolean concern(FuseRequest request) {
+    if (wanted(request) < 0) {
+      return false;
+    }
     VolumeInfo only = lookups.isWritable() ? null : cluster.volume(mountedVolume);
-    return (only == null || folders.showsWrites(only)) && wanted(request) >= 0;
+    return only == null || folders.showsWrites(only);
   }
 
   /**

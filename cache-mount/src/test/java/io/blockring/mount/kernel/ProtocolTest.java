@@ -9,6 +9,8 @@ import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Layouts as linux/fuse.h has them. */
 class ProtocolTest {
@@ -179,5 +181,20 @@ class ProtocolTest {
             assertThat(e).hasMessageMatching(".*FUSE.* \\d+ bytes.*");
           }
         });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0444, 4096, 4096",
+    "0444, 115000, 131072",
+    "0440, 1048576, 131072",
+    "0444, 1048577, 4096",
+    "0644, 115000, 4096"
+  })
+  void only_a_small_file_of_a_read_only_mount_asks_for_a_large_buffer(
+      int mode, long size, int preferred) {
+    Attributes file = new Attributes(2, Attributes.Type.FILE, size, 0);
+    ByteBuffer reply = new Replies(new Ownership(0, 0, mode)).attributes(file, Duration.ZERO);
+    assertThat(reply.getInt(reply.limit() - 8)).isEqualTo(preferred);
   }
 }
