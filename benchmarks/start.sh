@@ -9,4 +9,4 @@ launcher=${1:+$(readlink -f -- "$1")}
 
 [ "$(id -u)" = 0 ] && [ -w /dev/fuse ] || fail 72 "mounting takes root and a writable /dev/fuse"
 [ -n "$launcher" ] || ./cachectl train
-run restart.StartBenchmark "$folder" "${launcher:-$PWD/cachectl}"
+run StartBenchmark "$folder" "${launcher:-$PWD/cachectl}"

@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,7 +123,7 @@ public final class GeneratedBucket implements CountedBucket {
   private volatile Writer writer = _ -> new Reply("501 Not Implemented", "", "");
 
   /** Gives each body its limit, or null for none. */
-  private volatile Supplier<@Nullable TokenBucket> limits = () -> null;
+  private volatile @Nullable TokenBucket link;
 
   private GeneratedBucket(String name, Collection<SampleFile> files) throws IOException {
     this.name = name;
@@ -212,14 +211,7 @@ public final class GeneratedBucket implements CountedBucket {
 
   /** What all answers share from now on: bytes of bodies a second. */
   public void limitLink(long bytesPerSecond) {
-    TokenBucket link =
-        new TokenBucket(() -> bytesPerSecond, Duration.ofMillis(5), System::nanoTime);
-    limits = () -> link;
-  }
-
-  /** Limits each later body by itself, as a cloud's bucket does. */
-  public void limitStreams(long bytesPerSecond) {
-    limits = () -> new TokenBucket(() -> bytesPerSecond, Duration.ofMillis(1), System::nanoTime);
+    link = new TokenBucket(() -> bytesPerSecond, Duration.ofMillis(5), System::nanoTime);
   }
 
   @Override
@@ -366,7 +358,7 @@ public final class GeneratedBucket implements CountedBucket {
 
   private void body(SampleFile file, long first, long end, OutputStream out) throws IOException {
     ByteBuffer piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, end - first));
-    TokenBucket limit = limits.get();
+    TokenBucket limit = link;
     for (long at = first; at < end; at += piece.limit()) {
       file.read(at, piece.clear().limit((int) Math.min(piece.capacity(), end - at)));
       await(limit, piece.limit());

@@ -27,14 +27,6 @@ public final class Programs {
     return command;
   }
 
-  /** Starts such a class. Its errors go to this process's standard error. */
-  public static Process startJava(List<String> flags, Class<?> main, String... arguments)
-      throws IOException {
-    return new ProcessBuilder(java(flags, main.getName(), arguments))
-        .redirectError(ProcessBuilder.Redirect.INHERIT)
-        .start();
-  }
-
   /**
    * Runs a program to its end.
    *

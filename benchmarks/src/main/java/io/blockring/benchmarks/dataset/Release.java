@@ -1,7 +1,6 @@
 package io.blockring.benchmarks.dataset;
 
 import com.google.errorprone.annotations.FormatMethod;
-import io.blockring.benchmarks.mount.MountedBy;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;

@@ -4,7 +4,6 @@ import static io.blockring.benchmarks.installed.Bench.GIB;
 import static io.blockring.benchmarks.installed.Bench.MIB;
 
 import io.blockring.benchmarks.Goal;
-import io.blockring.benchmarks.restart.SparseStore;
 import io.blockring.demo.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.blockring.benchmarks.restart;
+package io.blockring.benchmarks.installed;
 
 import io.blockring.store.StoreSettings;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
  * A disk of the store with millions of blocks and no bytes in them, written as
  * docs/design/on-disk-format.md says: a start reads the index only.
  */
-public final class SparseStore {
+final class SparseStore {
   private static final int EXTENT_BYTES = 4 << 20;
   private static final int HEADER_BYTES = 8192;
 
@@ -32,7 +32,7 @@ public final class SparseStore {
   /**
    * @return the budget in bytes that holds these blocks
    */
-  public static long write(Path directory, int blocks, boolean areLarge) throws IOException {
+  static long write(Path directory, int blocks, boolean areLarge) throws IOException {
     int extents = areLarge ? blocks : blocks / SMALL_PER_EXTENT + 1;
     // The index may take a 32nd of the budget.
     long needed = (long) extents * (EXTENT_BYTES + HEADER_BYTES);

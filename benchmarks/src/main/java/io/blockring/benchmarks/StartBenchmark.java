@@ -1,7 +1,5 @@
-package io.blockring.benchmarks.restart;
+package io.blockring.benchmarks;
 
-import io.blockring.benchmarks.Goal;
-import io.blockring.benchmarks.Spread;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.GeneratedBucket;
