@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.blockring</groupId>
     <artifactId>blockring</artifactId>
-    <version>0.3.0</version>
+    <version>0.4.0</version>
   </parent>
   <artifactId>ring</artifactId>
   <name>Blockring: ring</name>

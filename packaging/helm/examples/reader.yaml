@@ -36,7 +36,7 @@ spec:
   tolerations: [{key: nvidia.com/gpu, operator: Exists}]
   initContainers:
     - name: gate
-      image: registry.example/blockring:0.3.0
+      image: registry.example/blockring:0.4.0
       args: [gate, /models/sd, "--address=https://blockring.blockring.svc:7073", --ca-file=/etc/blockring/ca.pem]
       env:
         - {name: CACHECTL_TOKEN, valueFrom: {secretKeyRef: {name: blockring-reader, key: token}}}
@@ -46,7 +46,7 @@ spec:
   containers:
     # Your own program goes here.
     - name: reader
-      image: registry.example/blockring:0.3.0
+      image: registry.example/blockring:0.4.0
       command: [sleep, infinity]
       env:
         - {name: AWS_ENDPOINT_URL_S3, value: "https://blockring.blockring.svc:7070"}

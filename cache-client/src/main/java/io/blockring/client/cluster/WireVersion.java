@@ -4,7 +4,8 @@ import java.util.Optional;
 
 /**
  * The version of what nodes and clients say to each other. Different versions do not mix, so the
- * first message in each direction names its version. Those of version 0.2 name none.
+ * first message in each direction names its version. Those of version 0.2 name none. Version 0.4
+ * mixes with 0.3, so it names that.
  */
 public final class WireVersion {
   public static final String CURRENT = "0.3";
