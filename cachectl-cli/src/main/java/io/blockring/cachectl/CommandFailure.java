@@ -16,7 +16,11 @@ public final class CommandFailure extends Exception {
 
   /** Returns the failure for an option's value that breaks a rule, such as {@code at least 1}. */
   public static CommandFailure mustBe(String option, Object value, String rule) {
-    return new CommandFailure(ExitCode.USAGE, option + " is " + value + ", but must be " + rule);
+    return usage(option + " is " + value + ", but must be " + rule);
+  }
+
+  public static CommandFailure usage(String message) {
+    return new CommandFailure(ExitCode.USAGE, message);
   }
 
   public ExitCode exitCode() {

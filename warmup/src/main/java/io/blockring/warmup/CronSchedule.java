@@ -57,9 +57,4 @@ public record CronSchedule(String text) {
   public boolean isDue(long lastEpochMillis, long nowEpochMillis) {
     return nextAfter(Instant.ofEpochMilli(lastEpochMillis)).toEpochMilli() <= nowEpochMillis;
   }
-
-  @Override
-  public String toString() {
-    return text;
-  }
 }

@@ -32,11 +32,6 @@ final class PinnedVersions {
   @GuardedBy("this")
   private @Nullable Set<Identity> othersHashes;
 
-  /** Makes the pins of a set that shares nothing. */
-  PinnedVersions() {
-    this(List::of);
-  }
-
   /**
    * @param others supplies the other sets with pins
    */

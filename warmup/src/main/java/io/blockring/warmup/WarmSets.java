@@ -69,7 +69,7 @@ public final class WarmSets {
         set.getPriority(),
         "high, normal or low");
     if (!set.getSchedule().isEmpty()) {
-      set.setSchedule(CronSchedule.parse(set.getSchedule()).toString());
+      set.setSchedule(CronSchedule.parse(set.getSchedule()).text());
     }
     set.setFreshness(checkedFreshness(set.getFreshness()));
     boolean isForgotten = set.getTtlSeconds() > 0;

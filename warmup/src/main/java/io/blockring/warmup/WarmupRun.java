@@ -95,7 +95,7 @@ final class WarmupRun {
   /** Returns a dry run that soon goes on with the known names when the bucket does not answer. */
   static WarmupRun ofGate(WarmupCluster cluster, WarmSet set, WarmupClock clock) {
     WarmSet dry = set.toBuilder().setDryRun(true).build();
-    WarmupRun run = new WarmupRun(cluster, dry, new PinnedVersions(), List.of(), clock);
+    WarmupRun run = new WarmupRun(cluster, dry, new PinnedVersions(List::of), List.of(), clock);
     run.listing.isGate = true;
     return run;
   }

@@ -59,7 +59,7 @@ class CronScheduleTest {
   void reads_back_what_it_writes() {
     CronSchedule schedule = CronSchedule.parse("  0   3 * * 1 ");
 
-    assertThat(schedule).hasToString("0 3 * * 1");
-    assertThat(CronSchedule.parse(schedule.toString())).isEqualTo(schedule);
+    assertThat(schedule.text()).isEqualTo("0 3 * * 1");
+    assertThat(CronSchedule.parse(schedule.text())).isEqualTo(schedule);
   }
 }

@@ -25,7 +25,7 @@ class GateChecksTest {
 
   @BeforeEach
   void warmUp() {
-    new WarmupRun(cluster, set(SD), new PinnedVersions(), List.of(), clock).run();
+    new WarmupRun(cluster, set(SD), new PinnedVersions(List::of), List.of(), clock).run();
     assertThat(check(SD)).isEqualTo(State.COMPLETE);
   }
 

@@ -65,7 +65,11 @@ class SmallObjectsTest {
   private static Warmup run(FakeCluster cluster) {
     WarmSet set = WarmSet.newBuilder().setName("test").addPaths("/models").build();
     return new WarmupRun(
-            cluster, WarmSets.checked(set), new PinnedVersions(), List.of(), new FakeClock())
+            cluster,
+            WarmSets.checked(set),
+            new PinnedVersions(List::of),
+            List.of(),
+            new FakeClock())
         .run();
   }
 
@@ -208,7 +212,11 @@ class SmallObjectsTest {
 
     Warmup end =
         new WarmupRun(
-                versioned, WarmSets.checked(set), new PinnedVersions(), List.of(), new FakeClock())
+                versioned,
+                WarmSets.checked(set),
+                new PinnedVersions(List::of),
+                List.of(),
+                new FakeClock())
             .run();
 
     assertThat(end.getState()).isEqualTo(State.COMPLETE);

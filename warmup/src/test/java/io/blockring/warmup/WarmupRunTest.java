@@ -53,7 +53,7 @@ class WarmupRunTest {
 
   private WarmupRun run(WarmSet.Builder set) {
     return new WarmupRun(
-        cluster, WarmSets.checked(set.build()), new PinnedVersions(), List.of(), clock);
+        cluster, WarmSets.checked(set.build()), new PinnedVersions(List::of), List.of(), clock);
   }
 
   private Warmup warm(String... paths) {
@@ -247,7 +247,7 @@ class WarmupRunTest {
           }
         };
     WarmSet set = WarmSets.checked(set("/models/a").build());
-    run.set(new WarmupRun(losing, set, new PinnedVersions(), List.of(), watching));
+    run.set(new WarmupRun(losing, set, new PinnedVersions(List::of), List.of(), watching));
 
     Warmup end = Objects.requireNonNull(run.get()).run();
 
@@ -605,7 +605,7 @@ class WarmupRunTest {
         new WarmupRun(
                 dying,
                 WarmSets.checked(set("/models").build()),
-                new PinnedVersions(),
+                new PinnedVersions(List::of),
                 List.of(),
                 clock)
             .run();

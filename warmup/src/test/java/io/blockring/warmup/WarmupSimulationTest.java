@@ -148,7 +148,8 @@ class WarmupSimulationTest {
   }
 
   private static Warmup run(FakeCluster cluster) {
-    return new WarmupRun(cluster, TREE, new PinnedVersions(), List.of(), new FakeClock()).run();
+    return new WarmupRun(cluster, TREE, new PinnedVersions(List::of), List.of(), new FakeClock())
+        .run();
   }
 
   @Test

@@ -139,7 +139,7 @@ public class ControlClient implements AutoCloseable {
     R answer =
         call(
             node,
-            remaining(scope),
+            scope.remaining(),
             // A keep-alive that waited for a virtual thread would make a healthy node look silent.
             channel -> NamesGrpc.newStub(channel).withExecutor(Runnable::run),
             stub -> WatchedCall.ask(reply -> send.accept(stub, reply), isKeepAlive, allowed));
@@ -152,7 +152,7 @@ public class ControlClient implements AutoCloseable {
       throws ControlException {
     ListRequest scoped =
         request.toBuilder().setDeadlineMillis((int) scope.remainingMillis()).build();
-    return call(node, remaining(scope), NamesGrpc::newBlockingStub, stub -> stub.list(scoped));
+    return call(node, scope.remaining(), NamesGrpc::newBlockingStub, stub -> stub.list(scoped));
   }
 
   /** Waits at an owner for its next revocations of leases. */
@@ -213,10 +213,6 @@ public class ControlClient implements AutoCloseable {
       case CANCELLED, DEADLINE_EXCEEDED -> ControlException.Kind.GIVEN_UP;
       default -> ControlException.Kind.UNAVAILABLE;
     };
-  }
-
-  protected static Duration remaining(ReadScope scope) {
-    return Duration.ofMillis(scope.remainingMillis());
   }
 
   /** Closes all connections; calls in flight fail. */

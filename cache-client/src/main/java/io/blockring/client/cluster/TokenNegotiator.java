@@ -17,23 +17,19 @@ import java.net.InetSocketAddress;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a {@link TokenHandshake} before gRPC's first byte, at the place where gRPC runs TLS. */
-public final class TokenNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+/**
+ * Runs a {@link TokenHandshake} before gRPC's first byte, at the place where gRPC runs TLS.
+ *
+ * @param handshakes begins the handshake for a local and a remote address
+ */
+public record TokenNegotiator(
+    BiFunction<InetSocketAddress, InetSocketAddress, TokenHandshake> handshakes)
+    implements InternalProtocolNegotiator.ProtocolNegotiator {
   /** The role of the other end of a connection; absent when it has proved none. */
   public static final Attributes.Key<Role> ROLE = Attributes.Key.create("io.blockring.role");
 
   /** The {@link TokenHandshake#name} of the other end; present when {@link #ROLE} is. */
   public static final Attributes.Key<String> NAME = Attributes.Key.create("io.blockring.name");
-
-  private final BiFunction<InetSocketAddress, InetSocketAddress, TokenHandshake> handshakes;
-
-  /**
-   * @param handshakes begins the handshake for a local and a remote address
-   */
-  public TokenNegotiator(
-      BiFunction<InetSocketAddress, InetSocketAddress, TokenHandshake> handshakes) {
-    this.handshakes = handshakes;
-  }
 
   @Override
   public AsciiString scheme() {

@@ -22,7 +22,12 @@ import java.util.function.LongSupplier;
  * read asks nobody for its name. A page whose facts are unchanged comes back without them. Nothing
  * depends on a renewal: when a lease ends, the next reader asks the owner.
  */
-final class LeaseRenewals {
+record LeaseRenewals(
+    PageCopies copies,
+    OwnerCalls calls,
+    MetadataClient.Owners owners,
+    Function<Folder, NavigableSet<String>> splits,
+    LongSupplier nanoTime) {
   private static final int MAX_CONCURRENT = 32;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -33,25 +38,6 @@ final class LeaseRenewals {
   private record Renewal(Copy copy, PageRequest request) {}
 
   private record Batch(Routes.Member owner, List<Renewal> renewals) {}
-
-  private final PageCopies copies;
-  private final OwnerCalls calls;
-  private final MetadataClient.Owners owners;
-  private final Function<Folder, NavigableSet<String>> splits;
-  private final LongSupplier nanoTime;
-
-  LeaseRenewals(
-      PageCopies copies,
-      OwnerCalls calls,
-      MetadataClient.Owners owners,
-      Function<Folder, NavigableSet<String>> splits,
-      LongSupplier nanoTime) {
-    this.copies = copies;
-    this.calls = calls;
-    this.owners = owners;
-    this.splits = splits;
-    this.nanoTime = nanoTime;
-  }
 
   /** Returns when the owners of all leases that end soon have answered or failed. */
   void renewDue() throws InterruptedException {

@@ -72,6 +72,10 @@ public record ReadScope(
     return Math.max(0, (deadlineNanos - System.nanoTime()) / 1_000_000);
   }
 
+  public Duration remaining() {
+    return Duration.ofMillis(remainingMillis());
+  }
+
   public boolean isExpired() {
     return deadlineNanos - System.nanoTime() <= 0;
   }

@@ -144,7 +144,7 @@ public final class MemberClient extends ControlClient {
             .build();
     callBlocks(
         node,
-        remaining(scope),
+        scope.remaining(),
         stub -> {
           Iterator<FillResult> results = stub.fill(request);
           results.forEachRemaining(
@@ -163,7 +163,7 @@ public final class MemberClient extends ControlClient {
   public List<FillResult> fillObjects(ControlAddress node, List<Version> listed, ReadScope scope)
       throws ControlException {
     ObjectList request = objectList(listed, scope);
-    return callBlocks(node, remaining(scope), stub -> stub.fillObjects(request)).getObjectsList();
+    return callBlocks(node, scope.remaining(), stub -> stub.fillObjects(request)).getObjectsList();
   }
 
   /** Returns the indexes of those one-block versions in the list that the node holds. */
@@ -171,7 +171,7 @@ public final class MemberClient extends ControlClient {
       throws ControlException {
     ObjectList request = objectList(versions, scope);
     return ControlWire.blocks(
-        callBlocks(node, remaining(scope), stub -> stub.getHeldObjects(request)).getIndexes());
+        callBlocks(node, scope.remaining(), stub -> stub.getHeldObjects(request)).getIndexes());
   }
 
   /**
@@ -182,7 +182,7 @@ public final class MemberClient extends ControlClient {
   public KeepBlocksReply purge(ControlAddress node, List<Version> versions, ReadScope scope)
       throws ControlException {
     ObjectList request = objectList(versions, scope);
-    return callBlocks(node, remaining(scope), stub -> stub.purgeVersions(request));
+    return callBlocks(node, scope.remaining(), stub -> stub.purgeVersions(request));
   }
 
   /**

@@ -75,6 +75,18 @@ public final class OperationException extends Exception {
     return new OperationException(Kind.BAD_INPUT, message, Duration.ZERO, input);
   }
 
+  public static OperationException notFound(String message) {
+    return new OperationException(Kind.NOT_FOUND, message);
+  }
+
+  public static OperationException conflict(String message) {
+    return new OperationException(Kind.CONFLICT, message);
+  }
+
+  public static OperationException forbidden(String message) {
+    return new OperationException(Kind.FORBIDDEN, message);
+  }
+
   /** Returns what a failed read means to an operator. */
   public static OperationException of(ReadException e) {
     return new OperationException(

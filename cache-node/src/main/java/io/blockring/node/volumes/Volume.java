@@ -33,20 +33,12 @@ public final class Volume implements AutoCloseable {
   private final @Nullable Registry registry;
   private final @Nullable Volume restricted;
 
-  /** Takes over the origin and the local bucket, and closes them with itself. */
-  public Volume(
-      VolumeInfo info,
-      VolumeSettings settings,
-      Origin origin,
-      @Nullable LocalBucket localBucket,
-      BucketHealth health) {
-    this(info, settings, origin, null, localBucket, health);
-  }
-
   /**
+   * Takes over the origin and the local bucket, and closes them with itself.
+   *
    * @param restrictedOrigin see {@link Registry#restricted}; null for another kind of origin
    */
-  Volume(
+  public Volume(
       VolumeInfo info,
       VolumeSettings settings,
       Origin origin,
@@ -56,7 +48,7 @@ public final class Volume implements AutoCloseable {
     this.restricted =
         restrictedOrigin == null
             ? null
-            : new Volume(info.restricted(), settings, restrictedOrigin, null, health);
+            : new Volume(info.restricted(), settings, restrictedOrigin, null, null, health);
     this.registry = origin.unwrap(Registry.class);
     this.info = info;
     this.settings = settings;

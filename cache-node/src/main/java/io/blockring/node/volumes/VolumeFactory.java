@@ -23,36 +23,23 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Opens volumes: it connects their settings to the origins that they name. */
-public final class VolumeFactory {
+/**
+ * Opens volumes: it connects their settings to the origins that they name.
+ *
+ * @param largestBlock the size of this node's buffers, in bytes
+ * @param members gives the way to the other members' origins of a volume
+ */
+public record VolumeFactory(
+    NodeSettings settings,
+    Budgets budgets,
+    int largestBlock,
+    Function<VolumeId, OriginContext.Members> members,
+    Supplier<String> clusterMark) {
   private static final Duration FIRST_PAUSE = Duration.ofSeconds(2);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
 
   /** The number of concurrent requests of a replicator. */
   private static final int WRITES = 8;
-
-  private final NodeSettings settings;
-  private final Budgets budgets;
-  private final int largestBlock;
-  private final Function<VolumeId, OriginContext.Members> members;
-  private final Supplier<String> clusterMark;
-
-  /**
-   * @param largestBlock the size of this node's buffers, in bytes
-   * @param members gives the way to the other members' origins of a volume
-   */
-  public VolumeFactory(
-      NodeSettings settings,
-      Budgets budgets,
-      int largestBlock,
-      Function<VolumeId, OriginContext.Members> members,
-      Supplier<String> clusterMark) {
-    this.clusterMark = clusterMark;
-    this.members = members;
-    this.settings = settings;
-    this.budgets = budgets;
-    this.largestBlock = largestBlock;
-  }
 
   /**
    * Opens a volume, and sends no request to its origins.

@@ -54,8 +54,7 @@ public record VolumePath(VolumeInfo volume, String key) {
               .map(VolumeInfo::name)
               .filter(asker::maySee)
               .collect(Collectors.joining(", "));
-      throw new OperationException(
-          OperationException.Kind.NOT_FOUND,
+      throw OperationException.notFound(
           "no volume is called '%s'; there is: %s"
               .formatted(path.split("/", 3)[1], known.isEmpty() ? "none" : known));
     }

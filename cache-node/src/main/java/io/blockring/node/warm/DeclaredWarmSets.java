@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Shows and changes the named warm sets as documents declare them, by the keys of section {@code
  * warmSets}.
  */
-public final class DeclaredWarmSets implements Declarable {
+public record DeclaredWarmSets(StoredWarmSets sets) implements Declarable {
   private record Document(Map<String, Declared> warmSets) {}
 
   private record Declared(
@@ -38,12 +38,6 @@ public final class DeclaredWarmSets implements Declarable {
 
   private static final Map<String, String> DEFAULTS =
       texts(WarmSet.newBuilder().setReplicas(1).setPriority("normal").setKeep(true).build());
-
-  private final StoredWarmSets sets;
-
-  public DeclaredWarmSets(StoredWarmSets sets) {
-    this.sets = sets;
-  }
 
   @Override
   public SortedMap<String, Map<String, String>> all() {

@@ -284,8 +284,7 @@ public final class Imports implements AutoCloseable {
         return cancel(open.id(), id);
       }
     }
-    throw new OperationException(
-        OperationException.Kind.NOT_FOUND, "no volume's last import is '" + id + "'");
+    throw OperationException.notFound("no volume's last import is '" + id + "'");
   }
 
   private Import cancel(VolumeId volume, String id) throws OperationException {

@@ -57,8 +57,7 @@ public final class JobWarmups {
   }
 
   private static OperationException refusal(ApiKey asker, String what) {
-    return new OperationException(
-        OperationException.Kind.FORBIDDEN,
+    return OperationException.forbidden(
         "key %s %s; a key with the role operator may".formatted(asker.name(), what));
   }
 }

@@ -308,7 +308,7 @@ public record OwnerClient(
     resident.set(0, count);
     for (Map.Entry<String, RoaringBitmap> one : byOwner(count, owners).entrySet()) {
       String member = one.getKey();
-      Duration left = left(scope);
+      Duration left = scope.remaining();
       Duration timeout = absences != null && left.compareTo(GATE_TIMEOUT) > 0 ? GATE_TIMEOUT : left;
       try {
         RoaringBitmap held = holdings.at(address(member), one.getValue(), timeout);
@@ -398,7 +398,8 @@ public record OwnerClient(
   public Map<String, Long> needsToPin(Version version, ReadScope scope) throws ReadException {
     Map<String, Long> needs = new HashMap<>();
     for (Map.Entry<String, RoaringBitmap> one : blocksByOwner(version).entrySet()) {
-      RoaringBitmap pinned = ask(one.getKey(), node -> control.pinned(node, version, left(scope)));
+      RoaringBitmap pinned =
+          ask(one.getKey(), node -> control.pinned(node, version, scope.remaining()));
       needs.put(one.getKey(), roomOf(version, RoaringBitmap.andNot(one.getValue(), pinned)));
     }
     return needs;
@@ -415,7 +416,7 @@ public record OwnerClient(
     for (String path : set.getPathsList()) {
       request.addVolumeIds(VolumePath.of(namespace, path).volume().id().toString());
     }
-    RoomReply room = ask(member, node -> control.room(node, request.build(), left(scope)));
+    RoomReply room = ask(member, node -> control.room(node, request.build(), scope.remaining()));
     ClusterView view = cluster.view();
     double weight = view.member(member).map(Member::ringWeight).orElse(0);
     long allWeight = view.members().stream().mapToLong(Member::ringWeight).sum();
@@ -495,11 +496,7 @@ public record OwnerClient(
       String member, Version version, RoaringBitmap blocks, Action action, ReadScope scope)
       throws ReadException {
     return ask(
-        member, address -> control.keepBlocks(address, version, blocks, action, left(scope)));
-  }
-
-  private static Duration left(ReadScope scope) {
-    return Duration.ofMillis(scope.remainingMillis());
+        member, address -> control.keepBlocks(address, version, blocks, action, scope.remaining()));
   }
 
   private static ReadException unavailable(String member, ControlException e) {

@@ -185,8 +185,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   private void store(String id, WarmSet set) throws OperationException {
     if (!clusterState.edit(
         new RecordKey(SET, id), before -> asked(set(before).toBuilder().setSet(set)))) {
-      throw new OperationException(
-          OperationException.Kind.CONFLICT,
+      throw OperationException.conflict(
           "the cluster state is full with "
               + clusterState.bytes()
               + " bytes: remove warm sets to make room for "

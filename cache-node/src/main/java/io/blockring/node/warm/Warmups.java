@@ -250,8 +250,7 @@ public final class Warmups implements AutoCloseable {
   }
 
   public static OperationException notFound(String name) {
-    return new OperationException(
-        OperationException.Kind.NOT_FOUND, "no warm-up is called '" + name + "'");
+    return OperationException.notFound("no warm-up is called '" + name + "'");
   }
 
   /**

@@ -121,7 +121,12 @@ class OwnersTest {
     node.volumes.put(
         caches.volume.name(),
         new Volume(
-            restricted, node.volumes.byName("data").settings(), caches.bucket, null, node.health));
+            restricted,
+            node.volumes.byName("data").settings(),
+            caches.bucket,
+            null,
+            null,
+            node.health));
     assertThat(members.known(shelf, "d/", "/", "", 9, deadline)).isNull();
     List<ListPage.Entry> entries =
         IntStream.range(1_000, 3_000)

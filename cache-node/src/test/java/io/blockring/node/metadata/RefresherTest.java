@@ -176,7 +176,8 @@ class RefresherTest {
     var lower =
         DeclaredVolume.read("data", Map.of("origin.url", "s3://bucket", "checksPerSecond", "1"));
     node.volumes.put(
-        caches.volume.name(), new Volume(caches.volume, lower, caches.bucket, null, node.health));
+        caches.volume.name(),
+        new Volume(caches.volume, lower, caches.bucket, null, null, node.health));
     use(keys);
 
     assertThat(checksUntil(60)).containsExactly("48 s: 0+1", "49 s: 0+1", "50 s: 0+1");

@@ -260,7 +260,7 @@ final class TestedCaches implements AutoCloseable {
               WAIT,
               settings.staleIfError(),
               nanos::get);
-      volumes = new VolumeTable(List.of(new Volume(volume, settings, bucket, null, health)));
+      volumes = new VolumeTable(List.of(new Volume(volume, settings, bucket, null, null, health)));
       control.answerSelf(blocks);
       cache = newCache();
       server = newServer(0);

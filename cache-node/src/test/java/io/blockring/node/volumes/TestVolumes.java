@@ -65,12 +65,13 @@ public final class TestVolumes {
         new VolumeInfo(info.name(), info.id(), info.blockBytes(), info.replicas(), freshness),
         tier == TierName.ORIGIN ? PLAIN : MIRROR,
         origin,
+        null,
         localBucket,
         health);
   }
 
   public static Volume of(VolumeInfo info, VolumeSettings settings, Origin origin) {
-    return new Volume(info, settings, origin, null, unwatched());
+    return new Volume(info, settings, origin, null, null, unwatched());
   }
 
   public static VolumeInfo info(int blockBytes) {

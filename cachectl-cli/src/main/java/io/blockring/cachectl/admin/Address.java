@@ -1,7 +1,6 @@
 package io.blockring.cachectl.admin;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -30,7 +29,7 @@ public record Address(String host, int port, boolean isTls) {
     String digits = parts.matches() ? parts.group(4) : "0";
     int port = digits == null ? DEFAULT_PORT : Integer.parseInt(digits);
     if (port < 1 || port > 65_535) {
-      throw new CommandFailure(ExitCode.USAGE, "address '" + text + "' is not of the form " + FORM);
+      throw CommandFailure.usage("address '" + text + "' is not of the form " + FORM);
     }
     String host = parts.group(2) == null ? parts.group(3) : parts.group(2);
     return new Address(host, port, "https://".equals(parts.group(1)));

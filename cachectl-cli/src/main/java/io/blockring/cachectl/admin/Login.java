@@ -36,8 +36,7 @@ public record Login(String token, String caFile) {
     InetSocketAddress resolved = new InetSocketAddress(address.host(), address.port());
     boolean isRemote = !resolved.isUnresolved() && !resolved.getAddress().isLoopbackAddress();
     if (!token.isEmpty() && !address.isTls() && isRemote) {
-      throw new CommandFailure(
-          ExitCode.USAGE,
+      throw CommandFailure.usage(
           "%s: the token would travel in clear. Use https://%s, or a tunnel from 127.0.0.1 (ssh -L)"
               .formatted(address, address.authority()));
     }

@@ -150,7 +150,7 @@ abstract class CredentialsCommand extends Subcommand {
       } else if (holder.validity == null) {
         create(null, () -> List.of(authority.issueMember(holder.name())));
       } else {
-        throw new CommandFailure(ExitCode.USAGE, "--valid-for: a member's token does not expire");
+        throw CommandFailure.usage("--valid-for: a member's token does not expire");
       }
     }
   }
@@ -172,7 +172,7 @@ abstract class CredentialsCommand extends Subcommand {
     try {
       files = creation.writeFiles().stream().map(Path::toString).toList();
     } catch (IllegalArgumentException e) {
-      throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()));
+      throw CommandFailure.usage(String.valueOf(e.getMessage()));
     } catch (FileAlreadyExistsException e) {
       throw new CommandFailure(
           ExitCode.CONFLICT,

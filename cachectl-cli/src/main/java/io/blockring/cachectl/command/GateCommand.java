@@ -75,8 +75,8 @@ final class GateCommand extends Subcommand {
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
     if (label.isEmpty() != nodeName.isEmpty() || (isOnce && !label.isEmpty())) {
-      throw new CommandFailure(
-          ExitCode.USAGE, "--label and --node-name must be given together, and without --once");
+      throw CommandFailure.usage(
+          "--label and --node-name must be given together, and without --once");
     }
     if (!label.isEmpty()) {
       KubernetesNode node = KubernetesNode.inCluster(invocation.environment(), nodeName);

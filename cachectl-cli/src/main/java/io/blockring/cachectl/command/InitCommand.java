@@ -134,13 +134,11 @@ final class InitCommand extends Subcommand {
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
     if (!namespace.isEmpty() && !members.isEmpty()) {
-      throw new CommandFailure(
-          ExitCode.USAGE,
+      throw CommandFailure.usage(
           "--kubernetes and --members exclude each other: the chart selects its servers by label");
     }
     if (!namespace.isEmpty() && !writable.isEmpty()) {
-      throw new CommandFailure(
-          ExitCode.USAGE,
+      throw CommandFailure.usage(
           "--kubernetes and --writable exclude each other: docs/operate/kubernetes.md says how to let pods write");
     }
     try {
@@ -164,7 +162,7 @@ final class InitCommand extends Subcommand {
       write(new InitDirectory(root, installation), CredentialsCommand.expiryAfter(validity));
       return ExitCode.OK.code();
     } catch (IllegalArgumentException e) {
-      throw new CommandFailure(ExitCode.USAGE, String.valueOf(e.getMessage()));
+      throw CommandFailure.usage(String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw new CommandFailure(ExitCode.CANNOT_WRITE, "cannot write " + root + ": " + e);
     }

@@ -178,8 +178,7 @@ abstract sealed class KeepCommand extends Subcommand {
         answer = null; // A broken terminal is as good as none.
       }
       if (answer == null) {
-        throw new CommandFailure(
-            ExitCode.USAGE,
+        throw CommandFailure.usage(
             warning
                 + "\nNothing was purged, because no terminal can confirm it. --yes confirms it.");
       }

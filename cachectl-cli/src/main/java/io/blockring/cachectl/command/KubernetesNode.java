@@ -22,8 +22,7 @@ record KubernetesNode(HttpClient http, URI url, Path tokenFile) {
   /** Uses the service account of the pod that this process runs in. */
   static KubernetesNode inCluster(Environment environment, String name) throws CommandFailure {
     if (!name.matches("[a-z0-9][a-z0-9.-]*")) {
-      throw new CommandFailure(
-          ExitCode.USAGE, "the node's name is '" + name + "', but must consist of a-z0-9.-");
+      throw CommandFailure.usage("the node's name is '" + name + "', but must consist of a-z0-9.-");
     }
     String host = environment.variable("KUBERNETES_SERVICE_HOST");
     if (host.isEmpty()) {

@@ -1,7 +1,6 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
@@ -121,8 +120,8 @@ final class NodesCommand extends Subcommand {
         throws CommandFailure {
       if (given.equals("auto")) {
         if (change.isDryRun) {
-          throw new CommandFailure(
-              ExitCode.USAGE, "--dry-run needs a number: only the node knows its own weight");
+          throw CommandFailure.usage(
+              "--dry-run needs a number: only the node knows its own weight");
         }
         Json changed = order(node, "weight", Json.object("auto", true));
         invocation.print(changed, node + " takes its own weight again, within seconds if it runs");

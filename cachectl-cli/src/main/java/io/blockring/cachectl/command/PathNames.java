@@ -72,12 +72,8 @@ final class PathNames {
   }
 
   private boolean isInVolume(String path) throws CommandFailure {
-    for (Json volume : volumes()) {
-      if ((path + "/").startsWith("/" + volume.text("name") + "/")) {
-        return true;
-      }
-    }
-    return false;
+    return Json.textsOf(volumes(), "name").stream()
+        .anyMatch(name -> (path + "/").startsWith("/" + name + "/"));
   }
 
   /** Returns what a mount shows at a local path; null outside of mounts. No file is touched. */

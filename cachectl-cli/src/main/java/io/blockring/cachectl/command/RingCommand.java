@@ -88,7 +88,7 @@ final class RingCommand extends Subcommand {
     Request request = Request.get("ring", "plan");
     request = with(request, "add", added);
     request = with(request, "remove", removed);
-    return show(invocation, with(request, "weight", weights));
+    return show(invocation, invocation.client().ask(with(request, "weight", weights)));
   }
 
   private static Request with(Request request, String name, @Nullable List<String> values) {
@@ -97,11 +97,7 @@ final class RingCommand extends Subcommand {
 
   /** Shows what a change of one node would do, and returns the exit status. */
   static int dryRun(Invocation invocation, String name, String value) throws CommandFailure {
-    return show(invocation, Request.get("ring", "plan").with(name, value));
-  }
-
-  private static int show(Invocation invocation, Request request) throws CommandFailure {
-    return show(invocation, invocation.client().ask(request));
+    return show(invocation, invocation.client().ask(Request.get("ring", "plan").with(name, value)));
   }
 
   /** Shows a forecast, and returns the exit status. */
@@ -167,8 +163,7 @@ final class RingCommand extends Subcommand {
     @Override
     public Integer call() throws CommandFailure {
       if (!isStarted) {
-        throw new CommandFailure(
-            ExitCode.USAGE,
+        throw CommandFailure.usage(
             "--start gives up the nodes that are away, and the bucket sends their blocks"
                 + " again. Check who is away with cachectl nodes, and the cost with cachectl ring"
                 + " plan --remove NODE. If the nodes can return, wait: they keep their blocks");

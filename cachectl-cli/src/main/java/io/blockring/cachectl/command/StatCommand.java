@@ -70,13 +70,12 @@ final class StatCommand extends Subcommand {
     PrintStream out = invocation.out();
     long size = object.number("sizeBytes");
     String identity = object.text("identity");
-    String type = object.text("contentType");
     Table facts = new Table("", "");
     facts.add("path", object.text("path"));
     facts.add("size", Human.bytes(size) + " (" + size + " bytes)");
     facts.add("identity", identity.isEmpty() ? "none that is strong: never stored" : identity);
     facts.add("modified", Human.instant(object.number("lastModifiedEpochMillis")));
-    facts.add("type", type.isEmpty() ? "-" : type);
+    facts.add("type", Human.orDash(object.text("contentType")));
     facts.add(
         "blocks", object.number("blocks") + " of " + Human.bytes(object.number("blockBytes")));
     facts.add(

@@ -87,7 +87,7 @@ final class VolumesCommand extends Subcommand {
         return Json.object("on", false);
       }
       if (length == null) {
-        throw new CommandFailure(ExitCode.USAGE, "bypass on needs --for TIME, as --for 10m");
+        throw CommandFailure.usage("bypass on needs --for TIME, as --for 10m");
       }
       return Json.object("on", true, "forSeconds", length.toSeconds());
     }

@@ -209,7 +209,7 @@ final class WarmupCommand extends Subcommand {
     try {
       return rate.isEmpty() ? 0 : Human.rate(rate);
     } catch (IllegalArgumentException e) {
-      throw new CommandFailure(ExitCode.USAGE, "--rate: " + e.getMessage());
+      throw CommandFailure.usage("--rate: " + e.getMessage());
     }
   }
 
@@ -224,7 +224,7 @@ final class WarmupCommand extends Subcommand {
             .filter(line -> !line.isEmpty() && !line.startsWith("#"))
             .forEach(all::add);
       } catch (IOException e) {
-        throw new CommandFailure(ExitCode.USAGE, "--from-file " + file + " cannot be read: " + e);
+        throw CommandFailure.usage("--from-file " + file + " cannot be read: " + e);
       }
     }
     if (all.isEmpty()) {

@@ -17,16 +17,7 @@ import java.util.Set;
  * The changes that a file's documents make in a cluster, or would make. A node is asked about each
  * declaration.
  */
-public final class Changes {
-  private final AdminClient client;
-  private final List<Document> documents;
-  private final List<Json> answers = new ArrayList<>();
-
-  private Changes(AdminClient client, List<Document> documents) {
-    this.client = client;
-    this.documents = documents;
-  }
-
+public record Changes(List<Json> answers) {
   /**
    * Applies a file. Nothing is changed when any declaration is wrong. After an interruption, a
    * second run does the rest.
@@ -39,14 +30,20 @@ public final class Changes {
       throws CommandFailure {
     List<Document> documents = Document.read(file);
     if (!isDryRun) {
-      new Changes(client, documents).ask(true, false);
+      ask(client, documents, true);
     }
-    Changes changes = new Changes(client, documents);
-    changes.ask(isDryRun, isPruning);
+    Changes changes = ask(client, documents, isDryRun);
+    if (isPruning) {
+      for (Document document : documents) {
+        changes.prune(client, document, isDryRun);
+      }
+    }
     return changes;
   }
 
-  private void ask(boolean isDryRun, boolean isPruning) throws CommandFailure {
+  private static Changes ask(AdminClient client, List<Document> documents, boolean isDryRun)
+      throws CommandFailure {
+    List<Json> answers = new ArrayList<>();
     List<String> problems = new ArrayList<>();
     Set<ExitCode> codes = EnumSet.noneOf(ExitCode.class);
     for (Document document : documents) {
@@ -70,14 +67,11 @@ public final class Changes {
           (isDryRun ? "nothing is changed:\n  " : "not all is done:\n  ")
               + String.join("\n  ", problems));
     }
-    if (isPruning) {
-      for (Document document : documents) {
-        prune(document, isDryRun);
-      }
-    }
+    return new Changes(answers);
   }
 
-  private void prune(Document document, boolean isDryRun) throws CommandFailure {
+  private void prune(AdminClient client, Document document, boolean isDryRun)
+      throws CommandFailure {
     for (Json object : client.ask(Request.get("declared")).objects("objects")) {
       for (Kind kind : Kind.values()) {
         String name = object.text("name");

@@ -1,7 +1,6 @@
 package io.blockring.cachectl.declare;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.declare.Declared.Kind;
 import java.io.IOException;
 import java.io.StringReader;
@@ -9,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,23 +48,21 @@ record Document(String file, String owner, List<Declared> things) {
       for (Node node : yaml.composeAll(new StringReader(text))) {
         Document document = new Reader(shown).document(node);
         if (!owners.add(document.owner)) {
-          throw new CommandFailure(
-              ExitCode.USAGE,
+          throw CommandFailure.usage(
               shown + ": owner " + document.owner + " has two documents: make them one");
         }
         documents.add(document);
       }
     } catch (IOException e) {
-      throw new CommandFailure(ExitCode.USAGE, shown + " cannot be read: " + e);
+      throw CommandFailure.usage(shown + " cannot be read: " + e);
     } catch (MarkedYAMLException e) {
       int line = e.getProblemMark() == null ? 0 : e.getProblemMark().getLine() + 1;
-      throw new CommandFailure(
-          ExitCode.USAGE, shown + ":" + line + ": not YAML: " + e.getProblem());
+      throw CommandFailure.usage(shown + ":" + line + ": not YAML: " + e.getProblem());
     } catch (YAMLException e) {
-      throw new CommandFailure(ExitCode.USAGE, shown + " is not YAML: " + e.getMessage());
+      throw CommandFailure.usage(shown + " is not YAML: " + e.getMessage());
     }
     if (documents.isEmpty()) {
-      throw new CommandFailure(ExitCode.USAGE, shown + " is empty: it must have an owner");
+      throw CommandFailure.usage(shown + " is empty: it must have an owner");
     }
     return documents;
   }
@@ -80,8 +76,7 @@ record Document(String file, String owner, List<Declared> things) {
     Document document(Node root) throws CommandFailure {
       String owner = "";
       List<Declared> things = new ArrayList<>();
-      Map<String, Node> sections = entries(root, "the document");
-      for (var entry : sections.entrySet()) {
+      for (var entry : entries(root, "the document").entrySet()) {
         Node value = entry.getValue();
         if (entry.getKey().equals("owner")) {
           owner = text(value, "owner");
@@ -104,13 +99,13 @@ record Document(String file, String owner, List<Declared> things) {
     }
 
     private Kind kind(String section, Node at) throws CommandFailure {
+      List<String> known = new ArrayList<>(List.of("owner"));
       for (Kind kind : Kind.values()) {
         if (kind.section.equals(section)) {
           return kind;
         }
+        known.add(kind.section);
       }
-      List<String> known = new ArrayList<>(List.of("owner"));
-      Arrays.stream(Kind.values()).forEach(kind -> known.add(kind.section));
       throw wrong(
           at, "nothing is declared by '" + section + "'; there is " + String.join(", ", known));
     }
@@ -170,7 +165,7 @@ record Document(String file, String owner, List<Declared> things) {
     }
 
     private CommandFailure wrong(Node at, String problem) {
-      return new CommandFailure(ExitCode.USAGE, file + ":" + line(at) + ": " + problem);
+      return CommandFailure.usage(file + ":" + line(at) + ": " + problem);
     }
   }
 }

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.representer.Representer;
 
 /** Writes what a cluster has as documents that would change nothing. */
 public final class Export {
@@ -44,8 +43,8 @@ public final class Export {
     block.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
     for (var document : documents.entrySet()) {
       text.append(text.isEmpty() ? "" : "---\n");
-      text.append(new Yaml(new Representer(block), block).dump(Map.of("owner", document.getKey())));
-      text.append(new Yaml(new Representer(block), block).dump(document.getValue()));
+      text.append(new Yaml(block).dump(Map.of("owner", document.getKey())));
+      text.append(new Yaml(block).dump(document.getValue()));
     }
     return text.toString();
   }

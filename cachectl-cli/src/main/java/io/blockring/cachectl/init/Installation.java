@@ -3,9 +3,7 @@ package io.blockring.cachectl.init;
 import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +88,7 @@ public record Installation(
       require("--endpoint", endpoint, "(https?://.+)?", "a URL such as https://minio:9000");
     }
 
-    /** Returns a volume in this store, for a node that has the {@link #files} in this directory. */
+    /** Returns a volume in this store, for a node that has the bucket's files in this directory. */
     String settings(String name, String location, String directory) {
       return "  %s:\n    origin:\n      url: %s\n".formatted(quoted(name), quoted(location))
           + (endpoint.isEmpty() ? "" : "      endpoint: " + quoted(endpoint) + "\n")
@@ -110,14 +108,6 @@ public record Installation(
           ? ""
           : "credentials:\n  %s: {file: %s}\n"
               .formatted(quoted(volume), quoted(directory + "/bucket.key"));
-    }
-
-    /** Returns the texts of the files that the settings name, by their names. */
-    Map<String, String> files() {
-      Map<String, String> files =
-          new HashMap<>(Map.of("bucket.key", key, "bucket-ca.pem", authority));
-      files.values().removeIf(String::isEmpty);
-      return files;
     }
 
     @Override
@@ -207,8 +197,11 @@ public record Installation(
 
   /** Writes the files that these sections name. */
   void writeBucketFiles(Path directory) throws IOException {
-    for (var file : (bucket == null ? Map.<String, String>of() : bucket.files()).entrySet()) {
-      SecretFile.create(directory.resolve(file.getKey()), file.getValue());
+    if (bucket != null && !bucket.key().isEmpty()) {
+      SecretFile.create(directory.resolve("bucket.key"), bucket.key());
+    }
+    if (bucket != null && !bucket.authority().isEmpty()) {
+      SecretFile.create(directory.resolve("bucket-ca.pem"), bucket.authority());
     }
   }
 

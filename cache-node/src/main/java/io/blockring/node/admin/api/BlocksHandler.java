@@ -35,7 +35,6 @@ import io.blockring.wire.v1.KeptPage;
 import io.blockring.wire.v1.ObjectStatus;
 import io.blockring.wire.v1.ResidencyEstimate;
 import io.blockring.wire.v1.Unanswered;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -128,7 +127,8 @@ public record BlocksHandler(
     Tally tally = new Tally();
     RoaringBitmap anywhere = new RoaringBitmap();
     for (Member member : cluster.view().members()) {
-      RoaringBitmap held = tally.ask(member, node -> control.residency(node, version, left(scope)));
+      RoaringBitmap held =
+          tally.ask(member, node -> control.residency(node, version, scope.remaining()));
       if (held != null) {
         anywhere.or(held);
         long bytes = bytes(version, held);
@@ -208,7 +208,7 @@ public record BlocksHandler(
       List<Integer> blocks = byOwner.get(member.id());
       if (blocks != null) {
         RoaringBitmap held =
-            tally.ask(member, node -> control.residency(node, version, left(scope)));
+            tally.ask(member, node -> control.residency(node, version, scope.remaining()));
         count += held == null ? 0 : blocks.stream().filter(held::contains).count();
       }
     }
@@ -226,10 +226,6 @@ public record BlocksHandler(
         .sum();
   }
 
-  private static Duration left(ReadScope scope) {
-    return Duration.ofMillis(scope.remainingMillis());
-  }
-
   private KeptPage keep(Action action, Call call)
       throws OperationException, ReadException, InterruptedException {
     Call.Fields fields = call.fields(Set.of("path", "startAfter"));
@@ -239,7 +235,7 @@ public record BlocksHandler(
       // This also reaches the pins of versions that are not listed any more.
       call.requireMayRead(path);
       for (Member member : cluster.view().members()) {
-        tally.keep(member, node -> control.unpinAll(node, left(call.scope())));
+        tally.keep(member, node -> control.unpinAll(node, call.scope().remaining()));
       }
       return tally.page(path, 0, "");
     }
@@ -279,7 +275,7 @@ public record BlocksHandler(
     }
     RoaringBitmap all = RoaringBitmap.bitmapOfRange(0, version.blockCount());
     for (Member member : cluster.view().members()) {
-      tally.keep(member, node -> control.keepBlocks(node, version, all, action, left(scope)));
+      tally.keep(member, node -> control.keepBlocks(node, version, all, action, scope.remaining()));
     }
   }
 

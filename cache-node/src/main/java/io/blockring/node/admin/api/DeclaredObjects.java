@@ -53,42 +53,30 @@ public final class DeclaredObjects {
    * as applied; one that names none changes things by hand, which shows as drift.
    */
   public List<Route> routes() {
+    String warmSet = "declared/warm-sets/{name}";
     return List.of(
         Route.of("GET", "declared", call -> Map.of("objects", all())),
         Route.of("GET", "volumes/{volume}", call -> one(Kind.VOLUME, call.variable("volume"))),
-        Route.of("PUT", "volumes/{volume}", call -> put(Kind.VOLUME, "volume", call), "dry-run"),
+        Route.of("PUT", "volumes/{volume}", call -> put(Kind.VOLUME, call), "dry-run"),
         Route.of(
-            "DELETE",
-            "volumes/{volume}",
-            call -> remove(Kind.VOLUME, "volume", call),
-            "owner",
-            "dry-run"),
-        Route.of(
-            "PUT",
-            "declared/warm-sets/{name}",
-            call -> put(Kind.WARM_SET, "name", call),
-            "dry-run"),
-        Route.of(
-            "DELETE",
-            "declared/warm-sets/{name}",
-            call -> remove(Kind.WARM_SET, "name", call),
-            "owner",
-            "dry-run"));
+            "DELETE", "volumes/{volume}", call -> remove(Kind.VOLUME, call), "owner", "dry-run"),
+        Route.of("PUT", warmSet, call -> put(Kind.WARM_SET, call), "dry-run"),
+        Route.of("DELETE", warmSet, call -> remove(Kind.WARM_SET, call), "owner", "dry-run"));
   }
 
-  private DeclaredChange put(Kind kind, String variable, Call call) throws OperationException {
+  private DeclaredChange put(Kind kind, Call call) throws OperationException {
     Call.Fields fields = call.fields(Set.of("owner", "settings"));
-    return put(
-        kind,
-        call.variable(variable),
-        owner(fields.text("owner", "")),
-        fields.settings("settings"),
-        isDryRun(call));
+    String name = name(kind, call);
+    String owner = owner(fields.text("owner", ""));
+    return put(kind, name, owner, fields.settings("settings"), isDryRun(call));
   }
 
-  private DeclaredChange remove(Kind kind, String variable, Call call) throws OperationException {
-    return remove(
-        kind, call.variable(variable), owner(call.parameter("owner", "")), isDryRun(call));
+  private DeclaredChange remove(Kind kind, Call call) throws OperationException {
+    return remove(kind, name(kind, call), owner(call.parameter("owner", "")), isDryRun(call));
+  }
+
+  private static String name(Kind kind, Call call) throws OperationException {
+    return call.variable(kind == Kind.VOLUME ? "volume" : "name");
   }
 
   private static String owner(String owner) throws OperationException {
@@ -136,8 +124,7 @@ public final class DeclaredObjects {
     Map<String, String> now = things(kind).all().get(name);
     DeclaredRecord applied = applied(kind, name);
     if (now == null && applied == null) {
-      throw new OperationException(
-          OperationException.Kind.NOT_FOUND, "no " + label(kind) + " '" + name + "' is declared");
+      throw OperationException.notFound("no " + label(kind) + " '" + name + "' is declared");
     }
     return object(kind, name, applied, now);
   }
@@ -234,8 +221,7 @@ public final class DeclaredObjects {
       throws OperationException {
     DeclaredRecord applied = applied(kind, name);
     if (!owner.isEmpty() && applied != null && !applied.getOwner().equals(owner)) {
-      throw new OperationException(
-          OperationException.Kind.CONFLICT,
+      throw OperationException.conflict(
           "%s '%s' is declared by %s, not by %s: take it out of one of both documents"
               .formatted(label(kind), name, applied.getOwner(), owner));
     }

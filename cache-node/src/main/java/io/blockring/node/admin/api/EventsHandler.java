@@ -78,8 +78,7 @@ public record EventsHandler(
       }
     }
     if (!buckets.contains(object.bucket())) {
-      throw new OperationException(
-          OperationException.Kind.NOT_FOUND,
+      throw OperationException.notFound(
           "no volume is of bucket '" + object.bucket() + "'; there are volumes of " + buckets);
     }
     return names;

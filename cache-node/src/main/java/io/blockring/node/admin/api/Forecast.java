@@ -80,12 +80,9 @@ final class Forecast {
     return new Forecast(before, after, stores, held).plan(rates);
   }
 
-  private static Map<String, Integer> slots(Ring ring) {
-    Map<String, Integer> slots = new HashMap<>();
-    for (MemberLoad load : ring.loads()) {
-      slots.put(load.member().id(), load.slots());
-    }
-    return slots;
+  static Map<String, Integer> slots(Ring ring) {
+    return ring.loads().stream()
+        .collect(Collectors.toMap(load -> load.member().id(), MemberLoad::slots));
   }
 
   /** Returns the bytes in one slot of each owner of the old ring, by the owner's index. */

@@ -163,7 +163,6 @@ public record ListingHandler(
         return one;
       }
     }
-    throw new OperationException(
-        OperationException.Kind.NOT_FOUND, "no volume's last import is '" + id + "'");
+    throw OperationException.notFound("no volume's last import is '" + id + "'");
   }
 }

@@ -49,15 +49,11 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
 
   static Member member(ClusterView view, String id) throws OperationException {
     return view.member(id)
-        .orElseThrow(
-            () ->
-                new OperationException(
-                    OperationException.Kind.NOT_FOUND, "no member has the id '" + id + "'"));
+        .orElseThrow(() -> OperationException.notFound("no member has the id '" + id + "'"));
   }
 
   private static OperationException conflict(Member member, String why) {
-    return new OperationException(
-        OperationException.Kind.CONFLICT, "node " + member.id() + " is " + why);
+    return OperationException.conflict("node " + member.id() + " is " + why);
   }
 
   static Member removable(Member member) throws OperationException {
@@ -233,8 +229,7 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   private List<NodeStatus> nodes() throws InterruptedException {
     Gatherer.Gathered gathered = gatherer.recent();
     ClusterView view = cluster.view();
-    Map<String, Integer> slots = new HashMap<>();
-    view.ring().loads().forEach(load -> slots.put(load.member().id(), load.slots()));
+    Map<String, Integer> slots = Forecast.slots(view.ring());
     Map<String, String> askedLast = askedLast(gathered);
     return view.members().stream()
         .map(member -> node(member, slots.getOrDefault(member.id(), 0), askedLast, gathered))

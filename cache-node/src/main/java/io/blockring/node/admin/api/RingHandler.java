@@ -108,8 +108,7 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
     for (String item : items(call, "add")) {
       RingMember added = added(item);
       if (view.member(added.id()).isPresent()) {
-        throw new OperationException(
-            OperationException.Kind.CONFLICT, "node " + added.id() + " is a member already");
+        throw OperationException.conflict("node " + added.id() + " is a member already");
       }
       members.put(added.id(), added);
     }
@@ -144,8 +143,7 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
    * @param refusal says what would be lost, what to check, and the safe way
    */
   static OperationException refusedUnlessForced(String refusal) {
-    return new OperationException(
-        OperationException.Kind.CONFLICT,
+    return OperationException.conflict(
         refusal + ". To accept the loss instead, add --force (in the API: force)");
   }
 
@@ -166,8 +164,7 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
       Ring after = view.ring().with(members.values());
       return Forecast.of(view.ring(), after, stores, view.heldSlots(), id -> rate(stats.get(id)));
     } catch (IllegalArgumentException e) {
-      throw new OperationException(
-          OperationException.Kind.CONFLICT, String.valueOf(e.getMessage()));
+      throw OperationException.conflict(String.valueOf(e.getMessage()));
     }
   }
 

@@ -57,8 +57,7 @@ public record VolumesHandler(Cluster cluster, VolumeTable volumes, Mirrors mirro
     String name = call.variable("volume");
     Volume volume = volumes.byName(name);
     if (volume == null) {
-      throw new OperationException(
-          OperationException.Kind.NOT_FOUND, "no volume is called '" + name + "'");
+      throw OperationException.notFound("no volume is called '" + name + "'");
     }
     cluster.setBypass(name, length.isZero() ? 0 : System.currentTimeMillis() + length.toMillis());
     return message(volume);

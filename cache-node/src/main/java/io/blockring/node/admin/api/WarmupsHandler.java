@@ -58,10 +58,6 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
         call.variable("id"),
         set -> maySee(call, Warmup.newBuilder().setSet(set).build()),
         Duration.ofMillis(millis));
-    return one(call);
-  }
-
-  private Warmup one(Call call) throws OperationException {
     return visible(call, warmups.one(call.variable("id")));
   }
 

@@ -31,6 +31,7 @@ public final class AdminAccess {
 
   private static final String BEARER = "bearer ";
   private static final String BASIC = "basic ";
+  private static final Set<String> PUBLIC = Set.of("/readyz", "/", "/ui");
 
   /** The routes for a key with paths. Their answers show only what the paths allow. */
   private static final Set<String> FOR_LIMITED =
@@ -73,8 +74,7 @@ public final class AdminAccess {
     if (!needsLogin(request, route)) {
       return ApiKey.ANYONE;
     }
-    ApiKeys now = keys.get();
-    if (now.isEmpty()) {
+    if (keys.get().isEmpty()) {
       requireKnownHost(request);
       return ApiKey.ANYONE;
     }
@@ -121,11 +121,7 @@ public final class AdminAccess {
    * loop gives them, so strangers cannot use up the places of other requests.
    */
   static boolean isPublic(Route route) {
-    String template = route.template();
-    return template.equals("/readyz")
-        || template.equals("/")
-        || template.equals("/ui")
-        || template.startsWith("/ui/");
+    return PUBLIC.contains(route.template()) || route.template().startsWith("/ui/");
   }
 
   /** Returns the key whose token a request shows; null when there is none. */
@@ -167,22 +163,20 @@ public final class AdminAccess {
   private static void requireAllowed(ApiKey asker, Route route) throws OperationException {
     boolean isForReaders = FOR_READERS.equals(route.template());
     boolean isForAll = route.method().equals("GET") && !route.template().equals("/api/v1/audit");
-    if (!isForAll && !(isForReaders ? asker.mayWarmUp() : asker.mayChange())) {
-      throw new OperationException(
-          OperationException.Kind.FORBIDDEN,
+    // A reader may fetch once what it may read, as reading all of it would.
+    if (!isForAll && !(isForReaders ? asker.mayGetBytes() : asker.mayChange())) {
+      throw OperationException.forbidden(
           "key %s may not do this; use a key with the role %s"
               .formatted(asker.name(), isForReaders ? "reader" : "operator"));
     }
     if (route.kind() == RequestKind.OBJECTS && !asker.mayGetBytes()) {
-      throw new OperationException(
-          OperationException.Kind.FORBIDDEN,
+      throw OperationException.forbidden(
           "key "
               + asker.name()
               + " is a monitor and gets no bytes; use a key with the role reader");
     }
     if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
-      throw new OperationException(
-          OperationException.Kind.FORBIDDEN,
+      throw OperationException.forbidden(
           "key %s reads %s only; this request needs a key without paths"
               .formatted(asker.name(), String.join(", ", asker.paths())));
     }
@@ -202,9 +196,7 @@ public final class AdminAccess {
         || !origin
             .substring(scheme + 3)
             .equalsIgnoreCase(String.valueOf(request.getHeader("host")))) {
-      throw new OperationException(
-          OperationException.Kind.FORBIDDEN,
-          "pages of " + origin + " may not change anything here");
+      throw OperationException.forbidden("pages of " + origin + " may not change anything here");
     }
   }
 

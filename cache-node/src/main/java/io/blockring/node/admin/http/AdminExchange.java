@@ -149,8 +149,7 @@ final class AdminExchange {
       otherMethods.add(route.method());
     }
     if (otherMethods.isEmpty()) {
-      throw new OperationException(
-          OperationException.Kind.NOT_FOUND, "there is no " + request.path() + " here");
+      throw OperationException.notFound("there is no " + request.path() + " here");
     }
     throw new OperationException(
         OperationException.Kind.METHOD_NOT_ALLOWED,

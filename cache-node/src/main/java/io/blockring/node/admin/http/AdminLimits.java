@@ -1,7 +1,6 @@
 package io.blockring.node.admin.http;
 
 import io.blockring.node.config.LimitSettings;
-import io.blockring.node.volumes.VolumePath;
 import java.time.Duration;
 
 /** The limits of the admin API. A test holds {@code docs/reference/openapi.yaml} against them. */
@@ -27,8 +26,6 @@ public final class AdminLimits {
 
   /** How far back the history goes. */
   public static final Duration MAX_HISTORY = Duration.ofHours(1);
-
-  public static final int MAX_PATH_BYTES = VolumePath.MAX_BYTES;
 
   public static final int MAX_LIST_ENTRIES = 10_000;
   public static final int DEFAULT_LIST_ENTRIES = 1000;

@@ -8,10 +8,10 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.VolumePath;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,8 +86,7 @@ public record Call(
   public void requireMayRead(String path) throws OperationException {
     String folder = path.indexOf('/', 1) < 0 ? path + "/" : path;
     if (!asker.mayRead(folder)) {
-      throw new OperationException(
-          OperationException.Kind.FORBIDDEN,
+      throw OperationException.forbidden(
           "key " + asker.name() + " reads " + String.join(", ", asker.paths()) + ", not " + path);
     }
   }
@@ -114,8 +113,8 @@ public record Call(
    */
   public Fields fields(Set<String> known) throws OperationException {
     JsonNode tree = object("body", body);
-    for (Iterator<String> names = tree.fieldNames(); names.hasNext(); ) {
-      onlyKnown("field", names.next(), known);
+    for (var field : tree.properties()) {
+      onlyKnown("field", field.getKey(), known);
     }
     return new Fields(tree);
   }
@@ -177,9 +176,9 @@ public record Call(
 
     public String text(String name) throws OperationException {
       JsonNode value = tree.path(name);
-      if (!value.isTextual() || value.textValue().length() > AdminLimits.MAX_PATH_BYTES) {
+      if (!value.isTextual() || value.textValue().length() > VolumePath.MAX_BYTES) {
         throw OperationException.badInput(
-            name, shown(value), "text of at most " + AdminLimits.MAX_PATH_BYTES + " characters");
+            name, shown(value), "text of at most " + VolumePath.MAX_BYTES + " characters");
       }
       return value.textValue();
     }

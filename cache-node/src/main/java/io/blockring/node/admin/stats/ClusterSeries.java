@@ -49,16 +49,12 @@ public final class ClusterSeries {
     long begin = end - window.toMillis() / step * step;
     List<StatsSample> points = new ArrayList<>();
     for (long at = begin + step; at <= end; at += step) {
-      StatsSample sum = null;
-      for (NavigableMap<Long, StatsSample> node : nodes) {
-        if (at > node.firstKey()) {
-          StatsSample part = since(counters(node, at - step), counters(node, at));
-          sum = sum == null ? part : plus(sum, part);
-        }
-      }
-      if (sum != null) {
-        points.add(sum);
-      }
+      long until = at;
+      nodes.stream()
+          .filter(node -> until > node.firstKey())
+          .map(node -> since(counters(node, until - step), counters(node, until)))
+          .reduce(ClusterSeries::plus)
+          .ifPresent(points::add);
     }
     return points;
   }

@@ -147,11 +147,7 @@ public final class ReadHistory {
   }
 
   synchronized int size() {
-    int size = 0;
-    for (Log log : logs.values()) {
-      size += log.events.size();
-    }
-    return size;
+    return logs.values().stream().mapToInt(log -> log.events.size()).sum();
   }
 
   /**

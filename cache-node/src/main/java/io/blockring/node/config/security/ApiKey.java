@@ -52,11 +52,6 @@ public record ApiKey(
     return role == RoleName.MOUNT || role == RoleName.OPERATOR;
   }
 
-  /** Whether it may fetch once what it may read, as reading all of it would. */
-  public boolean mayWarmUp() {
-    return mayGetBytes();
-  }
-
   public boolean mayChange() {
     return role == RoleName.OPERATOR;
   }

@@ -15,6 +15,7 @@ import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.VolumePath;
 import io.blockring.warmup.WarmSets;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -266,7 +267,7 @@ class OpenApiTest {
         .contains(
             "| body of a request | " + AdminLimits.MAX_BODY_BYTES + " bytes |",
             "| request line; headers | " + AdminLimits.MAX_HEADER_BYTES + " bytes each |",
-            "| a path | " + AdminLimits.MAX_PATH_BYTES + " bytes |",
+            "| a path | " + VolumePath.MAX_BYTES + " bytes |",
             "| connections to one node | " + AdminLimits.MAX_CONNECTIONS + " |",
             "| requests under way | " + AdminLimits.MAX_REQUESTS + " |",
             "| objects being read | " + AdminLimits.MAX_STREAMS + " |",
