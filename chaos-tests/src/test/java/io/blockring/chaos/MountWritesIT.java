@@ -492,6 +492,7 @@ class MountWritesIT {
   @Test
   @Tag("long")
   void the_loser_of_a_conflict_keeps_its_bytes_until_a_command_retries_them() throws Exception {
+    await("no other test has left an unsaved file", () -> failedCommits() == 0);
     check("a_failed_save_protects_its_neighbours", "retried");
     Ended listed = journal(here.path("retried"));
     assertThat(listed.status()).isEqualTo(75);
@@ -544,6 +545,8 @@ class MountWritesIT {
 
     try (MountedDirectory _ = mount("impatient")) {
       await("the shard is there", () -> Files.exists(there.path("outage/shard")));
+      // The end of this block kills the daemon, and the cluster keeps what it has last heard.
+      await("the nodes know that it is over", () -> failedCommits() == 0);
     } finally {
       stage.bucket().proxy().heal();
     }
