@@ -122,7 +122,7 @@ public final class GeneratedBucket implements CountedBucket {
   private volatile Hold hold = () -> {};
   private volatile Writer writer = _ -> new Reply("501 Not Implemented", "", "");
 
-  /** Gives each body its limit, or null for none. */
+  /** The limit that all bodies share, or null for none. */
   private volatile @Nullable TokenBucket link;
 
   private GeneratedBucket(String name, Collection<SampleFile> files) throws IOException {
