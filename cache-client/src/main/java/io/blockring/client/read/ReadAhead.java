@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A <em>window</em> is the blocks after a reader's current one. It doubles at each tick at
  *       which the reader waits, and loses a block at every other tick.
+ *   <li>The window within one read has a <em>slow start</em>, as in TCP (RFC 5681): it gains at
+ *       most one block for each block that was read. Blocks that share a full link arrive together,
+ *       so a large first window would keep the reader idle.
  *   <li>The owners get a <em>hint</em> for each block of the window, and fill it. The caller itself
  *       fetches only the first few blocks, up to {@link Read#advance}. While the owners have all
  *       hinted blocks, only every eighth gets a hint.
@@ -47,6 +50,9 @@ public final class ReadAhead {
   private static final long TICK_MILLIS = 50;
 
   private static final int LIFT_AFTER_TICKS = 3;
+
+  /** A block that takes so long shows an origin whose streams are slow, so that many are needed. */
+  static final int SLOW_START_TICKS = 8;
 
   /** Two reads are no run yet: they may be a header and the part that it points to. */
   private static final int MIN_READS = 3;
@@ -366,6 +372,10 @@ public final class ReadAhead {
       }
     }
 
+    private long blocksRead() {
+      return run.bytes / blockBytes - 1; // The run has counted the current block already.
+    }
+
     private int blockAfter(long position) {
       return (int) Math.ceilDiv(position, blockBytes);
     }
@@ -512,14 +522,17 @@ public final class ReadAhead {
       synchronized (runs) {
         isTicking = false;
         isRefused = false;
-        boolean isAwaited = false;
+        int wanted = size - 1;
         for (Read reader : readers) {
           if (reader.isWaiting) {
-            isAwaited = true;
             reader.liftIfLate();
+            wanted =
+                this == reader.own && reader.ticksAtBlock < SLOW_START_TICKS
+                    ? Math.clamp(MIN_BLOCKS + reader.blocksRead(), size, 2 * size)
+                    : 2 * size;
           }
         }
-        size = Math.max(MIN_BLOCKS, isAwaited ? Math.min(2 * size, maxBlocks) : size - 1);
+        size = Math.max(MIN_BLOCKS, Math.min(wanted, maxBlocks));
         if (readers.isEmpty()) {
           claim(0);
         } else {

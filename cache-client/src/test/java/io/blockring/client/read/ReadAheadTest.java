@@ -72,6 +72,10 @@ class ReadAheadTest {
     }
   }
 
+  private void tickAfterSlowStart(int times) {
+    tick(ReadAhead.SLOW_START_TICKS - 1 + times);
+  }
+
   private List<Integer> hintedOf(Version of) {
     return hinted.stream().filter(b -> b.version().equals(of)).map(BlockRange::blockIndex).toList();
   }
@@ -107,7 +111,7 @@ class ReadAheadTest {
     try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
       assertThat(read.advance(0)).as("the first block that is not near").isEqualTo(5);
       assertThat(hinted).isEmpty();
-      tick(2);
+      tickAfterSlowStart(2);
       assertThat(hintedOf(version)).isEqualTo(blocks(5, 16));
       tick(20);
       assertThat(hintedOf(version)).isEqualTo(blocks(5, budget));
@@ -116,10 +120,21 @@ class ReadAheadTest {
   }
 
   @Test
+  void the_window_of_a_new_get_grows_with_the_blocks_that_were_read() {
+    try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
+      tick(5);
+      assertThat(hinted).isEmpty();
+      read.advance(10);
+      tick(5);
+      assertThat(lastHinted()).isEqualTo(10 + 14);
+    }
+  }
+
+  @Test
   void a_moving_reader_hints_in_bursts_and_a_waiting_one_at_once() {
     ahead = withBudget(32);
     try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
-      tick(5);
+      tickAfterSlowStart(5);
       read.advance(7);
       assertThat(lastHinted()).isEqualTo(32);
       read.advance(8);
@@ -155,7 +170,7 @@ class ReadAheadTest {
   @Test
   void the_window_of_a_slow_reader_shrinks() {
     try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
-      tick(4);
+      tickAfterSlowStart(4);
       read.waits(false);
       tick(100);
       assertThat(read.advance(100)).isEqualTo(105);
@@ -171,7 +186,7 @@ class ReadAheadTest {
     assertThat(lastHinted()).isEqualTo(19);
 
     ReadAhead.Read left = waitingAt(version, 1_000L * BLOCK, 1_000L * BLOCK);
-    tick(1);
+    tickAfterSlowStart(1);
     left.close();
     tick(20);
     assertThat(lastHinted()).isEqualTo(1_008);
@@ -181,7 +196,7 @@ class ReadAheadTest {
   @Test
   void the_rest_of_a_get_takes_its_window_over() {
     try (ReadAhead.Read read = waitingAt(version, 0, version.size())) {
-      tick(5);
+      tickAfterSlowStart(5);
       read.advance(31);
     }
 
@@ -274,9 +289,9 @@ class ReadAheadTest {
   void waiting_readers_share_the_budget_and_one_gets_what_a_slow_one_leaves() {
     Version other = version("other");
     try (ReadAhead.Read first = waitingAt(version, 0, version.size())) {
-      tick(10);
+      tickAfterSlowStart(10);
       ReadAhead.Read second = waitingAt(other, 0, other.size());
-      tick(10);
+      tickAfterSlowStart(10);
       first.advance(500);
       assertThat(hintedOf(version)).last().isEqualTo(500 + 128);
       assertThat(hintedOf(other)).last().isEqualTo(128);
@@ -291,7 +306,7 @@ class ReadAheadTest {
   void a_refused_hint_is_sent_again_at_the_next_tick() {
     room = 10;
     waitingAt(version, 0, version.size());
-    tick(10);
+    tickAfterSlowStart(10);
     assertThat(hintedOf(version)).isEqualTo(blocks(5, 14));
     room = 100;
     tick(1);
@@ -342,7 +357,7 @@ class ReadAheadTest {
   void an_owner_without_room_gets_one_hint_at_a_time() {
     room = 10;
     waitingAt(version, 0, version.size());
-    tick(10);
+    tickAfterSlowStart(10);
 
     assertThat(bursts).endsWith(1, 1, 1);
   }
@@ -422,7 +437,7 @@ class ReadAheadTest {
         new ReadAhead(owners, 128, due::add, senders::add).beginAlone(version, scope.ahead());
     read.waits(true);
     read.advance(0);
-    tick(10);
+    tickAfterSlowStart(10);
     read.extendTo(7);
     assertThat(senders).hasSize(4);
 
@@ -438,7 +453,7 @@ class ReadAheadTest {
     readInPieces(0, 200L * BLOCK);
     other.close();
     waitingAt(version("last"), 0, version.size());
-    tick(10);
+    tickAfterSlowStart(10);
     assertThat(hintedOf(version("last"))).last().isEqualTo(256);
   }
 
@@ -457,7 +472,7 @@ class ReadAheadTest {
     warmBlocks = 2_000;
     ahead = withBudget(64);
     waitingAt(version, 0, version.size());
-    tick(10);
+    tickAfterSlowStart(10);
     assertThat(hintedOf(version))
         .containsExactly(5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 25, 33, 41, 49, 57);
   }
