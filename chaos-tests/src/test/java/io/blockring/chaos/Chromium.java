@@ -5,10 +5,13 @@ import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
+import com.microsoft.playwright.PlaywrightException;
 import com.microsoft.playwright.options.ColorScheme;
+import io.blockring.demo.Await;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -68,10 +71,8 @@ final class Chromium implements AutoCloseable {
   private final ConcurrentLinkedQueue<String> complaints = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<String> requests = new ConcurrentLinkedQueue<>();
 
-  Chromium(Path program) {
-    playwright =
-        Playwright.create(
-            new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
+  Chromium(Path program) throws InterruptedException {
+    playwright = startDriver();
     browser =
         playwright
             .chromium()
@@ -80,6 +81,27 @@ final class Chromium implements AutoCloseable {
                     .setExecutablePath(program)
                     .setHeadless(true)
                     .setArgs(FLAGS));
+  }
+
+  /** Another test's child can inherit the driver's file while it is unpacked (JDK-8068370). */
+  private static Playwright startDriver() throws InterruptedException {
+    Map<String, String> environment = Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1");
+    List<Playwright> started = new ArrayList<>();
+    Await.until(
+        "the driver starts",
+        Duration.ofMinutes(1),
+        () -> {
+          try {
+            started.add(Playwright.create(new Playwright.CreateOptions().setEnv(environment)));
+            return null;
+          } catch (PlaywrightException e) {
+            if (!String.valueOf(e.getCause()).contains("Text file busy")) {
+              throw e;
+            }
+            return "its file is busy";
+          }
+        });
+    return started.getFirst();
   }
 
   /** Where it is on this machine. */
