@@ -4,6 +4,7 @@ import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.TimerWheel;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
@@ -211,6 +212,9 @@ public final class BlockService extends Service {
     KeepCounts sum = KeepCounts.NONE;
     for (int block : ControlWire.blocks(request.getBlocks())) {
       checkBlock(version, block);
+      if (action == KeepAction.EVICT) {
+        memory.forget(BlockRange.whole(version, block));
+      }
       // Every member is asked to evict every block, so a missing block is not counted.
       if (action != KeepAction.EVICT || store.contains(version.block(block))) {
         sum = sum.plus(store.keep(action, version.block(block), version.name().volume()));

@@ -12,6 +12,7 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Page;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
@@ -21,6 +22,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.TlsEngines;
 import io.blockring.client.read.ByteBudget;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
@@ -75,6 +77,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -117,6 +120,7 @@ class ControlPortTest {
               TestVolumes.of(VOLUME, origin, Freshness.FOREVER, TierName.ORIGIN, null, health),
               TestVolumes.of(ALIAS, origin, Freshness.FOREVER, TierName.ORIGIN, null, health)));
   private final FakeStore store = new FakeStore();
+  private final MemoryTier memory = new MemoryTier(1 << 20, 1 << 16);
   private final MemberClient client = new MemberClient(PeerCredentials.none());
   private Duration handshakeTimeout = DEADLINE;
   private final List<MetadataCache> caches = new ArrayList<>();
@@ -193,13 +197,7 @@ class ControlPortTest {
             _ -> Warmup.getDefaultInstance()),
         new NamesService(volumes, metadata),
         new BlockService(
-            volumes,
-            metadata,
-            store,
-            fills,
-            new MemoryTier(1 << 20, 1 << 16),
-            takeover,
-            Thread.ofVirtual().factory()));
+            volumes, metadata, store, fills, memory, takeover, Thread.ofVirtual().factory()));
   }
 
   /** One sample whose time is the window; a window of 0 breaks it. */
@@ -579,6 +577,23 @@ class ControlPortTest {
 
     assertThat(client.purge(address, List.of(version), scope).getDone()).isEqualTo(1);
     assertThat(client.residency(address, version, DEADLINE).isEmpty()).isTrue();
+  }
+
+  @Test
+  void a_node_that_has_a_block_only_in_memory_evicts_it_too() throws Exception {
+    origin.put("k", "\"1\"", new byte[7]);
+    Version version = origin.version(new ObjectName(VOLUME.id(), "k"), VOLUME.blockBytes());
+    memory.read(
+        new OriginSource(origin, TierName.ORIGIN),
+        BlockRange.whole(version, 0),
+        new ByteSink.IntoBuffer(ByteBuffer.allocate(7)),
+        ReadScope.forReader(20_000));
+    assertThat(memory.bytes()).isPositive();
+
+    client.keepBlocks(
+        address, version, RoaringBitmap.bitmapOf(0), KeepBlocksRequest.Action.EVICT, DEADLINE);
+
+    assertThat(memory.bytes()).isZero();
   }
 
   @Test
