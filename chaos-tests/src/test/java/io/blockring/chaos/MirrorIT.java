@@ -201,13 +201,16 @@ class MirrorIT {
 
     stage.own().proxy().heal();
     Await.until(
-        "the own bucket is read again",
+        "the node learns without a read that the own bucket is back",
         WITHIN,
         () -> {
-          String cache = got(SMALL).cache();
-          return cache.equals("origin") ? null : "x-cache: " + cache;
+          try {
+            return stage.status(1).text("originState").equals("answers") ? null : "not yet";
+          } catch (CommandFailure e) {
+            return e.getMessage();
+          }
         });
-    assertThat(stage.status(1).text("originState")).isEqualTo("answers");
+    assertThat(stage.get(1, SMALL.path()).cache()).isEqualTo("origin");
   }
 
   /** Asks again after a 503: on a busy machine a new source node misses sourceTimeout, 1 s. */
@@ -313,14 +316,6 @@ class MirrorIT {
 
   private static List<String> bucket(String name) throws CommandFailure {
     return List.of(stage.status(1).text(name), stage.status(2).text(name));
-  }
-
-  private static MirrorStage.Got got(SampleFile file) throws InterruptedException {
-    try {
-      return stage.get(1, file.path());
-    } catch (IOException e) {
-      throw new IllegalStateException(e);
-    }
   }
 
   private static void assertRight(SampleFile file, MirrorStage.Got got) {

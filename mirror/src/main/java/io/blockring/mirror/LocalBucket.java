@@ -20,6 +20,7 @@ import io.blockring.origin.OriginSource;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,6 +50,8 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
   private final Semaphore permits;
   private final Cache<Version, Boolean> missing;
   private final AtomicInteger refusals = new AtomicInteger();
+  private final LongSupplier nanoTime;
+  private long nextProbeNanos;
 
   /**
    * @param copies the bucket, with short timeouts and without retries
@@ -62,6 +65,8 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
     this.copies = copies;
     this.breaker = breaker;
     this.timeout = timeout;
+    this.nanoTime = nanoTime;
+    this.nextProbeNanos = nanoTime.getAsLong();
     this.permits = new Semaphore(maxReads);
     this.missing =
         Caffeine.newBuilder()
@@ -176,6 +181,30 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
     } catch (OriginException e) {
       refused(e, isBucketsFault(askedNanos, deadlineNanos));
       return null;
+    }
+  }
+
+  /**
+   * Asks a bucket that has failed whether it is back, if its pause is over and no reader has asked
+   * since. Otherwise the next read would send all blocks but one to the source, however late it
+   * comes.
+   *
+   * @param background runs the requests, which begin at least one timeout apart
+   */
+  public synchronized void probeIfDue(Executor background) {
+    long now = nanoTime.getAsLong();
+    if (breaker.isOpen() && !breaker.isPaused() && now - nextProbeNanos >= 0) {
+      nextProbeNanos = now + timeout.toNanos();
+      background.execute(this::probe);
+    }
+  }
+
+  private void probe() {
+    try {
+      copies.head(Origin.PROBE_KEY, System.nanoTime() + timeout.toNanos());
+      answered();
+    } catch (OriginException _) {
+      // The next reader keeps its turn, because some buckets refuse only keys that they lack.
     }
   }
 

@@ -94,6 +94,26 @@ class LocalBucketTest {
   }
 
   @Test
+  void learns_without_a_reader_that_the_bucket_is_back() throws Exception {
+    own.probeIfDue(Runnable::run);
+    assertThat(bucket.asked).as("a healthy bucket gets no probe").isEmpty();
+
+    bucket.broken = Kind.UNAVAILABLE;
+    read(first);
+    pass(Duration.ofSeconds(2));
+    own.probeIfDue(Runnable::run);
+    assertThat(own.breaker().isOpen()).isTrue();
+    assertThat(own.breaker().isPaused()).as("a reader may still ask").isFalse();
+    own.probeIfDue(Runnable::run);
+    assertThat(bucket.asked).as("one read and one probe").hasSize(2);
+
+    bucket.broken = null;
+    pass(Duration.ofSeconds(1));
+    own.probeIfDue(Runnable::run);
+    assertThat(own.breaker().isOpen()).isFalse();
+  }
+
+  @Test
   void fails_where_a_body_breaks_off_so_that_the_source_goes_on() throws Exception {
     bucket.putCopy("k", OLD, first);
     bucket.cutAfter = 5;

@@ -92,7 +92,7 @@ public final class LiveVolumes implements AutoCloseable {
   }
 
   private void probe() {
-    table.all().forEach(volume -> volume.health().probeIfDue());
+    table.all().forEach(Volume::probeIfDue);
   }
 
   /** Returns the outages of origins, and the declared volumes that are not open as declared. */

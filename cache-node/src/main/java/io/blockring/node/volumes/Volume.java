@@ -122,6 +122,14 @@ public final class Volume implements AutoCloseable {
     return localBucket;
   }
 
+  /** Starts the probes of the volume's buckets that are due, and waits for none. */
+  void probeIfDue() {
+    health.probeIfDue();
+    if (localBucket != null) {
+      localBucket.probeIfDue(Thread::startVirtualThread);
+    }
+  }
+
   /** Says whether {@link #origin} answers. */
   public BucketHealth health() {
     return health;
