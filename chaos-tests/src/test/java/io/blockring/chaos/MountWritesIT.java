@@ -9,11 +9,13 @@ import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
+import io.blockring.cachectl.command.Cachectl;
 import io.blockring.chaos.MountedDirectory.Ended;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;
+import io.blockring.demo.FreePorts;
 import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
@@ -182,6 +184,41 @@ class MountWritesIT {
         "the nodes have sent what was counted, although the page cache has it",
         WITHIN,
         () -> deliveredBytes() - before >= read ? null : "they have sent less than " + read);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Tag("long")
+  void bench_prints_its_finished_rows_after_a_signal_or_a_lost_node(boolean isSignal)
+      throws Exception {
+    Path program = Toxiproxy.program();
+    assumeTrue(program != null, Toxiproxy.MISSING);
+    Path folder = Files.createDirectories(here.path("bench-" + isSignal));
+    Path log = home.resolve("bench.log");
+    String address = "127.0.0.1:" + FreePorts.next();
+    List<String> command = new ArrayList<>(NodeArchive.command(Cachectl.class.getName()));
+    command.addAll(List.of("bench", "" + folder, "--address", address));
+
+    try (Toxiproxy proxy =
+        Toxiproxy.start(Objects.requireNonNull(program), home.resolve("proxy.log"))) {
+      proxy.link("admin", address, stage.node(1).adminEndpoint().getAuthority());
+      Process bench =
+          new ProcessBuilder(command)
+              .redirectErrorStream(true)
+              .redirectOutput(log.toFile())
+              .start();
+      await("the warm rows begin", () -> Files.readString(log).contains("warm, one stream"));
+      if (isSignal) {
+        bench.destroy();
+      } else {
+        proxy.redirect("admin", "127.0.0.1:1");
+      }
+
+      assertThat(bench.waitFor(WITHIN)).isTrue();
+      assertThat(bench.exitValue()).as(Files.readString(log)).isEqualTo(isSignal ? 143 : 3);
+    }
+    assertThat(log).content().contains("cachectl: ").containsPattern("(?m)^save +1 ");
+    assertThat(folder).isEmptyDirectory();
   }
 
   private static long deliveredBytes() throws CommandFailure {

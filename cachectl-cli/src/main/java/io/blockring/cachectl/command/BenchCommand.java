@@ -89,16 +89,20 @@ final class BenchCommand extends Subcommand {
       measure("warm, one stream", Work.WARM, large, 1, "it has no warm large file to read");
       measure("warm, large", Work.WARM, large, streams, "it has no warm large file to read");
       measure("warm, small", Work.WARM, small, 4 * streams, "it has no warm small file to read");
+    } catch (CommandFailure e) {
+      stop.complete(e.getMessage());
+      invocation.err().println("cachectl: " + e.getMessage());
     } finally {
       evict(own);
       if (!own.toFile().delete() && !Files.notExists(own)) {
         invocation.err().println("cachectl: " + own + " could not be deleted: remove it with rm");
         stop.complete("a file is left");
       }
-      cleaned.complete(true);
+      String all = Json.object("version", version, "cpus", CPUS, "rows", rows, "skipped", skipped);
+      invocation.print(Json.parse(all), this::print);
+      invocation.out().flush();
+      cleaned.complete(true); // After Ctrl-C, the JVM halts here.
     }
-    String report = Json.object("version", version, "cpus", CPUS, "rows", rows, "skipped", skipped);
-    invocation.print(Json.parse(report), this::print);
     return (stop.isDone() ? ExitCode.INCOMPLETE : ExitCode.OK).code();
   }
 
@@ -107,7 +111,9 @@ final class BenchCommand extends Subcommand {
   }
 
   private void interrupt(CompletableFuture<Boolean> cleaned) {
-    stop.complete("the command was interrupted");
+    if (!cleaned.isDone() && stop.complete("the command was interrupted")) {
+      invocation.err().println("cachectl: the command ends when its reads and its save have ended");
+    }
     cleaned.completeOnTimeout(false, 5, TimeUnit.MINUTES).join();
   }
 
