@@ -195,7 +195,12 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   @Override
   public @Nullable VolumeInfo volume(String name) {
-    return volumes().stream().filter(volume -> volume.name().equals(name)).findFirst().orElse(null);
+    for (VolumeInfo volume : volumes()) {
+      if (volume.name().equals(name)) {
+        return volume;
+      }
+    }
+    return null;
   }
 
   @Override

@@ -239,7 +239,7 @@ final class Daemon {
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(mounted), "unmount"));
     return KernelSession.start(
-        files, Stream.iterate(device, FuseDevice::another).limit(CHANNELS).toList());
+        files, Stream.iterate(device, FuseDevice::another).limit(2L * CHANNELS).toList());
   }
 
   /**

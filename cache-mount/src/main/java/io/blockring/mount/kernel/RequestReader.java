@@ -2,9 +2,9 @@ package io.blockring.mount.kernel;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -228,10 +228,9 @@ final class RequestReader {
   }
 
   private static @Nullable String name(ByteBuffer body) {
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(body.slice(0, length(body))).toString();
-    } catch (CharacterCodingException e) {
-      return null;
-    }
+    byte[] bytes = new byte[length(body)];
+    body.get(0, bytes);
+    String name = new String(bytes, StandardCharsets.UTF_8);
+    return Arrays.equals(bytes, name.getBytes(StandardCharsets.UTF_8)) ? name : null;
   }
 }

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster's files as the kernel's requests see them. A request comes first on its channel's
- * thread, where it must not block. If that leaves it unanswered, it comes again on a thread of its
- * own. Safe for many threads.
+ * thread, where it must not block. If that leaves it unanswered, it comes again, and may block.
+ * Safe for many threads.
  */
 public final class FileSystem {
   final Replies replies;
@@ -247,6 +247,19 @@ public final class FileSystem {
     } else {
       pending.answer();
     }
+  }
+
+  /**
+   * Whether a request comes for each small file or write, so that a new thread would be a large
+   * part of its cost.
+   */
+  boolean suitsChannel(FuseRequest request) {
+    OpenObject file = request instanceof FuseRequest.Read read ? files.get(read.handle()) : null;
+    return (file != null && smallFiles.isSmall(file.size()))
+        || request instanceof FuseRequest.Open
+        || request instanceof FuseRequest.Create
+        || request instanceof FuseRequest.Unlink
+        || isAboutStagedFile(request);
   }
 
   boolean isAboutStagedFile(FuseRequest request) {

@@ -16,12 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
@@ -31,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes requests from the kernel until the directory is unmounted. Each channel has a platform
- * thread, which takes requests and answers those that cannot block. The others get virtual threads,
- * of which a bounded number work at once.
+ * thread, which takes requests and answers those that cannot block. Half of these threads may also
+ * wait in a request. Other requests get virtual threads. A bounded number of requests work at once.
  */
 public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
@@ -49,17 +44,10 @@ public final class KernelSession {
   private final MountWaits waits = new MountWaits(System::nanoTime);
 
   /**
-   * These threads wait for the staging disk and the node themselves. A virtual one hands each
-   * access to another.
+   * So many channels may wait in a request themselves. A virtual thread costs up to three more
+   * wake-ups, and hands each access to the staging disk to another thread.
    */
-  private final Executor stagers =
-      new ThreadPoolExecutor(
-          0,
-          MAX_CONCURRENT / 16,
-          1,
-          TimeUnit.MINUTES,
-          new SynchronousQueue<>(),
-          Thread.ofPlatform().name("stager-", 0).daemon().factory());
+  private final Semaphore spareChannels = new Semaphore(0);
 
   private KernelSession(FileSystem files, IntPredicate isDying) {
     this.files = files;
@@ -74,6 +62,7 @@ public final class KernelSession {
   static KernelSession start(
       FileSystem files, List<? extends KernelChannel> channels, IntPredicate isDying) {
     KernelSession session = new KernelSession(files, isDying);
+    session.spareChannels.release(channels.size() / 2);
     for (int i = 0; i < channels.size(); i++) {
       KernelChannel channel = channels.get(i);
       Thread.ofPlatform().name("kernel-" + i).daemon().start(() -> session.take(channel));
@@ -121,32 +110,25 @@ public final class KernelSession {
         return;
       }
       long unique = pending.request().header().unique();
-      pending.keepBytes();
       waiting.put(unique, pending);
       if (pending.request() instanceof FuseRequest.Flush flush && files.isAboutStagedFile(flush)) {
         // A killed process closes its files as it exits, and the kernel sends no INTERRUPT then.
         Thread.startVirtualThread(() -> breakOff(pending, LAST_CLOSE_MILLIS));
       }
-      Runnable work = () -> handleInTurn(pending);
-      boolean isWrite =
-          pending.request() instanceof FuseRequest.Create
-              || pending.request() instanceof FuseRequest.Unlink
-              || files.isAboutStagedFile(pending.request());
-      try {
-        if (isWrite) {
-          stagers.execute(work);
-          return;
-        }
-      } catch (RejectedExecutionException e) {
-        // All of them are busy, and a virtual thread does as well.
+      if (files.suitsChannel(pending.request()) && spareChannels.tryAcquire()) {
+        handleInTurn(pending);
+        Thread.interrupted(); // An interrupt must not reach the next request.
+        spareChannels.release();
+      } else {
+        pending.keepBytes();
+        Thread.ofVirtual().name("request-" + unique).start(() -> handleInTurn(pending));
       }
-      Thread.ofVirtual().name("request-" + unique).start(work);
     }
   }
 
   private void handleInTurn(PendingRequest pending) {
     Patience.beginCall(System.nanoTime());
-    // The channel's thread must go on, or a killed program could not leave. The kernel bounds the
+    // Some channels must go on, or a killed program could not leave. The kernel bounds the
     // waiting requests: one for each thread of a program, and its read-ahead.
     permits.acquireUninterruptibly();
     try {

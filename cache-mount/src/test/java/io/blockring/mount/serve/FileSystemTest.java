@@ -257,6 +257,32 @@ class FileSystemTest {
   }
 
   @Test
+  void half_of_the_channels_wait_in_requests_and_the_others_go_on() throws Exception {
+    kernel.end();
+    kernel = ScriptedKernel.withChannels(cluster, 4);
+    cluster.put("f", 100, "1");
+    long inode = kernel.find("f");
+    cluster.hang = new CountDownLatch(1);
+    List<FuseRequest> opens = new ArrayList<>();
+    for (int i = 0; i < 10; i++) {
+      opens.add(new FuseRequest.Open(kernel.header(inode), 0, false));
+      kernel.send(opens.getLast());
+    }
+
+    assertThat(kernel.ask(new FuseRequest.StatFs(kernel.header(ROOT))).errno()).isZero();
+
+    cluster.hang.countDown();
+    List<Thread> threads = new ArrayList<>();
+    for (FuseRequest open : opens) {
+      ScriptedKernel.Answer opened = kernel.await(open);
+      threads.add(opened.by());
+      assertBytes(kernel.read(opened.handle(), 0, 100).bytes(), "1", 0, 100);
+    }
+    // One more open may have been on its way when the bytes came.
+    assertThat(threads).filteredOn(thread -> !thread.isVirtual()).hasSizeBetween(2, 3);
+  }
+
+  @Test
   void changes_are_refused_and_what_the_kernel_does_better_is_left_to_it() throws Exception {
     for (int errno : List.of(Errno.EROFS, Errno.ENOSYS, Errno.ENOTTY, Errno.EINVAL)) {
       assertThat(kernel.ask(new FuseRequest.Unsupported(kernel.header(ROOT), errno)).errno())

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -34,7 +35,7 @@ final class ScriptedKernel implements KernelChannel {
   /**
    * @param errno 0 when there are bytes
    */
-  record Answer(int errno, ByteBuffer bytes) {
+  record Answer(int errno, ByteBuffer bytes, Thread by) {
     long inode() {
       return bytes.getLong(0);
     }
@@ -50,13 +51,19 @@ final class ScriptedKernel implements KernelChannel {
   private final KernelSession session;
 
   ScriptedKernel(FakeCluster cluster, Duration deadline, IntPredicate isDying) {
-    this(cluster, deadline, isDying, null, null);
+    this(cluster, deadline, isDying, null, null, 1);
+  }
+
+  /** Several threads take its requests, so these have no order. */
+  static ScriptedKernel withChannels(FakeCluster cluster, int channels) {
+    return new ScriptedKernel(
+        cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, null, null, channels);
   }
 
   static ScriptedKernel with(
       FakeCluster cluster, @Nullable Duration freshness, @Nullable Path state) {
     return new ScriptedKernel(
-        cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, freshness, state);
+        cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, freshness, state, 1);
   }
 
   private ScriptedKernel(
@@ -64,14 +71,15 @@ final class ScriptedKernel implements KernelChannel {
       Duration deadline,
       IntPredicate isDying,
       @Nullable Duration freshness,
-      @Nullable Path state) {
+      @Nullable Path state,
+      int channels) {
     FileSystem.Options settings =
         new FileSystem.Options(
             "models", "", deadline, freshness, 64L << 20, new Ownership(0, 0, 0444), state);
     FileSystem files =
         new FileSystem(
             cluster, cluster, new ReadAhead(cluster, 32), settings, null, null, cluster.nanos::get);
-    this.session = KernelSession.start(files, List.of(this), isDying);
+    this.session = KernelSession.start(files, Collections.nCopies(channels, this), isDying);
   }
 
   ScriptedKernel(FakeCluster cluster) {
@@ -158,7 +166,11 @@ final class ScriptedKernel implements KernelChannel {
   public @Nullable FuseRequest receive() throws IOException {
     try {
       FuseRequest request = requests.take();
-      return request.equals(END) ? null : request;
+      if (request.equals(END)) {
+        requests.add(END); // The other channels end too.
+        return null;
+      }
+      return request;
     } catch (InterruptedException e) {
       throw new IOException(e);
     }
@@ -174,7 +186,7 @@ final class ScriptedKernel implements KernelChannel {
     for (ByteBuffer piece : pieces) {
       all.put(piece.duplicate());
     }
-    return give(to, new Answer(errno, all.flip()));
+    return give(to, new Answer(errno, all.flip(), Thread.currentThread()));
   }
 
   private boolean give(long to, Answer answer) {
