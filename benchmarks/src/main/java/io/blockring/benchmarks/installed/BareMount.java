@@ -23,12 +23,12 @@ import java.util.zip.CRC32C;
  * @param opened begins to send a file through the socket, and returns at once
  */
 record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
-  private static final int READ_BYTES = 1 << 20;
+  static final int READ_BYTES = 1 << 20;
   private static final int READ_AHEAD_BYTES = 4 << 20;
-  private static final Duration VALID = Duration.ofHours(1);
-  private static final Replies REPLIES = new Replies(new Ownership(0, 0, 0b100_100_100));
+  static final Duration VALID = Duration.ofHours(1);
+  static final Replies REPLIES = new Replies(new Ownership(0, 0, 0b100_100_100));
 
-  void mount(Path directory) throws IOException {
+  static void mount(FuseDevice device, Path directory) throws IOException {
     device.mount("probe", "" + directory, REPLIES.owner(), false, false);
     device.handshake(READ_BYTES, READ_AHEAD_BYTES, 64, false);
     new MountPoint(directory).setReadAhead(READ_AHEAD_BYTES);

@@ -51,7 +51,7 @@ public final class BareWork {
   static final int PASSING_FILES = 39_500;
 
   private static final int CELL_BYTES = 4 << 10;
-  private static final int BLOCK_BYTES = 4 << 20;
+  static final int BLOCK_BYTES = 4 << 20;
   private static final int PART_BYTES = 16 << 20;
   private static final int FILL_STREAMS = 26;
   private static final int SAVE_STREAMS = 16;
@@ -113,7 +113,7 @@ public final class BareWork {
   }
 
   /** Naming this option in the source draws a warning that cannot be suppressed. */
-  private static OpenOption direct() throws ReflectiveOperationException {
+  static OpenOption direct() throws ReflectiveOperationException {
     return (OpenOption)
         Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
   }
@@ -150,13 +150,13 @@ public final class BareWork {
       BareMount mount =
           new BareMount(
               FuseDevice.open(), listener.accept(), () -> start(_ -> stream(object, node)));
-      mount.mount(Files.createDirectory(directory));
+      BareMount.mount(mount.device(), Files.createDirectory(directory));
       start(_ -> mount.serve());
     }
   }
 
   /** A failure ends the probe, so that its reader does not hang. */
-  private static void start(Together work) {
+  static void start(Together work) {
     Thread.ofPlatform()
         .daemon()
         .start(

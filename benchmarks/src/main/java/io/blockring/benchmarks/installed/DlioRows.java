@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** The rows of {@code benchmarks/dlio.sh}. {@code docs/design/peers.md} explains their settings. */
 record DlioRows(Bench bench) {
@@ -43,6 +44,12 @@ record DlioRows(Bench bench) {
   private static final String JUICEFS =
       "--buffer-size 1024 --attr-cache 1h --entry-cache 1h --dir-entry-cache 1h --open-cache 1h";
 
+  /**
+   * With small samples, Blockring and JuiceFS differ less than three epochs of either do. So these
+   * two run more.
+   */
+  private static final int MORE_EPOCHS = 4;
+
   private static final String SECONDS = "Ending epoch .* completed in";
   private static final String SAMPLES = "\\[Training] Throughput \\S+";
   private static final String UTILIZATION = "\\[Training] Accelerator Utilization \\S+ \\S+";
@@ -62,12 +69,7 @@ record DlioRows(Bench bench) {
     }
 
     Spread later(String figure) {
-      return new Spread(
-          runs.stream()
-              .flatMap(run -> run.after(figure).stream())
-              .skip(1)
-              .limit(Rounds.COUNTED)
-              .toList());
+      return new Spread(runs.stream().flatMap(run -> run.after(figure).stream()).skip(1).toList());
     }
   }
 
@@ -111,6 +113,9 @@ record DlioRows(Bench bench) {
       List<Place> places = new ArrayList<>(ours);
       places.addAll(peers);
       places.add(new Place(source));
+      Place probe = new Place("the probe", BareSamples.mount(server, source), "", List.of());
+      places.add(probe);
+      List<Place> compiled = Stream.concat(ours.stream(), Stream.of(probe)).toList();
 
       List<Side> sides = new ArrayList<>();
       for (Place place : places) {
@@ -123,7 +128,17 @@ record DlioRows(Bench bench) {
                 bytes,
                 round -> place.runs.add(dlio.run(epoch + round))));
       }
-      List<Rounds> costs = bench.measure(1, sides, () -> letCompilersWork(server, ours, bytes));
+      List<Rounds> costs = bench.measure(1, sides, () -> letCompilersWork(server, compiled, bytes));
+      boolean isClose = !suitsFileCache && bench.profiler() == null;
+      for (int more = 0; isClose && more < MORE_EPOCHS; more++) {
+        for (Side side : sides.subList(0, 2)) {
+          int round = bench.rounds(1) + more;
+          Cost.of(side, () -> side.work().run(round));
+        }
+      }
+      if (bench.profiler() != null) {
+        compiled.forEach(place -> place.runs.removeLast()); // The profiler slows that epoch.
+      }
 
       System.out.printf(
           Locale.ROOT,

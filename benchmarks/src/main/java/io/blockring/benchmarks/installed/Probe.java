@@ -10,6 +10,9 @@ import java.util.stream.Stream;
 
 /** A process that runs {@link BareWork}, and the file that it fills. Closing removes both. */
 record Probe(Process process, Path file) implements AutoCloseable {
+  static final List<String> FLAGS =
+      List.of("--enable-native-access=ALL-UNNAMED", "-Dlogback.configurationFile=demo-logback.xml");
+
   /** Starts a probe that reaches the bucket over loopback, as a lone node does. */
   static Probe start(Bench bench) throws IOException {
     return start(bench, List.of());
@@ -26,14 +29,7 @@ record Probe(Process process, Path file) implements AutoCloseable {
     Path file = bench.work().resolve("probe");
     List<String> java =
         Programs.java(
-            List.of(
-                "--enable-native-access=ALL-UNNAMED",
-                "-Dlogback.configurationFile=demo-logback.xml"),
-            BareWork.class.getName(),
-            "" + bucket.ca(),
-            url,
-            url + "-part-",
-            "" + file);
+            FLAGS, BareWork.class.getName(), "" + bucket.ca(), url, url + "-part-", "" + file);
     Process process =
         new ProcessBuilder(Stream.concat(before.stream(), java.stream()).toList())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
