@@ -8,7 +8,7 @@
 #     fill     three servers with TLS: one cold stream through a mount, and a warm-up of 1 GiB a round, each in turns with the probe
 #     cold-small   cold files of 110 KB, 500 in a folder: 16 threads read 1,500 a round, shuffled and unlisted, through a mount on one machine,
 #              beside JuiceFS; then three servers with TLS warm 6,000 a round, beside the probe with 2,000 on 16 connections
-#     save     1 GiB saved through a writable mount on one machine beside JuiceFS, and its rename beside s3fs
+#     save     1 GiB saved through a writable mount on one machine beside JuiceFS and the probe, and its rename beside s3fs
 #     save-tls the same save on three nodes with TLS beside the bare work, and a load on another host right after a rename
 #     save-small  cp -r of 300 files of 10 KB beside JuiceFS, and rm -r beside s3fs
 #     probe    the bare work of one transfer under TLS: a fill and a save by a program that does nothing else; tls includes it

@@ -28,9 +28,9 @@ record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
   static final Duration VALID = Duration.ofHours(1);
   static final Replies REPLIES = new Replies(new Ownership(0, 0, 0b100_100_100));
 
-  static void mount(FuseDevice device, Path directory) throws IOException {
-    device.mount("probe", "" + directory, REPLIES.owner(), false, false);
-    device.handshake(READ_BYTES, READ_AHEAD_BYTES, 64, false);
+  static void mount(FuseDevice device, Path directory, boolean isWritable) throws IOException {
+    device.mount("probe", "" + directory, REPLIES.owner(), false, isWritable);
+    device.handshake(READ_BYTES, READ_AHEAD_BYTES, 64, isWritable);
     new MountPoint(directory).setReadAhead(READ_AHEAD_BYTES);
   }
 
@@ -66,7 +66,7 @@ record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
     }
   }
 
-  private static Attributes attributes(long inode) {
+  static Attributes attributes(long inode) {
     return new Attributes(
         inode, inode == 1 ? Attributes.Type.DIRECTORY : Attributes.Type.FILE, GIB, 0);
   }

@@ -66,7 +66,7 @@ public final class BareSamples {
     BareSamples probe = new BareSamples();
     probe.add(Path.of(arguments[0]));
     FuseDevice device = FuseDevice.open();
-    BareMount.mount(device, Path.of(arguments[1]));
+    BareMount.mount(device, Path.of(arguments[1]), false);
     for (int thread = 0; thread < THREADS; thread++) {
       BareWork.start(_ -> probe.serveKernel(device.another()));
     }

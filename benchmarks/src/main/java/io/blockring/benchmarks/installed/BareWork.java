@@ -25,10 +25,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -52,9 +54,10 @@ public final class BareWork {
 
   private static final int CELL_BYTES = 4 << 10;
   static final int BLOCK_BYTES = 4 << 20;
-  private static final int PART_BYTES = 16 << 20;
+  static final int PART_BYTES = 16 << 20;
   private static final int FILL_STREAMS = 26;
   private static final int SAVE_STREAMS = 16;
+  private static final int MOUNT_STREAMS = 10;
   private static final int SMALL_STREAMS = 16;
 
   private final List<BareConnection> connections = new ArrayList<>();
@@ -85,8 +88,9 @@ public final class BareWork {
 
   /**
    * Arguments: the bucket's authority, the URL of an object, the beginning of the parts' URLs, and
-   * a file. Each line of the input is {@code fill}, {@code save}, {@code mount}, {@code small}, or
-   * {@code pass-small}, which lets the compilers work before the first {@code small}.
+   * a file. Each line of the input is {@code fill}, {@code save}, {@code mount}, {@code
+   * mount-writable}, {@code small}, or {@code pass-small}, which lets the compilers work before the
+   * first {@code small}.
    */
   public static void main(String[] arguments) throws Exception {
     URI object = URI.create(arguments[1]);
@@ -105,6 +109,8 @@ public final class BareWork {
           case "pass-small" ->
               work.fill(object, FILL_STREAMS, PASSING_FILES - SMALL_FILES, SMALL_BYTES);
           case "mount" -> work.mount(object, Path.of(arguments[3] + MOUNT_SUFFIX));
+          case "mount-writable" ->
+              work.mountWritable(arguments[2], Path.of(arguments[3] + MOUNT_SUFFIX));
           case "save" -> work.save(arguments[2]);
           default -> throw new IllegalArgumentException("there is no work '" + line + "'");
         }
@@ -150,9 +156,52 @@ public final class BareWork {
       BareMount mount =
           new BareMount(
               FuseDevice.open(), listener.accept(), () -> start(_ -> stream(object, node)));
-      BareMount.mount(mount.device(), Files.createDirectory(directory));
+      BareMount.mount(mount.device(), Files.createDirectory(directory), false);
       start(_ -> mount.serve());
     }
+  }
+
+  /**
+   * Mounts a directory for files of 1 GiB. Each part is read once, and leaves that buffer for the
+   * bucket and for new room on the disk. A save waits for the disk only when all buffers do.
+   */
+  private void mountWritable(String parts, Path directory) throws IOException {
+    BlockingQueue<Integer> idle =
+        new LinkedBlockingQueue<>(IntStream.range(0, SAVE_STREAMS).boxed().toList());
+    ExecutorService streams =
+        Executors.newFixedThreadPool(MOUNT_STREAMS, Thread.ofPlatform().daemon().factory());
+    AtomicLong rooms = new AtomicLong();
+    BareSave.Parts sender =
+        (staged, offset) -> {
+          long room = rooms.getAndAdd(PART_BYTES);
+          if (offset == 0) {
+            file.write(
+                buffers.getLast().slice(0, CELL_BYTES), room + GIB); // Appends would take turns.
+          }
+          return streams.submit(
+              () -> {
+                int stream = idle.take();
+                ByteBuffer part = buffers.get(stream);
+                expect(PART_BYTES, staged.read(part.clear(), offset));
+                ByteBuffer bytes = part.flip().duplicate();
+                Future<Integer> stored = disk.submit(() -> store(bytes, room));
+                connections.get(stream).put(URI.create(parts + offset), part);
+                start(
+                    _ -> {
+                      expect(PART_BYTES, stored.get());
+                      idle.add(stream);
+                    });
+                return stream;
+              });
+        };
+    BareSave mount = new BareSave(FuseDevice.open(), Path.of(directory + ".staged"), sender);
+    BareMount.mount(mount.device(), Files.createDirectory(directory), true);
+    start(
+        _ -> {
+          while (mount.serveOneFile()) {
+            // The next file follows.
+          }
+        });
   }
 
   /** A failure ends the probe, so that its reader does not hang. */

@@ -49,6 +49,12 @@ record Probe(Process process, Path file) implements AutoCloseable {
     return Path.of(file + BareWork.MOUNT_SUFFIX);
   }
 
+  /** Returns the probe's {@link BareSave}. */
+  Server.Mount mountWritable() throws IOException {
+    run("mount-writable");
+    return new Server.Mount("probe", process, Path.of(file + BareWork.MOUNT_SUFFIX));
+  }
+
   /** Returns when the work is done. */
   void run(String work) throws IOException {
     process.outputWriter().append(work).append('\n').flush();

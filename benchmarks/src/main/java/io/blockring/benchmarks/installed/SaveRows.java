@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * The rows {@code save}, {@code save-tls} and {@code save-small}. Every mount's close waits for the
@@ -33,7 +34,8 @@ record SaveRows(Bench bench) {
   private static final int SMALL_BYTES = 10_000;
 
   void oneNode() throws Exception {
-    try (Installation lone = bench.lone(Installation.DISK)) {
+    try (Installation lone = bench.lone(Installation.DISK);
+        Probe probe = Probe.start(bench)) {
       List<Process> node = startWritable(lone);
       Server.Mount ours = lone.first().mountWritable();
       OtherMounts others = new OtherMounts(bench.bucket(), lone);
@@ -41,8 +43,14 @@ record SaveRows(Bench bench) {
           bench.measure(
               Rounds.PASSING,
               List.of(
-                  saving("save", ours, node), saving("save", others.writableJuicefs(), List.of())));
-      compare("save", saves, 1, 1.6);
+                  saving("save", ours, node),
+                  saving("save", others.writableJuicefs(), List.of()),
+                  saving("save", probe.mountWritable(), List.of())));
+      System.out.printf(
+          Locale.ROOT,
+          "the probe's speed / JuiceFS = %.2f%n",
+          saves.getLast().speed() / saves.get(1).speed());
+      compare("save", saves.subList(0, 2), 1, 1.6);
       load(
           "save",
           ours,
