@@ -211,7 +211,7 @@ def open_files_follow_the_rename_of_their_folder():
         save("moved/deep/read", b"er", "ab")
         assert reader.read() == b"older"
     assert os.listdir(there) == ["moved"] and seen("moved/written") == b"onetwo"
-    assert sorted(os.listdir(folder)) == names + ["read"]
+    assert sorted(os.listdir(folder)) == names + ["read"], os.listdir(folder)
     subprocess.run(["sh", "-ec", 'mkdir again; cd again; rmdir "$0"; mkdir "$0"; echo > "$0/file"', f"{here}/again"], check=True)
 
 

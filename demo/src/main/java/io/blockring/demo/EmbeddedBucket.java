@@ -17,11 +17,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.LongConsumer;
+import java.util.regex.Pattern;
 import org.gaul.s3proxy.S3Proxy;
 import org.gaul.s3proxy.auth.AuthenticationType;
 import org.gaul.s3proxy.blobstore.BlobStore;
+import org.gaul.s3proxy.blobstore.ForwardingBlobStore;
 import org.gaul.s3proxy.nio2blob.FilesystemNio2BlobStore;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
  * A bucket that speaks S3, in this process, with its objects in a directory and credentials of its
@@ -62,7 +67,7 @@ public final class EmbeddedBucket implements CountedBucket {
     BucketCredentials credentials = BucketCredentials.random();
     S3Proxy server =
         S3Proxy.builder()
-            .blobStore(objects)
+            .blobStore(new FinishedObjects(objects))
             .endpoint(URI.create("http://127.0.0.1:0"))
             .awsAuthentication(
                 AuthenticationType.AWS_V4, credentials.accessKey(), credentials.secretKey())
@@ -161,6 +166,30 @@ public final class EmbeddedBucket implements CountedBucket {
       server.stop();
     } catch (Exception e) {
       throw new IOException("the bucket '" + name + "' did not stop", e);
+    }
+  }
+
+  /**
+   * S3Proxy writes an object to {@code KEY-UUID} first, and lists that file. S3 lists no such
+   * thing.
+   */
+  private static final class FinishedObjects extends ForwardingBlobStore {
+    private static final Pattern TEMPORARY =
+        Pattern.compile("-\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}$");
+
+    FinishedObjects(BlobStore all) {
+      super(all);
+    }
+
+    @Override
+    public ListObjectsV2Response list(ListObjectsV2Request request) {
+      ListObjectsV2Response page = super.list(request);
+      List<S3Object> finished =
+          page.contents().stream().filter(one -> !TEMPORARY.matcher(one.key()).find()).toList();
+      return page.toBuilder()
+          .contents(finished)
+          .keyCount(finished.size() + page.commonPrefixes().size())
+          .build();
     }
   }
 }

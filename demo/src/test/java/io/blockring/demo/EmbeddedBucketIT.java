@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.demo.OriginRequest.Operation;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +19,7 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
 
 class EmbeddedBucketIT {
   private static final String UNET = "sd/unet/diffusion_pytorch_model.safetensors";
@@ -65,6 +69,23 @@ class EmbeddedBucketIT {
               .asByteBuffer();
       assertThat(part.remaining()).isEqualTo(1000);
       assertThat(samples.verify(file.withVersion(2), 5000, part)).isNull();
+    }
+  }
+
+  @Test
+  void a_listing_shows_nothing_of_a_running_write(@TempDir Path directory) throws Exception {
+    try (EmbeddedBucket bucket = EmbeddedBucket.start(directory, "acme-models");
+        S3Client client = client(bucket, bucket.credentials().secretKey());
+        ExecutorService writer = Executors.newSingleThreadExecutor()) {
+      SampleFile file = SampleFile.ofBytes("key", 4 << 20, 1);
+      bucket.put("key", file);
+      for (int round = 0; round < 30; round++) {
+        Future<String> write = writer.submit(() -> bucket.put("key", file));
+        assertThat(client.listObjectsV2(r -> r.bucket("acme-models")).contents())
+            .extracting(S3Object::key)
+            .containsExactly("key");
+        write.get();
+      }
     }
   }
 
