@@ -2,7 +2,6 @@ package io.blockring.store;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.store.BlockWalk.BlockHome;
-import io.blockring.store.Place.Encoding;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
@@ -188,10 +187,6 @@ final class BlockWrite implements BlockStore.Reservation {
         disk.commits.written(fingerprint, place, length);
       }
       disk.counters.writtenBytes.add(storedBytes);
-      if (place.encoding() == Encoding.LZ4) {
-        disk.counters.packedBytes.add(storedBytes);
-        disk.counters.packedFromBytes.add(length);
-      }
       disk.upkeep.wakeIfDue();
       return true;
     }

@@ -22,12 +22,6 @@ public final class StoreCounters {
 
   public final LongAdder writtenBytes = new LongAdder();
 
-  /** The bytes that were written for compressed blocks. */
-  public final LongAdder packedBytes = new LongAdder();
-
-  /** The size of the same blocks before compression. */
-  public final LongAdder packedFromBytes = new LongAdder();
-
   /** The bytes that the scrub has verified. */
   public final LongAdder scrubbedBytes = new LongAdder();
 }

@@ -81,8 +81,7 @@ class PackedBlockTest {
         assertThat(TestBlocks.put(store, TestBlocks.packedKey(i), EXTENT)).isTrue();
       }
       assertThat(store.counters().evictedBlocks.sum()).isZero();
-      assertThat(store.counters().packedFromBytes.sum()).isEqualTo((long) blocks * EXTENT);
-      assertThat(store.counters().packedBytes.sum()).isLessThan((long) blocks * EXTENT / 3);
+      assertThat(store.counters().writtenBytes.sum()).isLessThan((long) blocks * EXTENT / 3);
     }
     // Without the setting, too: it says how to write, not how to read.
     try (SsdBlockStore store = open(Compression.NONE)) {
@@ -104,7 +103,6 @@ class PackedBlockTest {
         assertThat(lease.isPlain()).isTrue();
       }
       assertThat(TestBlocks.read(store, key)).isEqualTo(random);
-      assertThat(store.counters().packedBytes.sum()).isZero();
     }
   }
 

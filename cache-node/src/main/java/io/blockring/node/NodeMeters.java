@@ -421,7 +421,7 @@ final class NodeMeters {
     page.counter(
         "handoff_taken_bytes",
         "Bytes of blocks that this node took over from other members.",
-        node.handoff.counters().takenBytes::sum);
+        node.handoff.takenBytes::sum);
   }
 
   private static void warmups(Metrics page, Warmups warmups) {

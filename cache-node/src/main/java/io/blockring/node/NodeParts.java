@@ -172,7 +172,9 @@ final class NodeParts {
 
     // Bring blocks in, and find the versions of names.
     tiers = new BlockTiers(routes, peers, volumes, store, buffers);
-    replicas = closing(new ReplicaCopies(volumes, routes, control::fill));
+    ReplicaCopies.Asking asking =
+        (node, version, some, scope, then) -> control.fill(node, version, some, false, scope, then);
+    replicas = closing(new ReplicaCopies(volumes, routes, asking));
     fills = fills();
     metadata = closing(metadata());
     handoff = handoff();
@@ -296,7 +298,7 @@ final class NodeParts {
         (owner, key, length, sink, scope) ->
             peers.readHeld(PeerClient.addressOf(owner), key, length, sink, scope),
         buffers,
-        handoff.counters(),
+        handoff.takenBytes,
         TAKEOVER_TIMEOUT);
   }
 

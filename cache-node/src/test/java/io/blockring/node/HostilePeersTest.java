@@ -150,7 +150,7 @@ class HostilePeersTest {
       Version endless = new Version(name, identity, 1L << 52, 4 << 20);
       assertThatThrownBy(() -> peer.residency(at, endless, minute)).hasMessageContaining("limit");
       Version cutOtherwise = new Version(name, identity, 8 << 20, 4096);
-      assertThatThrownBy(() -> peer.fill(at, cutOtherwise, List.of(1), scope, _ -> {}))
+      assertThatThrownBy(() -> peer.fill(at, cutOtherwise, List.of(1), false, scope, _ -> {}))
           .hasMessageContaining("blocks of 4194304 bytes, not 4096");
 
       SentPart part = SentPart.newBuilder().setDigest("ab".repeat(16)).setLength(1L << 52).build();

@@ -50,7 +50,7 @@ class NodeMetersTest {
         .forEach(port -> flags.add("--ports." + port + "=0"));
     Closeables closeables = new Closeables();
     try {
-      NodeParts node = new NodeParts(Settings.read(flags, Map.of()), closeables);
+      NodeParts node = new NodeParts(Settings.read(flags, Map.of(), _ -> {}), closeables);
       AdminParts admin = new AdminParts(node);
       node.liveVolumes.start();
       new Ports(node, admin).open(new AtomicBoolean());

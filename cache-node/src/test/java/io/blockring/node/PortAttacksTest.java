@@ -106,7 +106,7 @@ class PortAttacksTest {
             "--volumes.hub.origin.url=file://" + files,
             "--volumes.hub.origin.upwardLinks=true",
             "--volumes.hub.blockBytes=1MiB");
-    node = RunningNode.start(Settings.read(settings, Map.of()));
+    node = RunningNode.start(Settings.read(settings, Map.of(), _ -> {}));
     s3 = number("S3 \\S+:(\\d+)", node.greeting());
     blocks = number("blocks (\\d+)", node.greeting());
     control = number("control (\\d+)", node.greeting());

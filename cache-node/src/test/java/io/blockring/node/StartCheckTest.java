@@ -19,8 +19,9 @@ class StartCheckTest {
     String good = "--volumes.good.origin.url=file://" + files;
     String bad = "--volumes.bad.origin.url=file://" + files.resolve("absent");
     List<String> lines = new ArrayList<>();
-    assertThat(StartCheck.passes(Settings.read(List.of(good), Map.of()), _ -> {})).isTrue();
-    assertThat(StartCheck.passes(Settings.read(List.of(good, bad), Map.of()), lines::add))
+    assertThat(StartCheck.passes(Settings.read(List.of(good), Map.of(), _ -> {}), _ -> {}))
+        .isTrue();
+    assertThat(StartCheck.passes(Settings.read(List.of(good, bad), Map.of(), _ -> {}), lines::add))
         .isFalse();
     assertThat(lines)
         .anyMatch(line -> line.matches("/good .*read works: 5 of 5 bytes.*"))
@@ -32,7 +33,7 @@ class StartCheckTest {
       throws Exception {
     List<String> flags = List.of("--security.keysFile=" + folder.resolve("absent"));
     List<String> lines = new ArrayList<>();
-    assertThat(StartCheck.passes(Settings.read(flags, Map.of()), lines::add)).isFalse();
+    assertThat(StartCheck.passes(Settings.read(flags, Map.of(), _ -> {}), lines::add)).isFalse();
     assertThat(lines).singleElement().asString().startsWith("security.keysFile: ");
   }
 }

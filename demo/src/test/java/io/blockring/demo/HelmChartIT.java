@@ -280,7 +280,9 @@ class HelmChartIT {
     assertThat(work.resolve(FOLDER, "etc").toFile().list())
         .containsAll(matches("/etc/blockring/(\\S+)", yaml));
     return Settings.read(
-        List.of("--config=" + Files.writeString(work.resolve("node.yaml"), yaml)), variables);
+        List.of("--config=" + Files.writeString(work.resolve("node.yaml"), yaml)),
+        variables,
+        _ -> {});
   }
 
   private static List<String> matches(String pattern, String text) {

@@ -51,7 +51,7 @@ class InitTest {
 
   private NodeSettings settings(String server) throws Exception {
     Settings.readKeys("keys.yaml", SecretFile.read(file(server, "keys.yaml")));
-    return Settings.read(List.of("--config=" + file(server, "node.yaml")), Map.of());
+    return Settings.read(List.of("--config=" + file(server, "node.yaml")), Map.of(), _ -> {});
   }
 
   @Test

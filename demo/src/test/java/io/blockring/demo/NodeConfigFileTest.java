@@ -65,6 +65,6 @@ class NodeConfigFileTest {
 
   private static NodeSettings read(Path directory, String text) throws Exception {
     Path file = Files.writeString(directory.resolve("node.yaml"), text);
-    return Settings.read(List.of("--config=" + file), Map.of());
+    return Settings.read(List.of("--config=" + file), Map.of(), _ -> {});
   }
 }

@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.time.LocalDate;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.DoubleSupplier;
@@ -61,7 +60,6 @@ public final class OriginBudget {
   private final LongSupplier epochMillis;
   private final TokenBucket seconds;
   private final AtomicReference<Day> day = new AtomicReference<>(new Day(0, 0));
-  private final LongAdder refused = new LongAdder();
 
   private final ReentrantLock lock = new ReentrantLock(true);
   private final Condition change = lock.newCondition();
@@ -125,11 +123,6 @@ public final class OriginBudget {
   /** This node's share of the day's bytes; 0 when there is no limit. */
   public long bytesPerDay() {
     return (long) (limits.bytesPerDay().bytes() * share.getAsDouble());
-  }
-
-  /** Requests that were not made because the day's bytes are spent. */
-  public long refused() {
-    return refused.sum();
   }
 
   /** Returns whether even a reader cannot get this many bytes today. */
@@ -201,7 +194,6 @@ public final class OriginBudget {
     long today = bytesPerDay();
     if (limits.bytesPerDay().bytes() > 0
         && spent().bytes() + grant.bytes > (isReader ? today : unreserved(today))) {
-      refused.increment();
       throw spentFor(grant, today);
     }
     if (!isReader && (isYielding(grant) || othersInFlight >= maxOthers())) {

@@ -31,8 +31,8 @@ public record OriginLimits(
           64, 3, Duration.ofSeconds(2), Duration.ofSeconds(5), Duration.ofSeconds(10), MAX_TIMEOUT);
 
   public OriginLimits {
-    requireWithin("maxConcurrentRequests", maxConcurrentRequests, 1, 10_000);
-    requireWithin("maxAttempts", maxAttempts, 1, 10);
+    requireWithin("maxConcurrentRequests", maxConcurrentRequests, 10_000);
+    requireWithin("maxAttempts", maxAttempts, 10);
     requireTimeout("connectTimeout", connectTimeout);
     requireTimeout("firstByteTimeout", firstByteTimeout);
     requireTimeout("stallTimeout", stallTimeout);
@@ -74,10 +74,9 @@ public record OriginLimits(
     return withTimeouts(connectTimeout, MAX_TIMEOUT, MAX_TIMEOUT).unhedged();
   }
 
-  private static void requireWithin(String key, int value, int min, int max) {
-    if (value < min || value > max) {
-      throw new IllegalArgumentException(
-          key + ": " + value + " is not between " + min + " and " + max);
+  private static void requireWithin(String key, int value, int max) {
+    if (value < 1 || value > max) {
+      throw new IllegalArgumentException(key + ": " + value + " is not between 1 and " + max);
     }
   }
 

@@ -47,7 +47,6 @@ class OriginBudgetTest {
             });
     whole(budget, 400, TrafficClass.READ);
     assertThat(budget.spent().bytes()).isEqualTo(1_000);
-    assertThat(budget.refused()).isEqualTo(1);
     wall.addAndGet(Duration.ofHours(12).toMillis());
     whole(budget, 1_000, TrafficClass.READ);
     assertThat(budget.spent()).isEqualTo(new Day(20_001, 1_000));

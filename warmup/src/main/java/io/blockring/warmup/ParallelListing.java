@@ -330,11 +330,6 @@ public final class ParallelListing {
 
   /** What follows a digit is most likely a digit. */
   private static int lastOfKind(int c) {
-    for (char last : new char[] {'9', 'Z', 'z'}) {
-      if (c <= last) {
-        return last;
-      }
-    }
-    return c;
+    return c <= '9' ? '9' : c <= 'Z' ? 'Z' : Math.max(c, 'z');
   }
 }

@@ -15,6 +15,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.concurrent.ExecutorService;
@@ -70,9 +71,7 @@ final class ControlChannels implements AutoCloseable {
    */
   synchronized void answerSelf(BindableService... services) {
     InProcessServerBuilder builder = InProcessServerBuilder.forName(selfName).executor(executor);
-    for (BindableService service : services) {
-      builder.addService(service);
-    }
+    List.of(services).forEach(builder::addService);
     try {
       self = builder.build().start();
     } catch (IOException e) {

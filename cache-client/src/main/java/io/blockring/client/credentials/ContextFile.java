@@ -5,7 +5,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -122,9 +121,7 @@ public final class ContextFile {
     if (!(value instanceof List<?> items) || items.isEmpty()) {
       throw wrong(path, name + " must have addresses: a list of at least one, but has: " + value);
     }
-    List<String> texts = new ArrayList<>();
-    items.forEach(item -> texts.add(String.valueOf(item)));
-    return texts;
+    return items.stream().map(item -> String.valueOf(item)).toList();
   }
 
   private static ContextException wrong(Path path, String message) {

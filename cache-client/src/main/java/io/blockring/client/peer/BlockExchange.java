@@ -237,7 +237,6 @@ final class BlockExchange {
     String why = String.valueOf(fault.getMessage());
     switch (fault.kind()) {
       case STALE -> {
-        client.counters.staleConnections.increment();
         wasStale = true;
         if (!scope.isExpired() && !client.isClosed) {
           return null;

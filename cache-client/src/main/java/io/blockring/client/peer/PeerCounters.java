@@ -22,9 +22,6 @@ public final class PeerCounters {
   public final LongAdder connections = new LongAdder();
   public final LongAdder failedConnections = new LongAdder();
 
-  /** Kept connections that the other side had closed; the request went out again on a new one. */
-  public final LongAdder staleConnections = new LongAdder();
-
   /** Cells or frames that did not match their checksum. */
   public final LongAdder checksumMismatches = new LongAdder();
 

@@ -1,5 +1,6 @@
 package io.blockring.client.peer;
 
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,11 +58,6 @@ public enum Refusal {
 
   /** Returns the refusal with this {@link #label}, or null if there is none. */
   public static @Nullable Refusal of(@Nullable String label) {
-    for (Refusal refusal : values()) {
-      if (refusal.label.equals(label)) {
-        return refusal;
-      }
-    }
-    return null;
+    return Stream.of(values()).filter(one -> one.label.equals(label)).findFirst().orElse(null);
   }
 }

@@ -55,7 +55,7 @@ public final class TlsChannel implements ByteChannel {
         status != HandshakeStatus.NOT_HANDSHAKING && status != HandshakeStatus.FINISHED;
         status = engine.getHandshakeStatus()) {
       switch (status) {
-        case NEED_TASK -> runTasks();
+        case NEED_TASK -> runTasks(engine);
         case NEED_WRAP -> wrap(nothing);
         case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
           if (unwrapToBuffer() < 0) {
@@ -120,7 +120,7 @@ public final class TlsChannel implements ByteChannel {
     while (true) {
       SSLEngineResult result = engine.unwrap(encryptedIn, target);
       if (result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
-        runTasks();
+        runTasks(engine);
       } else if (result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
           && !engine.isOutboundDone()) {
         wrap(ByteBuffer.allocate(0));
@@ -183,11 +183,12 @@ public final class TlsChannel implements ByteChannel {
       throw new EOFException("the peer has ended the TLS session");
     }
     if (result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
-      runTasks();
+      runTasks(engine);
     }
   }
 
-  private void runTasks() {
+  /** Runs the tasks that an engine has delegated, on this thread. */
+  public static void runTasks(SSLEngine engine) {
     for (Runnable task = engine.getDelegatedTask();
         task != null;
         task = engine.getDelegatedTask()) {

@@ -17,27 +17,14 @@ import org.jspecify.annotations.Nullable;
  * Reads any bytes of one version through a read path: cuts them into blocks, reads ahead where a
  * reader goes from block to block, in one read or in many, waits when the cluster or the bucket is
  * busy, and turns the read path's answers into what readers catch.
+ *
+ * @param parallelBlocks how many blocks of one bulk read are fetched at once
  */
-public final class ObjectReads {
+public record ObjectReads(
+    BlockSource readPath, ByteBudget budget, ReadAhead readAhead, int parallelBlocks) {
   private static final int MAX_ATTEMPTS = 10;
   private static final Backoff PAUSES = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
-
-  private final BlockSource readPath;
-  private final ByteBudget budget;
-  private final ReadAhead readAhead;
-  private final int parallelBlocks;
-
-  /**
-   * @param parallelBlocks how many blocks of one bulk read are fetched at once
-   */
-  public ObjectReads(
-      BlockSource readPath, ByteBudget budget, ReadAhead readAhead, int parallelBlocks) {
-    this.readPath = readPath;
-    this.budget = budget;
-    this.readAhead = readAhead;
-    this.parallelBlocks = parallelBlocks;
-  }
 
   /**
    * Streams a range in order.

@@ -280,7 +280,6 @@ class PeerClientTest {
       assertThat(read(peer, WHOLE, new Sinks.Collecting(1 << 20, true)))
           .isEqualTo(new Answer.Complete());
       assertThat(peer.connections).hasValue(2);
-      assertThat(client.counters().staleConnections.sum()).isEqualTo(1);
       assertThat(client.health().failures(peer.address())).isZero();
     }
   }

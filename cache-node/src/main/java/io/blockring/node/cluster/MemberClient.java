@@ -112,19 +112,9 @@ public final class MemberClient extends ControlClient {
   /**
    * Brings blocks in on the node without sending them.
    *
+   * @param isRenewed whether the blocks become the last that the node evicts
    * @param onBlock called once for each block, in the order they end, on the calling thread
    */
-  public void fill(
-      ControlAddress node,
-      Version version,
-      List<Integer> blocks,
-      ReadScope scope,
-      Consumer<FillResult> onBlock)
-      throws ControlException {
-    fill(node, version, blocks, false, scope, onBlock);
-  }
-
-  /** Brings blocks in on the node. Renewed blocks become the last that the node evicts. */
   public void fill(
       ControlAddress node,
       Version version,

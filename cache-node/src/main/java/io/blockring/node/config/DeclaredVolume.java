@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -61,12 +62,18 @@ public final class DeclaredVolume {
       return List.of();
     }
     Map<String, String> old = before == null ? Map.of() : before;
+    return differences(old, after, key -> Settings.defaultOfVolume(key).asText());
+  }
+
+  /** Returns the keys whose texts differ, in order. A missing key has its default. */
+  public static List<Difference> differences(
+      Map<String, String> old, Map<String, String> after, UnaryOperator<String> defaults) {
     return Stream.concat(old.keySet().stream(), after.keySet().stream())
         .distinct()
         .sorted()
         .map(
             key -> {
-              String otherwise = Settings.defaultOfVolume(key).asText();
+              String otherwise = defaults.apply(key);
               return Difference.newBuilder()
                   .setKey(key)
                   .setBefore(old.getOrDefault(key, otherwise))

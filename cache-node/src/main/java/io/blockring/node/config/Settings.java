@@ -137,17 +137,8 @@ public final class Settings {
    * @param arguments flags; {@code --config=FILE} (or {@code --config FILE}, a first argument
    *     {@code FILE}, or the variable {@code BLOCKRING_CONFIG}) names the YAML file, without it
    *     there is none
-   * @throws SettingsException naming every mistake
-   */
-  public static NodeSettings read(List<String> arguments, Map<String, String> environment)
-      throws SettingsException {
-    return read(arguments, environment, _ -> {});
-  }
-
-  /**
-   * Reads the settings of a node, as {@link #read(List, Map)} does.
-   *
    * @param warnings gets one sentence for each retired key
+   * @throws SettingsException naming every mistake
    */
   public static NodeSettings read(
       List<String> arguments, Map<String, String> environment, Consumer<String> warnings)

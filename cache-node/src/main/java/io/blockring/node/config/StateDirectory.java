@@ -1,6 +1,7 @@
 package io.blockring.node.config;
 
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.names.Crcs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -13,7 +14,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,20 +21,11 @@ import org.slf4j.LoggerFactory;
  * The directory with what a node must not lose: its id, its cluster state. It is locked against a
  * second process while it is open. The id in it names this node for ever, whatever its address.
  */
-public final class StateDirectory implements AutoCloseable {
+public record StateDirectory(Path path, FileChannel lockFile, String nodeId)
+    implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StateDirectory.class);
   private static final int STICKY = 01000;
   private static final String ID = "[a-z0-9][a-z0-9-]{0,62}";
-
-  private final Path path;
-  private final FileChannel lockFile;
-  private final String nodeId;
-
-  private StateDirectory(Path path, FileChannel lockFile, String nodeId) {
-    this.path = path;
-    this.lockFile = lockFile;
-    this.nodeId = nodeId;
-  }
 
   /**
    * Locks the directory (made if it is not there) and reads the node's id, or makes one at the
@@ -118,13 +109,8 @@ public final class StateDirectory implements AutoCloseable {
   }
 
   private static String withChecksum(String id) {
-    CRC32C crc = new CRC32C();
-    crc.update(id.getBytes(StandardCharsets.UTF_8));
-    return id + "\n" + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n";
-  }
-
-  public Path path() {
-    return path;
+    int crc = Crcs.of(StandardCharsets.UTF_8.encode(id));
+    return id + "\n" + HexFormat.of().toHexDigits(crc) + "\n";
   }
 
   /** Removes a folder that the version before has left. A failure only costs room. */
@@ -137,10 +123,6 @@ public final class StateDirectory implements AutoCloseable {
     } catch (IOException | UncheckedIOException e) {
       LOG.warn("{} is no longer needed, and could not be removed: {}", folder, e.toString());
     }
-  }
-
-  public String nodeId() {
-    return nodeId;
   }
 
   /** Lets another process use the directory. */

@@ -54,18 +54,13 @@ public record VolumeOrigin(
     return new OriginLimits(requests, attempts, connect, request, request, hedgeAfter);
   }
 
-  /** Returns how this origin is reached with the default credentials and limits. */
-  public OriginSettings plainSettings() {
-    return settings(url, canonicalEndpoint(), options);
-  }
-
   /**
    * Returns how a node reaches this origin for a volume.
    *
    * @throws IllegalArgumentException when the node lacks the credentials, or the provider refuses
    */
   public OriginSettings settings(NodeSettings node, VolumeSettings volume) {
-    return plainSettings()
+    return settings(url, canonicalEndpoint(), options)
         .withCredentials(credentials.resolve(node).forProvider())
         .withIdentityMode(volume.identity())
         .withLimits(limits(requests(node), requestTimeout, hedgeAfter));

@@ -33,23 +33,12 @@ import org.jspecify.annotations.Nullable;
  * folders answer while they are fresh. Otherwise this node asks the origin, and gives what it has
  * learnt to the owners before it answers. Safe for many threads.
  */
-public final class Listings {
+public record Listings(
+    VolumeTable volumes, MetadataClient client, OwnedPages pages, EvidenceClock clock) {
   private static final int MAX_FOLDERS_AHEAD = 32;
 
   /** A page of a listing from the origin, and what it has changed in the metadata cache. */
   public record Loaded(ListPage page, PageChanges changes) {}
-
-  private final VolumeTable volumes;
-  private final MetadataClient client;
-  private final OwnedPages pages;
-  private final EvidenceClock clock;
-
-  Listings(VolumeTable volumes, MetadataClient client, OwnedPages pages, EvidenceClock clock) {
-    this.volumes = volumes;
-    this.client = client;
-    this.pages = pages;
-    this.clock = clock;
-  }
 
   /** Returns a page that is as new as the freshness demands, or the last known one in an outage. */
   public ListPage list(VolumeInfo volume, Query query, ReadScope scope) throws ReadException {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * restarts, until their pages are evicted. A note may get lost, so it must be possible to find it
  * out again. Safe for many threads.
  */
-public final class Notes {
+public record Notes(OwnedPages pages, OwnerCalls calls, EvidenceClock clock) {
   /** No volume has this id, so no reader can ask about it. */
   private static final VolumeId SPACE = new VolumeId(Digest.of("notes"));
 
@@ -28,16 +28,6 @@ public final class Notes {
    * @param epochMillis when the note was written
    */
   public record Note(String text, long epochMillis) {}
-
-  private final OwnedPages pages;
-  private final OwnerCalls calls;
-  private final EvidenceClock clock;
-
-  Notes(OwnedPages pages, OwnerCalls calls, EvidenceClock clock) {
-    this.pages = pages;
-    this.calls = calls;
-    this.clock = clock;
-  }
 
   /** Replaces the note about a subject, and returns when an owner has it. */
   public void put(Digest subject, String text) {

@@ -57,7 +57,6 @@ public final class ReplicaCopies implements AutoCloseable {
   /** Each member has its own queue, so one that hangs delays no other. */
   private final Map<String, WorkerPool> queues = new ConcurrentHashMap<>();
 
-  private final LongAdder asked = new LongAdder();
   private final LongAdder dropped = new LongAdder();
   private volatile boolean isClosed;
 
@@ -88,11 +87,6 @@ public final class ReplicaCopies implements AutoCloseable {
     return replicas == 1 ? List.of() : routes.owners(block.placementHash(), replicas);
   }
 
-  /** The number of copies that members were asked to make. */
-  public long asked() {
-    return asked.sum();
-  }
-
   /** The number of copies that were not asked for, or failed. A later read makes them. */
   public long dropped() {
     return dropped.sum();
@@ -111,7 +105,6 @@ public final class ReplicaCopies implements AutoCloseable {
       return;
     }
     ReadScope scope = ReadScope.of(TrafficClass.REPAIR, TIMEOUT);
-    asked.increment();
     try {
       asking.fill(
           ControlAddress.of(owner),

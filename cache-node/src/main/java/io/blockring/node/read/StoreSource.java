@@ -18,30 +18,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The node's own SSDs as a tier. A disk that fails or lies makes a miss. */
-public final class StoreSource implements BlockSource {
+/**
+ * The node's own SSDs as a tier. A disk that fails or lies makes a miss.
+ *
+ * @param reportedTier the tier to report for a resident block, asked once for each read
+ */
+public record StoreSource(
+    BlockStore store, ByteBudget budget, Function<BlockKey, TierName> reportedTier)
+    implements BlockSource {
 
   private static final Answer ABSENT = new Answer.Absent("not resident");
 
   private static final Answer COMPLETE = new Answer.Complete();
 
-  private final BlockStore store;
-  private final ByteBudget budget;
-  private final Function<BlockKey, TierName> reportedTier;
-
   /** Makes a source for fills, whose reads nobody counts. */
   public StoreSource(BlockStore store, ByteBudget budget) {
     this(store, budget, key -> TierName.SSD);
-  }
-
-  /**
-   * @param reportedTier the tier to report for a resident block, asked once for each read
-   */
-  public StoreSource(
-      BlockStore store, ByteBudget budget, Function<BlockKey, TierName> reportedTier) {
-    this.store = store;
-    this.budget = budget;
-    this.reportedTier = reportedTier;
   }
 
   /**

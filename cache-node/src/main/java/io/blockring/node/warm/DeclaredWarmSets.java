@@ -2,6 +2,7 @@ package io.blockring.node.warm;
 
 import io.blockring.client.units.ByteSize;
 import io.blockring.node.cluster.state.Declarable;
+import io.blockring.node.config.DeclaredVolume;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.SettingsException;
 import io.blockring.node.volumes.OperationException;
@@ -108,12 +109,8 @@ public record DeclaredWarmSets(StoredWarmSets sets) implements Declarable {
       String name, @Nullable Map<String, String> before, Map<String, String> after) {
     Map<String, String> then = before == null ? Map.of() : normalized(name, before);
     Map<String, String> now = normalized(name, after);
-    return DEFAULTS.keySet().stream()
-        .sorted()
-        .map(
-            key ->
-                Declarable.difference(key, then.getOrDefault(key, ""), now.getOrDefault(key, "")))
-        .filter(one -> !one.getBefore().equals(one.getAfter()))
+    return DeclaredVolume.differences(then, now, _ -> "").stream()
+        .filter(one -> DEFAULTS.containsKey(one.getKey()))
         .toList();
   }
 

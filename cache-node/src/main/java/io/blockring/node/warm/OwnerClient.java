@@ -467,9 +467,7 @@ public record OwnerClient(
         (node, asked, timeout) -> {
           int[] indexes = asked.toArray();
           List<Version> its = Arrays.stream(indexes).mapToObj(versions::get).toList();
-          ReadScope brief =
-              new ReadScope(
-                  scope.traceId(), scope.trafficClass(), System.nanoTime() + timeout.toNanos());
+          ReadScope brief = scope.until(System.nanoTime() + timeout.toNanos());
           RoaringBitmap places = control.heldObjects(node, its, brief);
           return RoaringBitmap.bitmapOf(
               IntStream.range(0, indexes.length)
@@ -480,7 +478,7 @@ public record OwnerClient(
   }
 
   /** A call to a member's control port. */
-  private interface Question<T> {
+  public interface Question<T> {
     T ask(ControlAddress address) throws ControlException;
   }
 

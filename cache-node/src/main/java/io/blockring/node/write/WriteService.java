@@ -28,8 +28,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Admits the writes of the block port: who may write, where, and how many concurrently. */
-public final class WriteService {
+/**
+ * Admits the writes of the block port: who may write, where, and how many concurrently.
+ *
+ * @param keys gives the current keys; without any, everybody may write
+ */
+public record WriteService(
+    Writes writes, PendingBlocks blocks, VolumeTable volumes, Supplier<ApiKeys> keys) {
   private static final Logger LOG = LoggerFactory.getLogger(WriteService.class);
 
   /** How long a call may wait for its turn. */
@@ -51,22 +56,6 @@ public final class WriteService {
    * @param requestBytes the length of the request, which comes before the other bytes
    */
   public record Caller(String token, boolean isMember, String address, int requestBytes) {}
-
-  private final Writes writes;
-  private final PendingBlocks blocks;
-  private final VolumeTable volumes;
-  private final Supplier<ApiKeys> keys;
-
-  /**
-   * @param keys gives the current keys; without any, everybody may write
-   */
-  public WriteService(
-      Writes writes, PendingBlocks blocks, VolumeTable volumes, Supplier<ApiKeys> keys) {
-    this.writes = writes;
-    this.blocks = blocks;
-    this.volumes = volumes;
-    this.keys = keys;
-  }
 
   /** Carries out a mount's change, or takes a member's block. Every failure is a reply. */
   public WriteReply write(Caller caller, WriteBytes bytes, WriteProgress progress) {

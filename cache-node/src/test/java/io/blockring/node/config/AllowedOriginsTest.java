@@ -22,7 +22,8 @@ class AllowedOriginsTest {
     NodeSettings node =
         Settings.read(
             List.of("--volumes.own.origin.url=" + own, "--volumes.own.origin.endpoint=" + endpoint),
-            Map.of());
+            Map.of(),
+            _ -> {});
     VolumeOrigin place =
         DeclaredVolume.read("asked", Map.of("origin.url", asked, "origin.endpoint", endpoint))
             .origin();
@@ -49,7 +50,8 @@ class AllowedOriginsTest {
                 "--security.declaredOrigins=s3://ours/a,gs://,https://listed.example/",
                 "--volumes.own.origin.url=s3://own",
                 "--volumes.own.origin.endpoint=https://used.example"),
-            Map.of());
+            Map.of(),
+            _ -> {});
     var given =
         Map.of(
             "origin.url",

@@ -3,7 +3,7 @@ package io.blockring.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.blockring.node.cluster.state.Declarable;
+import io.blockring.wire.v1.DeclaredObject.Difference;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,8 @@ class DeclaredVolumeTest {
     NodeSettings own =
         Settings.read(
             List.of("--volumes.models.origin.url=s3://acme/prod", "--volumes.models.replicas=2"),
-            Map.of());
+            Map.of(),
+            _ -> {});
     assertThat(declared).isEqualTo(own.volumes().get("models"));
   }
 
@@ -74,8 +75,8 @@ class DeclaredVolumeTest {
     assertThat(DeclaredVolume.changes(before, same)).isEmpty();
     assertThat(DeclaredVolume.changes(before, other))
         .containsExactlyInAnyOrder(
-            Declarable.difference("freshness", "ttl:30s", "always"),
-            Declarable.difference("budget.bytesPerDay", "1024KiB", "0"));
+            difference("freshness", "ttl:30s", "always"),
+            difference("budget.bytesPerDay", "1024KiB", "0"));
   }
 
   @Test
@@ -88,7 +89,8 @@ class DeclaredVolumeTest {
                     "--volumes.m.origin.url=s3://acme",
                     "--volumes.m.origin.endpoint=https://partner",
                     "--volumes.m.origin.credentials.entry=partner"),
-                Map.of()));
+                Map.of(),
+                _ -> {}));
     assertThat(allowed.refusal(place("", "entry", ""))).isNull();
     assertThat(allowed.refusal(place("https://ours", "entry", ""))).isNull();
     assertThat(allowed.refusal(place("https://partner", "entry", "partner"))).isNull();
@@ -116,5 +118,9 @@ class DeclaredVolumeTest {
   private static List<String> problems(String name, Map<String, String> given) {
     return catchThrowableOfType(SettingsException.class, () -> DeclaredVolume.read(name, given))
         .problems();
+  }
+
+  private static Difference difference(String key, String before, String after) {
+    return Difference.newBuilder().setKey(key).setBefore(before).setAfter(after).build();
   }
 }

@@ -37,6 +37,6 @@ class PoolTest {
   }
 
   private static LimitSettings limits(int cpu) throws SettingsException {
-    return Settings.read(List.of("--limits.cpu=" + cpu), Map.of()).limits();
+    return Settings.read(List.of("--limits.cpu=" + cpu), Map.of(), _ -> {}).limits();
   }
 }

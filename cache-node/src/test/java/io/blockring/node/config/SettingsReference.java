@@ -75,7 +75,10 @@ final class SettingsReference {
       page.append("| ").append(row(pool)).append(" |");
       for (int cpus : CPUS) {
         page.append(' ')
-            .append(Settings.read(List.of("--limits.cpu=" + cpus), Map.of()).limits().threads(pool))
+            .append(
+                Settings.read(List.of("--limits.cpu=" + cpus), Map.of(), _ -> {})
+                    .limits()
+                    .threads(pool))
             .append(" |");
       }
       page.append('\n');

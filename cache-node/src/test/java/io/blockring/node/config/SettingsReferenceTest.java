@@ -87,7 +87,8 @@ class SettingsReferenceTest {
   }
 
   private static void read(String key, String value) throws SettingsException {
-    Settings.read(List.of("--volumes.any.origin.url=s3://bb", "--" + key + "=" + value), Map.of());
+    Settings.read(
+        List.of("--volumes.any.origin.url=s3://bb", "--" + key + "=" + value), Map.of(), _ -> {});
   }
 
   private static String moved(String limit, int by) {

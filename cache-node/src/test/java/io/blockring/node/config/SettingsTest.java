@@ -28,7 +28,7 @@ class SettingsTest {
 
   @Test
   void defaults_alone_make_a_node_on_loopback() throws Exception {
-    NodeSettings settings = Settings.read(List.of(), Map.of());
+    NodeSettings settings = Settings.read(List.of(), Map.of(), _ -> {});
 
     assertThat(settings.ports())
         .isEqualTo(new PortSettings("127.0.0.1", 7070, 7071, 7072, 7073, 7074));
@@ -106,7 +106,8 @@ class SettingsTest {
                 "BLOCKRING_PORTS_CONTROL", "31",
                 "BLOCKRING_PORTS_BLOCKS", "22",
                 "BLOCKRING_VOLUMES_A_B_BLOCK_BYTES", "1MiB",
-                "BLOCKRING_CLUSTER_JOIN", "one:1, two:2"));
+                "BLOCKRING_CLUSTER_JOIN", "one:1, two:2"),
+            _ -> {});
 
     assertThat(settings.ports()).isEqualTo(new PortSettings("127.0.0.1", 1, 22, 33, 7073, 7074));
     assertThat(volume(settings, "a.b").blockBytes()).isEqualTo(new ByteSize(1 << 20));
@@ -127,7 +128,7 @@ class SettingsTest {
   void the_first_argument_may_name_the_file() throws Exception {
     String file = yaml("ports: {s3: 1, blocks: 2}").toString();
 
-    assertThat(Settings.read(List.of(file, "--ports.blocks=3"), Map.of()).ports())
+    assertThat(Settings.read(List.of(file, "--ports.blocks=3"), Map.of(), _ -> {}).ports())
         .isEqualTo(new PortSettings("127.0.0.1", 1, 3, 7072, 7073, 7074));
   }
 
@@ -136,7 +137,8 @@ class SettingsTest {
     NodeSettings settings =
         Settings.read(
             List.of("--store.disks.0.path=/a", "--store.disks.0.budget=1GiB"),
-            Map.of("BLOCKRING_STORE_DISKS_1_PATH", "/b", "BLOCKRING_STORE_DISKS_1_BUDGET", "2GiB"));
+            Map.of("BLOCKRING_STORE_DISKS_1_PATH", "/b", "BLOCKRING_STORE_DISKS_1_BUDGET", "2GiB"),
+            _ -> {});
 
     assertThat(settings.store().disks())
         .extracting(Disk::path)
@@ -267,7 +269,7 @@ class SettingsTest {
     assertThat(missing(List.of(keys, trusted, secret))).isEmpty();
     assertThat(missing(flags(flags(List.of(keys, trusted), tls), mtls))).isEmpty();
     assertThat(missing(List.of("--insecure"))).isEmpty();
-    assertThat(Settings.read(List.of(), Map.of()).ports().isLoopback()).isTrue();
+    assertThat(Settings.read(List.of(), Map.of(), _ -> {}).ports().isLoopback()).isTrue();
   }
 
   private static List<String> flags(List<String> some, List<String> more) {
@@ -280,7 +282,7 @@ class SettingsTest {
   private String missing(List<String> flags) throws SettingsException {
     List<String> all = flags(List.of("--ports.host=192.0.2.1"), flags);
     try {
-      Settings.read(all, Map.of());
+      Settings.read(all, Map.of(), _ -> {});
       return "";
     } catch (SettingsException e) {
       assertThat(e.problems()).singleElement().asString().contains("192.0.2.1 is not loopback");
@@ -325,7 +327,7 @@ class SettingsTest {
   void refuses_a_mirror_whose_own_bucket_has_a_flag_but_no_url() {
     List<String> flags =
         List.of("--volumes.m.source.url=s3://far", "--volumes.m.origin.pathStyle=true");
-    assertThatThrownBy(() -> Settings.read(flags, Map.of()))
+    assertThatThrownBy(() -> Settings.read(flags, Map.of(), _ -> {}))
         .hasMessageContaining("volumes.m.origin.url: is not set, but other keys");
   }
 
@@ -344,7 +346,7 @@ class SettingsTest {
         .asString()
         .contains("'a' and 'b' are one origin");
     Path equal = yaml("volumes: {a: {origin: {url: s3://bb}}, b: {origin: {url: s3://bb}}}");
-    assertThat(Settings.read(List.of("--config=" + equal), Map.of()).volumes()).hasSize(2);
+    assertThat(Settings.read(List.of("--config=" + equal), Map.of(), _ -> {}).volumes()).hasSize(2);
   }
 
   @Test
@@ -414,7 +416,7 @@ class SettingsTest {
             "--volumes.m.source.url=" + source,
             "--volumes.m.source.endpoint=http://there:9000");
     try {
-      Settings.read(arguments, Map.of());
+      Settings.read(arguments, Map.of(), _ -> {});
       return false;
     } catch (SettingsException e) {
       assertThat(e.problems()).anySatisfy(p -> assertThat(p).contains(origin, source, "overlap"));
@@ -424,12 +426,13 @@ class SettingsTest {
 
   @Test
   void refuses_fewer_open_files_than_may_be_needed() throws Exception {
-    NodeSettings few = Settings.read(List.of("--limits.connections=1"), Map.of());
+    NodeSettings few = Settings.read(List.of("--limits.connections=1"), Map.of(), _ -> {});
     few.checkOpenFiles();
     assertThat(few.openFilesNeeded())
         .as("own files, S3, admin, four reserves")
         .isGreaterThan(512 + 1024 + 256 + 4 * 64);
-    NodeSettings many = Settings.read(List.of("--limits.connections=2000000000"), Map.of());
+    NodeSettings many =
+        Settings.read(List.of("--limits.connections=2000000000"), Map.of(), _ -> {});
     assertThatThrownBy(many::checkOpenFiles)
         .isInstanceOf(StartException.class)
         .hasMessageContaining("may need 40000")
@@ -440,7 +443,7 @@ class SettingsTest {
   void a_disk_that_has_small_files_needs_more_open_files() throws Exception {
     Path file = directory.resolve("node.yaml");
     Files.writeString(file, "store: {disks: [{path: '%s', budget: 7000GiB}]}".formatted(directory));
-    NodeSettings settings = Settings.read(List.of("--config=" + file), Map.of());
+    NodeSettings settings = Settings.read(List.of("--config=" + file), Map.of(), _ -> {});
     long whenNew = settings.openFilesNeeded();
     String head =
         "blockring block store\nformat 2\ndisk 0000000000000001\nslot-bytes 4194304\nsegment-slots 512\n";
@@ -474,7 +477,8 @@ class SettingsTest {
                 "BLOCKRING_PORT", "tcp://10.0.0.1:7070",
                 "BLOCKRING_PORT_7070_TCP_ADDR", "10.0.0.1",
                 "BLOCKRING_SERVICE_PORT_S3", "7070",
-                "BLOCKRING_SERVICE_HOST", "10.0.0.1"));
+                "BLOCKRING_SERVICE_HOST", "10.0.0.1"),
+            _ -> {});
     assertThat(settings.ports().s3()).isEqualTo(7070);
   }
 
@@ -489,7 +493,7 @@ class SettingsTest {
   }
 
   private NodeSettings fromYaml(String text) throws Exception {
-    return Settings.read(List.of("--config=" + yaml(text)), Map.of());
+    return Settings.read(List.of("--config=" + yaml(text)), Map.of(), _ -> {});
   }
 
   private Path yaml(String text) throws Exception {
@@ -497,6 +501,7 @@ class SettingsTest {
   }
 
   private static SettingsException refused(List<String> flags, Map<String, String> environment) {
-    return catchThrowableOfType(SettingsException.class, () -> Settings.read(flags, environment));
+    return catchThrowableOfType(
+        SettingsException.class, () -> Settings.read(flags, environment, _ -> {}));
   }
 }

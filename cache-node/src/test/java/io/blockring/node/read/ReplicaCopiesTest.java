@@ -66,7 +66,7 @@ class ReplicaCopiesTest {
       second = WELL;
       hang.countDown();
       Eventually.within(SOON, () -> copies.dropped() == BLOCKS - 4, copies::dropped);
-      assertThat(copies.asked()).isEqualTo(4);
+      assertThat(begun).hasValue(4);
     }
   }
 
@@ -124,9 +124,12 @@ class ReplicaCopiesTest {
   @Test
   void a_fill_that_outlives_its_volume_asks_nobody() {
     try (var copies =
-        new ReplicaCopies(new VolumeTable(List.of()), new TwoOwners(), (_, _, _, _, _) -> {})) {
+        new ReplicaCopies(
+            new VolumeTable(List.of()),
+            new TwoOwners(),
+            (_, _, _, _, _) -> begun.incrementAndGet())) {
       fill(copies);
-      assertThat(copies.asked()).isZero();
+      assertThat(begun).hasValue(0);
     }
   }
 

@@ -27,7 +27,7 @@ class LiveVolumesTest {
   void a_volume_that_breaks_holds_up_neither_the_start_nor_the_others(@TempDir Path directory)
       throws Exception {
     NodeSettings settings =
-        Settings.read(List.of("--security.declaredOrigins=file://" + directory), Map.of());
+        Settings.read(List.of("--security.declaredOrigins=file://" + directory), Map.of(), _ -> {});
     ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     DeclaredVolumes declared = new DeclaredVolumes(clusterState, settings);
     for (String name : List.of("broken", "fine")) {

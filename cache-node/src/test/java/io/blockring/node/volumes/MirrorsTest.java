@@ -28,7 +28,7 @@ class MirrorsTest {
   void answers_as_the_openapi_file_says(@TempDir Path directory) throws Exception {
     VolumeSettings set =
         Objects.requireNonNull(
-            Settings.read(List.of("--volumes.models.source.url=file:///far"), Map.of())
+            Settings.read(List.of("--volumes.models.source.url=file:///far"), Map.of(), _ -> {})
                 .volumes()
                 .get("models"));
 

@@ -75,7 +75,8 @@ class ImportsTest {
                     List.of(
                         "--volumes.models.origin.url=file://" + files,
                         "--volumes.models.freshness=immutable"),
-                    Map.of())
+                    Map.of(),
+                    _ -> {})
                 .volumes()
                 .get("models"));
     id = settings.id();

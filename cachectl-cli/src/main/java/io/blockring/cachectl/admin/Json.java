@@ -19,17 +19,11 @@ import org.jspecify.annotations.Nullable;
  * another version.
  *
  * <p>It uses only jackson-core: databind would double the time that cachectl needs to start.
+ *
+ * @param source the text exactly as the node sent it, for {@code --output json}
  */
-public final class Json {
+public record Json(Map<String, @Nullable Object> fields, String source) {
   private static final JsonFactory FACTORY = new JsonFactory();
-
-  private final Map<String, @Nullable Object> fields;
-  private final String source;
-
-  private Json(Map<String, @Nullable Object> fields, String source) {
-    this.fields = fields;
-    this.source = source;
-  }
 
   /** Reads an object. */
   public static Json parse(String text) throws CommandFailure {
@@ -116,11 +110,6 @@ public final class Json {
       }
       default -> generator.writeObject(value);
     }
-  }
-
-  /** Returns the text exactly as the node sent it, for {@code --output json}. */
-  public String source() {
-    return source;
   }
 
   /** Whether the field is there and not null. */

@@ -396,7 +396,8 @@ public final class OriginCalls {
           delay *= 2;
         }
         if (isSilentFor(end - System.nanoTime())) {
-          String why = "%s: no answer within %d ms".formatted(question.what(), millis(end - start));
+          long millis = Math.max(0, TimeUnit.NANOSECONDS.toMillis(end - start));
+          String why = "%s: no answer within %d ms".formatted(question.what(), millis);
           giveUp(new OriginException(Kind.UNAVAILABLE, why, new TimeoutException()));
         }
       } catch (InterruptedException e) {
@@ -473,10 +474,6 @@ public final class OriginCalls {
 
   static boolean mayHelpToAskAgain(Kind kind) {
     return kind == Kind.UNAVAILABLE || kind == Kind.THROTTLED;
-  }
-
-  private static long millis(long nanos) {
-    return Math.max(0, TimeUnit.NANOSECONDS.toMillis(nanos));
   }
 
   /** The answer to a request that still holds its permit. */

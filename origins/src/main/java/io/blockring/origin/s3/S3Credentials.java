@@ -95,12 +95,6 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     return source;
   }
 
-  private static AwsCredentials credentials(String access, String secret, String token) {
-    return token.isEmpty()
-        ? AwsBasicCredentials.create(access, secret)
-        : AwsSessionCredentials.create(access, secret, token);
-  }
-
   /** Returns the keys of a file whose lines are the id, the secret and perhaps a session token. */
   static AwsCredentialsProvider ofFile(Path path, LongSupplier nanoClock) {
     return new KeyFile<>(path, S3Credentials::parse, nanoClock)::get;
@@ -111,6 +105,8 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
     if (lines.size() < 2 || lines.size() > 3) {
       throw new IOException("has " + lines.size() + " lines instead of 2 or 3");
     }
-    return credentials(lines.get(0), lines.get(1), lines.size() == 3 ? lines.get(2) : "");
+    return lines.size() == 2 || lines.get(2).isEmpty()
+        ? AwsBasicCredentials.create(lines.get(0), lines.get(1))
+        : AwsSessionCredentials.create(lines.get(0), lines.get(1), lines.get(2));
   }
 }

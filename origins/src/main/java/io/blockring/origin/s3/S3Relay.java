@@ -23,7 +23,7 @@ import software.amazon.awssdk.core.exception.SdkException;
  * Passes a client's request on to a bucket, signed with the volume's credentials. Each request is
  * sent once and its body is streamed. Safe for many threads.
  */
-public final class S3Relay {
+public record S3Relay(S3Connection connection) {
 
   /** The header that has the SHA-256 of the body, or names its framing. */
   public static final String PAYLOAD_HASH = "x-amz-content-sha256";
@@ -69,12 +69,6 @@ public final class S3Relay {
    */
   @SuppressWarnings("ArrayRecordComponent") // Responses are not compared.
   public record Response(int status, Map<String, String> headers, byte[] body) {}
-
-  private final S3Connection connection;
-
-  S3Relay(S3Connection connection) {
-    this.connection = connection;
-  }
 
   /** Returns an id that tells a write from every other write of its key: 16 hex digits. */
   public static String newWriteId() {

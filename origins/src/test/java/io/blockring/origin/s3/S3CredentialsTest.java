@@ -165,6 +165,12 @@ class S3CredentialsTest {
   }
 
   @Test
+  void a_blank_third_line_is_no_session_token() throws Exception {
+    var keys = S3Credentials.ofFile(file("keys", "AKIA\n" + SECRET + "\n\n"), () -> 0);
+    assertThat(keys.resolveCredentials()).isNotInstanceOf(AwsSessionCredentials.class);
+  }
+
+  @Test
   void files_are_read_again_after_a_while() throws Exception {
     Path file = file("keys", "AKIAOLD\n" + SECRET);
     AtomicLong now = new AtomicLong();

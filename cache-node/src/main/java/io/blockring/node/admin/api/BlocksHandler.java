@@ -1,6 +1,5 @@
 package io.blockring.node.admin.api;
 
-import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.metadata.Folder;
@@ -29,6 +28,7 @@ import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.node.warm.OwnerClient;
+import io.blockring.node.warm.OwnerClient.Question;
 import io.blockring.wire.v1.KeepBlocksReply;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
 import io.blockring.wire.v1.KeptPage;
@@ -245,7 +245,7 @@ public record BlocksHandler(
     List<String> keys = keys(found, page);
     BoundedThreads.forEach(
         MAX_CONCURRENT, keys, key -> keep(action, found.volume(), key, tally, call.scope()));
-    return tally.page(path, keys.size(), next(found, page));
+    return tally.page(path, keys.size(), page.isLast() ? "" : found.pathOf(page.nextStartAfter()));
   }
 
   private Listings.Query query(VolumePath path, Call.Fields fields, Call call)
@@ -261,10 +261,6 @@ public record BlocksHandler(
         .map(ListPage.Entry::name)
         .filter(name -> isObject(path, name))
         .toList();
-  }
-
-  private static String next(VolumePath path, ListPage page) {
-    return page.isLast() ? "" : path.pathOf(page.nextStartAfter());
   }
 
   private void keep(Action action, VolumeInfo volume, String key, Tally tally, ReadScope scope)
@@ -348,11 +344,6 @@ public record BlocksHandler(
     } catch (OriginException e) {
       throw MetadataClient.refusal(volume, query.prefix(), e);
     }
-  }
-
-  /** What a member is asked over its control port. */
-  private interface Question<T> {
-    T ask(ControlAddress member) throws ControlException;
   }
 
   /** What members answered, and which did not. Safe for many threads. */

@@ -54,7 +54,11 @@ final class Forecast {
   private double toFetch;
   private int movedSlots;
 
-  private Forecast(
+  /**
+   * @param stores the stats of the members that answer, and of new members
+   * @param held slots that members have blocks of without owning them, by member
+   */
+  Forecast(
       Ring before, Ring after, Map<String, StatsSample> stores, Map<String, RoaringBitmap> held) {
     this.before = before;
     this.after = after;
@@ -64,20 +68,6 @@ final class Forecast {
     this.weightsBefore = weights(before);
     this.weightsAfter = weights(after);
     move(densities(held));
-  }
-
-  /**
-   * @param stores the stats of the members that answer, and of new members
-   * @param held slots that members have blocks of without owning them, by member
-   * @param rates gives the bytes per second that a member hands off, for any id
-   */
-  static RingPlan of(
-      Ring before,
-      Ring after,
-      Map<String, StatsSample> stores,
-      Map<String, RoaringBitmap> held,
-      ToLongFunction<String> rates) {
-    return new Forecast(before, after, stores, held).plan(rates);
   }
 
   static Map<String, Integer> slots(Ring ring) {
@@ -134,7 +124,10 @@ final class Forecast {
     }
   }
 
-  private RingPlan plan(ToLongFunction<String> rates) {
+  /**
+   * @param rates gives the bytes per second that a member hands off, for any id
+   */
+  RingPlan plan(ToLongFunction<String> rates) {
     TreeSet<String> ids = new TreeSet<>(slotsBefore.keySet());
     ids.addAll(slotsAfter.keySet());
     List<PlannedShare> members = ids.stream().map(this::share).toList();

@@ -162,7 +162,8 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
     }
     try {
       Ring after = view.ring().with(members.values());
-      return Forecast.of(view.ring(), after, stores, view.heldSlots(), id -> rate(stats.get(id)));
+      return new Forecast(view.ring(), after, stores, view.heldSlots())
+          .plan(id -> rate(stats.get(id)));
     } catch (IllegalArgumentException e) {
       throw OperationException.conflict(String.valueOf(e.getMessage()));
     }

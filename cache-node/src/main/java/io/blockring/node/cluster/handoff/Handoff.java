@@ -95,7 +95,9 @@ public final class Handoff implements AutoCloseable {
   final Volumes volumes;
   final Offers offers;
   final TokenBucket rate;
-  final Counters counters = new Counters();
+
+  /** The bytes that this node has taken over from others since the process started. */
+  public final LongAdder takenBytes = new LongAdder();
 
   private final Cluster cluster;
   private final PeriodicTask.Step names;
@@ -144,10 +146,6 @@ public final class Handoff implements AutoCloseable {
   public void start() {
     cluster.onChange(view -> task.wake());
     task.startNow();
-  }
-
-  public Counters counters() {
-    return counters;
   }
 
   public HandoffProgress progress() {
@@ -385,23 +383,5 @@ public final class Handoff implements AutoCloseable {
       }
       return progress.build();
     }
-  }
-
-  /** Counts what has moved since the process started. */
-  public static final class Counters {
-    /** Blocks that others took over from this node. */
-    public final LongAdder givenBlocks = new LongAdder();
-
-    /** Offered blocks that the receiver had already. */
-    public final LongAdder hadBlocks = new LongAdder();
-
-    /** Offered blocks that the receiver had no room for. */
-    public final LongAdder refusedBlocks = new LongAdder();
-
-    /** Offered blocks that did not move and are offered again. */
-    public final LongAdder failedBlocks = new LongAdder();
-
-    /** The bytes that this node took over from others. */
-    public final LongAdder takenBytes = new LongAdder();
   }
 }

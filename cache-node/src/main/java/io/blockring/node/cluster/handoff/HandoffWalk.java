@@ -234,11 +234,6 @@ final class HandoffWalk {
 
   private void confirmed(OfferedBlock block, Outcome outcome) {
     account.addDone(block.getLength(), outcome == Outcome.MOVED);
-    if (outcome == Outcome.MOVED) {
-      handoff.counters.givenBlocks.increment();
-    } else {
-      handoff.counters.hadBlocks.increment();
-    }
     VolumeInfo volume = handoff.volumes.of(block.getVolume());
     if (block.getPinned() && volume != null) { // The pin has moved with the block.
       handoff.store.keep(BlockStore.KeepAction.UNPIN, key(block), volume.id());
@@ -259,9 +254,6 @@ final class HandoffWalk {
     account.addLeft(block.getLength());
     if (isRetriable) {
       isAnyRetriable = true;
-      handoff.counters.failedBlocks.increment();
-    } else {
-      handoff.counters.refusedBlocks.increment();
     }
     synchronized (leftSlots) {
       leftSlots.add(handoff.view().ring().slotOf(block.getPlacementHash()));

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
@@ -59,7 +60,7 @@ public final class Takeover {
   private final Volumes volumes;
   private final HeldReads previousOwners;
   private final BlockCopier copier;
-  private final Handoff.Counters counters;
+  private final LongAdder takenBytes;
   private final Duration timeout;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
 
@@ -76,14 +77,14 @@ public final class Takeover {
       Supplier<List<VolumeInfo>> volumes,
       HeldReads previousOwners,
       ByteBudget budget,
-      Handoff.Counters counters,
+      LongAdder takenBytes,
       Duration timeout) {
     this.view = view;
     this.store = store;
     this.volumes = new Volumes(volumes);
     this.previousOwners = previousOwners;
     this.copier = new BlockCopier(store, budget);
-    this.counters = counters;
+    this.takenBytes = takenBytes;
     this.timeout = timeout;
   }
 
@@ -194,7 +195,7 @@ public final class Takeover {
               scope);
       return switch (copy.outcome()) {
         case STORED -> {
-          counters.takenBytes.add(block.getLength());
+          takenBytes.add(block.getLength());
           yield Outcome.MOVED;
         }
         case HAD -> Outcome.HAD;

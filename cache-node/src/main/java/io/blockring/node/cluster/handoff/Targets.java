@@ -55,12 +55,10 @@ final class Targets {
 
     /** Returns null when this node has no such volume. */
     @Nullable VolumeInfo of(long firstBytes) {
-      for (VolumeInfo volume : all.get()) {
-        if (volume.id().digest().high() == firstBytes) {
-          return volume;
-        }
-      }
-      return null;
+      return all.get().stream()
+          .filter(volume -> volume.id().digest().high() == firstBytes)
+          .findFirst()
+          .orElse(null);
     }
 
     /** Returns how many members keep each block, or 1 when this node has no such volume. */

@@ -83,11 +83,7 @@ final class HazelcastTls {
     if (result.getStatus() == SSLEngineResult.Status.CLOSED) {
       throw new EOFException("the member has ended the TLS session");
     }
-    for (Runnable task = engine.getDelegatedTask();
-        task != null;
-        task = engine.getDelegatedTask()) {
-      task.run();
-    }
+    TlsChannel.runTasks(engine);
   }
 
   /** Between calls, {@code src} and {@code dst} are ready to be filled. */

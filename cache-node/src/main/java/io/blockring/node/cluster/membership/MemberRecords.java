@@ -9,13 +9,13 @@ import io.blockring.wire.v1.BypassRecord;
 import io.blockring.wire.v1.MemberRecord;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /** The records of the cluster state that say who the members are and which volumes are bypassed. */
 final class MemberRecords {
@@ -61,14 +61,11 @@ final class MemberRecords {
 
   /** Returns the addresses of all members, including removed ones. */
   Set<ControlAddress> controlAddresses() {
-    Set<ControlAddress> addresses = new HashSet<>();
-    for (StateRecord record : clusterState.all(MEMBER)) {
-      MemberRecord member = parse(record);
-      if (!member.getHost().isEmpty()) {
-        addresses.add(address(member).control());
-      }
-    }
-    return addresses;
+    return clusterState.all(MEMBER).stream()
+        .map(MemberRecords::parse)
+        .filter(member -> !member.getHost().isEmpty())
+        .map(member -> address(member).control())
+        .collect(Collectors.toSet());
   }
 
   /**

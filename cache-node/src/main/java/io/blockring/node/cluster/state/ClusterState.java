@@ -111,7 +111,10 @@ public final class ClusterState implements AutoCloseable {
     @Nullable Content apply(@Nullable StateRecord before);
   }
 
-  private ClusterState(Path path, String nodeId, LongSupplier nanoTime) {
+  /**
+   * @param nanoTime {@link System#nanoTime} outside of tests
+   */
+  public ClusterState(Path path, String nodeId, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.warnings = new OncePerMinute(nanoTime);
     this.saves = new TokenBucket(SAVED_BYTES_PER_SECOND, 4L * SAVED_BYTES_PER_SECOND, nanoTime);
@@ -128,14 +131,7 @@ public final class ClusterState implements AutoCloseable {
    * @param nodeId the first part of this process's author name
    */
   public static ClusterState open(Path path, String nodeId) {
-    return open(path, nodeId, System::nanoTime);
-  }
-
-  /**
-   * @param nanoTime {@link System#nanoTime} outside of tests
-   */
-  public static ClusterState open(Path path, String nodeId, LongSupplier nanoTime) {
-    return new ClusterState(path, nodeId, nanoTime);
+    return new ClusterState(path, nodeId, System::nanoTime);
   }
 
   /** Returns this node's id, the first part of {@link #author}. */

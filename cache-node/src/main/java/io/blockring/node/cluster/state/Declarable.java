@@ -30,11 +30,6 @@ public interface Declarable {
   List<Difference> differences(
       String name, @Nullable Map<String, String> before, Map<String, String> after);
 
-  /** Makes one of the {@link #differences}. */
-  static Difference difference(String key, String before, String after) {
-    return Difference.newBuilder().setKey(key).setBefore(before).setAfter(after).build();
-  }
-
   /** Creates or replaces a thing whose settings were checked. */
   void put(String name, Map<String, String> settings);
 

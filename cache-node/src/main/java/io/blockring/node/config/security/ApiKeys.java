@@ -24,7 +24,7 @@ public final class ApiKeys {
   private final Map<ByteBuffer, ApiKey> byTokenDigest = new HashMap<>();
   private final boolean isEmpty;
 
-  private ApiKeys(List<ApiKey> keys) {
+  public ApiKeys(List<ApiKey> keys) {
     isEmpty = keys.isEmpty();
     for (ApiKey key : keys) {
       if (!key.accessKeyId().isEmpty() && key.mayGetBytes()) {
@@ -38,10 +38,6 @@ public final class ApiKeys {
 
   public static ApiKeys none() {
     return NONE;
-  }
-
-  public static ApiKeys of(ApiKey... keys) {
-    return new ApiKeys(List.of(keys));
   }
 
   /**

@@ -24,9 +24,6 @@ public final class FillCounters {
   /** Complete fills that the store did not keep. */
   public final LongAdder unstored = new LongAdder();
 
-  /** Fills that began in the middle of their block, and so may cost two requests. */
-  public final LongAdder midBlock = new LongAdder();
-
   /** Fills from the bucket of blocks that this node's SSD has but did not deliver in time. */
   public final LongAdder besideDisk = new LongAdder();
 

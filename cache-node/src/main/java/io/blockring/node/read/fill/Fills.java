@@ -565,7 +565,6 @@ public final class Fills {
     if (first == 0) {
       return look(block, fill, scope);
     }
-    counters.midBlock.increment();
     Answer answer = look(block.after(first), fill, scope);
     return answer instanceof Answer.Complete
         ? look(new BlockRange(block.version(), block.blockIndex(), 0, first), fill, scope)

@@ -1,6 +1,7 @@
 package io.blockring.node.serve.blocks;
 
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.Trouble;
@@ -12,7 +13,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -267,9 +267,8 @@ final class FillingReply extends Reply {
       exchange.reset();
       return;
     }
-    CRC32C crc = new CRC32C();
-    crc.update(payload);
-    ByteBuf frame = frameHead(BlockWire.TROUBLE_FLAG | payload.length, (int) crc.getValue());
+    int crc = Crcs.of(ByteBuffer.wrap(payload));
+    ByteBuf frame = frameHead(BlockWire.TROUBLE_FLAG | payload.length, crc);
     port.counters().resets.increment();
     connection.closeAfterReply();
     connection.endWith(frame.writeBytes(payload));

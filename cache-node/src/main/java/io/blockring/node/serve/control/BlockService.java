@@ -56,7 +56,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.roaringbitmap.RoaringBitmap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,7 +127,7 @@ public final class BlockService extends Service {
 
   private ResidencyReply getResidency(ResidencyRequest request) {
     Version version = version(request.getVersion());
-    RoaringBitmap blocks = residency(version);
+    RoaringBitmap blocks = those(version.blockCount(), block -> isOwned(version.block(block)));
     int[] pinned = blocks.stream().filter(block -> store.isPinned(version.block(block))).toArray();
     return ResidencyReply.newBuilder()
         .setBlocks(ControlWire.wire(blocks))
@@ -170,25 +172,15 @@ public final class BlockService extends Service {
     store.setCopy(version.block(block), false);
   }
 
-  private RoaringBitmap residency(Version version) {
-    RoaringBitmap blocks = new RoaringBitmap();
-    for (int block = 0; block < version.blockCount(); block++) {
-      if (isOwned(version.block(block))) {
-        blocks.add(block);
-      }
-    }
-    return blocks;
+  private static RoaringBitmap those(int count, IntPredicate isWanted) {
+    return RoaringBitmap.bitmapOf(IntStream.range(0, count).filter(isWanted).toArray());
   }
 
   private HeldObjects getHeldObjects(ObjectList request) {
     List<Version> versions = versions(request);
-    RoaringBitmap held = new RoaringBitmap();
-    for (int i = 0; i < versions.size(); i++) {
-      Version version = versions.get(i);
-      if (version.blockCount() == 1 && isOwned(version.block(0))) {
-        held.add(i);
-      }
-    }
+    IntPredicate isHeld =
+        i -> versions.get(i).blockCount() == 1 && isOwned(versions.get(i).block(0));
+    RoaringBitmap held = those(versions.size(), isHeld);
     return HeldObjects.newBuilder().setIndexes(ControlWire.wire(held)).build();
   }
 

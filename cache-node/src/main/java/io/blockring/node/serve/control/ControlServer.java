@@ -105,9 +105,7 @@ public final class ControlServer implements AutoCloseable {
             .workerEventLoopGroup(loops.group())
             .channelFactory(connections.guard(loops::newListener))
             .intercept(check);
-    for (BindableService service : services) {
-      builder.addService(service);
-    }
+    List.of(services).forEach(builder::addService);
     if (admission instanceof PeerAdmission.ByCertificate(PeerTls tls)) {
       builder.sslContext(TlsEngines.ofControlPort(tls)).addTransportFilter(new CertifiedCaller());
     }

@@ -24,6 +24,7 @@ import io.blockring.node.serve.http.RefusedException;
 import io.blockring.origin.OwnCluster;
 import io.blockring.origin.hub.Document;
 import io.blockring.origin.hub.Repository;
+import io.blockring.origin.remote.Http;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,8 +80,7 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
   @Override
   protected HubReply newReply(
       HttpConnection connection, HttpHead.RequestLine line, String traceId) {
-    // Strangers reach this port. With an id of their own, they could have each read logged.
-    return new HubReply(this, connection, line, ReadScope.newTraceId(), outcomes);
+    return new HubReply(this, connection, line, outcomes);
   }
 
   @Override
@@ -274,8 +274,7 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
     }
     boolean isLaterPage = !request.parameter("cursor").isEmpty();
     if (isLaterPage || (request.flag("expand") && !snapshot.view().isOutage())) {
-      String path =
-          "/tree/" + snapshot.commit() + (top.isEmpty() ? "" : "/" + HubRequest.encode(top));
+      String path = "/tree/" + snapshot.commit() + (top.isEmpty() ? "" : "/" + Http.encode(top));
       String query = request.only("expand", "recursive", "limit", "cursor");
       if (isLaterPage) {
         relay(snapshot.view(), path, query, request, reply);
@@ -315,7 +314,7 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
       String target = "/paths-info/" + snapshot.commit();
       String form =
           asked.names().stream()
-              .map(path -> "&paths=" + HubRequest.encode(path))
+              .map(path -> "&paths=" + Http.encode(path))
               .collect(Collectors.joining());
       Document details = details(snapshot, target, "expand=true" + form, request);
       if (details != null) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
 import io.blockring.node.read.Outcomes;
 import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.serve.http.HttpConnection;
@@ -48,12 +49,9 @@ final class HubReply extends HttpReply {
   }
 
   HubReply(
-      HubEndpoint port,
-      HttpConnection connection,
-      HttpHead.RequestLine line,
-      String traceId,
-      Outcomes outcomes) {
-    super(port, connection, line, traceId);
+      HubEndpoint port, HttpConnection connection, HttpHead.RequestLine line, Outcomes outcomes) {
+    // Strangers reach this port. With an id of their own, they could have each read logged.
+    super(port, connection, line, ReadScope.newTraceId());
     this.outcomes = outcomes;
   }
 

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.client.peer.HttpHead;
 import io.blockring.origin.hub.Repository;
+import io.blockring.origin.remote.Http;
 import java.net.URLDecoder;
-import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -126,14 +126,10 @@ record HubRequest(
     StringJoiner kept = new StringJoiner("&", "?", "").setEmptyValue("");
     for (String name : names) {
       for (String value : values(query.replace("%5B%5D=", "[]="), name)) {
-        kept.add(encode(name) + "=" + encode(value));
+        kept.add(Http.encode(name) + "=" + Http.encode(value));
       }
     }
     return kept.toString();
-  }
-
-  static String encode(String part) {
-    return URLEncoder.encode(part, UTF_8).replace("+", "%20");
   }
 
   boolean flag(String name) throws HubException {

@@ -9,6 +9,7 @@ import io.blockring.client.read.TierName;
 import io.blockring.node.read.ServedObjects;
 import io.blockring.node.serve.http.ByteRange;
 import io.blockring.node.serve.http.ObjectResponse;
+import io.blockring.origin.remote.Http;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -104,10 +105,7 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
     String address =
         "%s/xorb/%s/%s?ticket=%s&index="
             .formatted(
-                request.api(isEncrypted),
-                snapshot.commit(),
-                HubRequest.encode(found.getKey()),
-                ticket);
+                request.api(isEncrypted), snapshot.commit(), Http.encode(found.getKey()), ticket);
     reply.begin(200);
     reply.endWithJson(terms(range, address, asked.group(1).equals("1")));
   }

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.node.cluster.state.ClusterState;
-import io.blockring.node.cluster.state.Declarable;
 import io.blockring.node.config.Settings;
 import io.blockring.node.volumes.DeclaredVolumes;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DeclaredChange.Change;
 import io.blockring.wire.v1.DeclaredObject;
+import io.blockring.wire.v1.DeclaredObject.Difference;
 import io.blockring.wire.v1.DeclaredObject.Kind;
 import io.blockring.wire.v1.DeclaredObject.State;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class DeclaredObjectsTest {
   }
 
   private static DeclaredObjects declaredIn(ClusterState clusterState) throws Exception {
-    var own = Settings.read(List.of("--volumes.own.origin.url=s3://own"), Map.of());
+    var own = Settings.read(List.of("--volumes.own.origin.url=s3://own"), Map.of(), _ -> {});
     return new DeclaredObjects(
         clusterState, Map.of(Kind.VOLUME, new DeclaredVolumes(clusterState, own)));
   }
@@ -66,8 +66,7 @@ class DeclaredObjectsTest {
     assertThat(would.getChange()).isEqualTo(Change.CREATED);
     assertThat(would.getDifferencesList())
         .containsExactly(
-            Declarable.difference("origin.url", "", "s3://acme-models"),
-            Declarable.difference("replicas", "1", "2"));
+            difference("origin.url", "", "s3://acme-models"), difference("replicas", "1", "2"));
     assertThat(clusterState.fingerprint()).isEqualTo(before);
   }
 
@@ -77,8 +76,7 @@ class DeclaredObjectsTest {
     assertThat(declared.drifted()).isZero();
     put("", settings("3"));
     assertThat(models().getState()).isEqualTo(State.CHANGED);
-    assertThat(models().getDifferencesList())
-        .containsExactly(Declarable.difference("replicas", "2", "3"));
+    assertThat(models().getDifferencesList()).containsExactly(difference("replicas", "2", "3"));
     assertThat(declared.drifted()).isEqualTo(1);
 
     declared.remove(Kind.VOLUME, "models", "", false);
@@ -128,5 +126,9 @@ class DeclaredObjectsTest {
     put("platform", TWO);
     assertThat(declaredIn(ClusterState.open(directory.resolve("cluster-state"), "a")).all())
         .isEqualTo(declared.all());
+  }
+
+  private static Difference difference(String key, String before, String after) {
+    return Difference.newBuilder().setKey(key).setBefore(before).setAfter(after).build();
   }
 }

@@ -42,7 +42,7 @@ class ForecastTest {
       }
       after.members().forEach(m -> stores.putIfAbsent(m.id(), store(0, 1L << 50)));
 
-      RingPlan plan = Forecast.of(before, after, stores, held, _ -> RATE);
+      RingPlan plan = new Forecast(before, after, stores, held).plan(_ -> RATE);
 
       Map<String, Long> in = new HashMap<>();
       Map<String, Long> out = new HashMap<>();
@@ -77,12 +77,12 @@ class ForecastTest {
             .setStoreCopyBytes(copyGib * GIB)
             .setStorePinnedBytes(pinnedGib * GIB)
             .build();
-    return Forecast.of(
-        ring("a", 100, "b", 100),
-        ring("a", 0, "b", 100),
-        Map.of("a", full, "b", full),
-        Map.of(),
-        _ -> RATE);
+    return new Forecast(
+            ring("a", 100, "b", 100),
+            ring("a", 0, "b", 100),
+            Map.of("a", full, "b", full),
+            Map.of())
+        .plan(_ -> RATE);
   }
 
   @Test
@@ -110,10 +110,12 @@ class ForecastTest {
 
   @Test
   void a_ring_without_owners_is_refused() {
-    RingPlan plan = Forecast.of(ring("a", 100), ring("a", 0), stores("a", 1), Map.of(), _ -> RATE);
+    RingPlan plan =
+        new Forecast(ring("a", 100), ring("a", 0), stores("a", 1), Map.of()).plan(_ -> RATE);
     assertThat(plan.getRefusal()).isEqualTo(Forecast.NO_OWNER);
     assertThat(
-            Forecast.of(ring("a", 0), ring("a", 9), stores("a", 1), Map.of(), _ -> RATE)
+            new Forecast(ring("a", 0), ring("a", 9), stores("a", 1), Map.of())
+                .plan(_ -> RATE)
                 .getRefusal())
         .isEmpty();
   }
@@ -122,7 +124,8 @@ class ForecastTest {
   void what_a_silent_member_has_is_fetched_again_and_taken_to_be_as_much_as_the_others_have() {
     Ring three = ring("a", 100, "b", 100, "c", 100);
     RingPlan plan =
-        Forecast.of(three, ring("b", 100, "c", 100), stores("b", 30, "c", 30), Map.of(), _ -> RATE);
+        new Forecast(three, ring("b", 100, "c", 100), stores("b", 30, "c", 30), Map.of())
+            .plan(_ -> RATE);
     assertThat(plan.getBytesToMove()).isLessThan(GIB);
     assertThat(plan.getBytesToFetch()).isCloseTo(30 * GIB, Offset.offset(GIB));
     assertThat(share(plan, "b").getFillPercentAfter()).isBetween(43.0, 47.0);
@@ -156,7 +159,8 @@ class ForecastTest {
     Ring after = ring("a", 0, "b", 100);
     Map<String, StatsSample> stores = stores("a", 30, "b", 30);
 
-    RingPlan plan = Forecast.of(before, after, stores, Map.of(), id -> id.equals("a") ? RATE : 1);
+    RingPlan plan =
+        new Forecast(before, after, stores, Map.of()).plan(id -> id.equals("a") ? RATE : 1);
 
     assertThat(plan.getRateBytesPerSecond()).isEqualTo(RATE);
     assertThat(plan.getMillis())

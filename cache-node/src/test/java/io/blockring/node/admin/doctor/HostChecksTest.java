@@ -56,7 +56,8 @@ class HostChecksTest {
   private static List<String> heldBack(
       HostShare seen, HostShare whole, long inFlightMib, String... flags) throws SettingsException {
     MemoryPlan plan = new MemoryPlan(0, 0, 0, 0, inFlightMib << 20);
-    return HostChecks.heldBack(Settings.read(List.of(flags), Map.of()), plan, seen, whole).stream()
+    return HostChecks.heldBack(Settings.read(List.of(flags), Map.of(), _ -> {}), plan, seen, whole)
+        .stream()
         .map(Finding::getMessage)
         .toList();
   }

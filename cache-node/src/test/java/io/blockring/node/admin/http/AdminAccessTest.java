@@ -57,7 +57,7 @@ class AdminAccessTest {
   private LoneNode node;
   private final HttpClient client =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private volatile ApiKeys keys = ApiKeys.of(READER, OPERATOR, LIMITED);
+  private volatile ApiKeys keys = new ApiKeys(List.of(READER, OPERATOR, LIMITED));
   private @Nullable TlsIdentity tls;
   private AdminServer server;
   private int port;
@@ -204,7 +204,7 @@ class AdminAccessTest {
   @Test
   void a_monitor_sees_figures_and_residency_but_no_bytes() throws Exception {
     ApiKey monitor = key("monitor", RoleName.MONITOR, List.of());
-    keys = ApiKeys.of(monitor);
+    keys = new ApiKeys(List.of(monitor));
     String file = "?path=/models/sd/unet.safetensors";
 
     for (String path : List.of("/metrics", "/api/v1/status", "/api/v1/stat" + file)) {
@@ -297,7 +297,7 @@ class AdminAccessTest {
         .endsWith("reads_failing", "volume_bypassed", "volume_bypassed");
     assertThat(told.path("problems").findValuesAsText("subject")).endsWith("", "", "models");
 
-    keys = ApiKeys.of(READER, key("limited", RoleName.READER, List.of("/gone/a")));
+    keys = new ApiKeys(List.of(READER, key("limited", RoleName.READER, List.of("/gone/a"))));
     HttpResponse<String> nowhere = as(LIMITED, "GET", "/api/v1/list?path=/gone/a/");
     assertRefused(nowhere, 404, "not_found");
     assertThat(nowhere.body()).contains("there is: none").doesNotContain("models");
@@ -357,7 +357,7 @@ class AdminAccessTest {
   @Test
   void keys_that_change_count_from_the_next_request_on() throws Exception {
     assertThat(as(READER, "GET", "/api/v1/status").statusCode()).isEqualTo(200);
-    keys = ApiKeys.of(OPERATOR);
+    keys = new ApiKeys(List.of(OPERATOR));
     assertRefused(as(READER, "GET", "/api/v1/status"), 401, "unauthorized");
   }
 

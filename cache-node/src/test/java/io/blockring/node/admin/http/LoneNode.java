@@ -117,7 +117,8 @@ final class LoneNode implements AutoCloseable {
             List.of(
                 "--volumes.own.origin.url=s3://acme-models",
                 "--security.declaredOrigins=s3://,file://" + folder),
-            Map.of());
+            Map.of(),
+            _ -> {});
     Origin origin =
         Origins.open(
             OriginSettings.at("file://" + Files.createDirectories(folder.resolve("bucket"))));

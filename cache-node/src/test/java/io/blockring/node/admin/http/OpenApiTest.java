@@ -64,12 +64,13 @@ class OpenApiTest {
   @BeforeEach
   void start() throws Exception {
     ApiKeys keys =
-        ApiKeys.of(
-            key("monitor", RoleName.MONITOR),
-            key("reader", RoleName.READER),
-            key("writer", RoleName.WRITER),
-            key("operator", RoleName.OPERATOR),
-            key(READER_WITH_PATHS, RoleName.READER, "/models"));
+        new ApiKeys(
+            List.of(
+                key("monitor", RoleName.MONITOR),
+                key("reader", RoleName.READER),
+                key("writer", RoleName.WRITER),
+                key("operator", RoleName.OPERATOR),
+                key(READER_WITH_PATHS, RoleName.READER, "/models")));
     AdminAccess access = new AdminAccess(() -> keys, HostNames.PRIVATE_ONLY);
     node = new LoneNode(folder);
     server =

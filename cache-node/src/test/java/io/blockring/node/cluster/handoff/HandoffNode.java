@@ -78,6 +78,8 @@ final class HandoffNode implements AutoCloseable {
   /** The blocks whose headers the handoff has asked its store to read. */
   final AtomicInteger walkedBlocks = new AtomicInteger();
 
+  final AtomicInteger walks = new AtomicInteger();
+
   private final Path folder;
   private final List<AutoCloseable> parts = new CopyOnWriteArrayList<>();
   private final ControlServer server;
@@ -136,7 +138,7 @@ final class HandoffNode implements AutoCloseable {
                     sink,
                     scope),
             new ByteBudget(16L * BLOCK_BYTES, BLOCK_BYTES),
-            handoff.counters(),
+            handoff.takenBytes,
             Duration.ofSeconds(8));
     service.taking = takeover::take;
     server = service.server(cluster, 0);
@@ -169,6 +171,7 @@ final class HandoffNode implements AutoCloseable {
   }
 
   private BlockWalk.Filter counting(BlockWalk.Filter filter) {
+    walks.incrementAndGet();
     return (first, last, isCopy) -> {
       boolean isWanted = filter.isWanted(first, last, isCopy);
       walkedBlocks.addAndGet(isWanted ? 1 : 0);

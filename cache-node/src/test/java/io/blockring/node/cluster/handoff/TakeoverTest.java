@@ -29,6 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -145,7 +146,7 @@ class TakeoverTest {
           return new Answer.Complete();
         },
         new ByteBudget(16L * HandoffNode.BLOCK_BYTES, HandoffNode.BLOCK_BYTES),
-        new Handoff.Counters(),
+        new LongAdder(),
         timeout);
   }
 

@@ -66,7 +66,7 @@ class LargeClusterTest {
       records.add(
           new StateRecord(MemberRecords.key("n" + i), 1, "n~1", false, member.toByteString()));
     }
-    ClusterState state = ClusterState.open(directory.resolve("state"), "self", () -> nanos);
+    ClusterState state = new ClusterState(directory.resolve("state"), "self", () -> nanos);
     state.merge(Map.of(), records);
     cluster =
         new Cluster(

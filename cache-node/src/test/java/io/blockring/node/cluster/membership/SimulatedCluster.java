@@ -60,7 +60,7 @@ final class SimulatedCluster {
 
     private void open() {
       clusterState =
-          ClusterState.open(directory.resolve(number + ".cluster-state"), id, () -> nanos);
+          new ClusterState(directory.resolve(number + ".cluster-state"), id, () -> nanos);
       cluster =
           new Cluster(
               new ClusterSettings("test", List.of(), 0, GRACE, slotBits),

@@ -49,7 +49,7 @@ final class SimulatedFleet implements AutoCloseable {
 
     private Node(int number, Path directory) {
       address = new ControlAddress("node", number + 1);
-      state = ClusterState.open(directory.resolve(id(number)), id(number), this::nanoTime);
+      state = new ClusterState(directory.resolve(id(number)), id(number), this::nanoTime);
       state.close(); // It goes on without a file.
       exchanger =
           new StateExchanger(

@@ -99,7 +99,7 @@ class StateFileTest {
   void many_changes_from_peers_take_few_writes_and_none_is_lost() {
     AtomicLong nanos = new AtomicLong();
     Path missing = directory.resolve("later/cluster-state"); // So every write is counted.
-    ClusterState clusterState = ClusterState.open(missing, "a", nanos::get);
+    ClusterState clusterState = new ClusterState(missing, "a", nanos::get);
     for (int i = 0; i < 1_000; i++) {
       RecordKey key = new RecordKey("note", "n" + i);
       clusterState.merge(Map.of(), List.of(new StateRecord(key, 1, "b", false, ByteString.EMPTY)));

@@ -23,7 +23,7 @@ class ApiKeyTest {
 
     assertThat(List.of(key.mayGetBytes(), key.mayWrite(), key.mayStateUser(), key.mayChange()))
         .containsExactly(reads, writes, statesUser, changes);
-    assertThat(ApiKeys.of(key).ofAccessKeyId("ID")).isEqualTo(reads ? key : null);
-    assertThat(ApiKeys.of(key).ofToken("")).isNull();
+    assertThat(new ApiKeys(List.of(key)).ofAccessKeyId("ID")).isEqualTo(reads ? key : null);
+    assertThat(new ApiKeys(List.of(key)).ofToken("")).isNull();
   }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeSecurityTest {
   private static NodeSecurity open(String... settings) throws Exception {
     List<String> flags = Stream.of(settings).map(one -> "--security." + one).toList();
-    return NodeSecurity.open(Settings.read(flags, Map.of()).security(), "node");
+    return NodeSecurity.open(Settings.read(flags, Map.of(), _ -> {}).security(), "node");
   }
 
   @Test

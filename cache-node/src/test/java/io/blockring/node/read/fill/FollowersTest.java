@@ -78,7 +78,6 @@ class FollowersTest {
     gate.countDown();
     FillsTest.await(() -> fills.inFlight() == 0);
     assertThat(origin.gets).hasValue(2);
-    assertThat(counters.midBlock.sum()).isEqualTo(1);
     assertThat(origin.bytes).hasValue(BLOCK);
     Slow whole = new Slow(BLOCK, 0);
     assertThat(new StoreSource(store, budget).read(BlockRange.whole(version, 0), whole, scope))

@@ -30,7 +30,6 @@ import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.node.TestMetadata;
 import io.blockring.node.cluster.MemberClient;
-import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Eventually;
@@ -87,6 +86,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
@@ -182,7 +182,7 @@ class ControlPortTest {
               throw new AssertionError("nobody offers blocks");
             },
             buffers,
-            new Handoff.Counters(),
+            new LongAdder(),
             DEADLINE);
     return new ControlServer(
         "127.0.0.1",
@@ -533,8 +533,8 @@ class ControlPortTest {
     Version version = origin.version(new ObjectName(VOLUME.id(), "k"), VOLUME.blockBytes());
 
     List<FillResult> filled = Collections.synchronizedList(new ArrayList<>());
-    client.fill(address, version, List.of(0), scope, filled::add);
-    client.fill(address, version, List.of(0), scope, filled::add);
+    client.fill(address, version, List.of(0), false, scope, filled::add);
+    client.fill(address, version, List.of(0), false, scope, filled::add);
     assertThat(filled)
         .containsExactly(
             ControlWire.filled(0, FillResult.Outcome.FETCHED, ""),
@@ -543,7 +543,7 @@ class ControlPortTest {
 
     store.setCopy(version.block(0), true);
     assertThat(client.residency(address, version, DEADLINE).toArray()).isEmpty();
-    client.fill(address, version, List.of(0), scope, filled::add);
+    client.fill(address, version, List.of(0), false, scope, filled::add);
     assertThat(store.isCopy(version.block(0))).as("a warm-up makes a copy owned").isFalse();
     assertThat(origin.gets).hasValue(1);
 

@@ -78,7 +78,7 @@ class S3SdkTest {
     endpoint =
         new S3Endpoint(
             new S3Settings(
-                () -> ApiKeys.of(ALICE, LIMITED),
+                () -> new ApiKeys(List.of(ALICE, LIMITED)),
                 false,
                 "",
                 "eu-central-1",

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +50,12 @@ class S3ToolsIT {
     endpoint =
         new S3Endpoint(
             new S3Settings(
-                () -> ApiKeys.of(ALICE), false, "", "us-east-1", _ -> false, TestSettings.OBJECTS),
+                () -> new ApiKeys(List.of(ALICE)),
+                false,
+                "",
+                "us-east-1",
+                _ -> false,
+                TestSettings.OBJECTS),
             null,
             namespace,
             _ -> null,

@@ -34,7 +34,7 @@ class SigV4Test {
   private static final Instant NOW = Instant.parse("2026-11-20T08:00:00Z");
   private static final ApiKey ALICE = reader("ALICE", "alice's secret/+=");
 
-  private static final ApiKeys KEYS = ApiKeys.of(ALICE);
+  private static final ApiKeys KEYS = new ApiKeys(List.of(ALICE));
 
   private final SigV4 signatures = new SigV4(InstantSource.fixed(NOW));
 
@@ -136,7 +136,7 @@ class SigV4Test {
                     + "SignedHeaders=host;range;x-amz-content-sha256;x-amz-date,"
                     + "Signature=f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");
     S3Request request = S3Request.parse("GET", "/test.txt", headers.head(), "s3.amazonaws.com");
-    assertThat(example.check(request, ApiKeys.of(key))).isEqualTo(key);
+    assertThat(example.check(request, new ApiKeys(List.of(key)))).isEqualTo(key);
   }
 
   @Test
