@@ -33,6 +33,9 @@ final class PeerConnection {
   /** The size of the buffer for a frame or for cells that cannot go straight to the sink. */
   private static final int SCRATCH_BYTES = BlockWire.FRAME_BYTES;
 
+  /** A local socket's buffer never grows. The default wakes a save up 20 times for each block. */
+  private static final int LOCAL_SEND_BYTES = 2 << 20;
+
   /** An unused connection is closed after this time, which is shorter than the node's own. */
   private static final long IDLE_NANOS = Duration.ofSeconds(30).toNanos();
 
@@ -78,6 +81,7 @@ final class PeerConnection {
       SocketChannel socket =
           address instanceof UnixDomainSocketAddress
               ? SocketChannel.open(StandardProtocolFamily.UNIX)
+                  .setOption(StandardSocketOptions.SO_SNDBUF, LOCAL_SEND_BYTES)
               : SocketChannel.open().setOption(StandardSocketOptions.TCP_NODELAY, true);
       connection = new PeerConnection(pool, socket, scope);
     } catch (IOException e) {
