@@ -46,7 +46,8 @@ final class Daemon {
   private static final Duration REPORT_PAUSE = Duration.ofSeconds(1);
   private static final int PROCESSORS = HostShare.current().processors();
   private static final int BACKGROUND_READS = HostShare.scale(64, PROCESSORS);
-  private static final int CHANNELS = Math.min(PROCESSORS, HostShare.scale(4, PROCESSORS));
+  private static final int LOOPS = Math.min(PROCESSORS, HostShare.scale(4, PROCESSORS));
+  private static final int CHANNELS = 2 * LOOPS;
 
   private final MountOptions options;
   private final @Nullable MountState state;
@@ -68,7 +69,7 @@ final class Daemon {
     Properties pools = System.getProperties();
     pools.putIfAbsent("jdk.virtualThreadScheduler.parallelism", "" + PROCESSORS);
     pools.putIfAbsent("io.netty.availableProcessors", "" + PROCESSORS);
-    pools.putIfAbsent("io.netty.eventLoopThreads", "" + CHANNELS);
+    pools.putIfAbsent("io.netty.eventLoopThreads", "" + LOOPS);
   }
 
   /** Mounts or takes over, and serves until the directory is unmounted. */
@@ -239,7 +240,7 @@ final class Daemon {
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> unmount(mounted), "unmount"));
     return KernelSession.start(
-        files, Stream.iterate(device, FuseDevice::another).limit(2L * CHANNELS).toList());
+        files, Stream.iterate(device, FuseDevice::another).limit(CHANNELS).toList());
   }
 
   /**
