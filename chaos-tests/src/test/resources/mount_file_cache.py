@@ -79,9 +79,9 @@ with open(path, "rb") as file:
     subprocess.run(["cp", "/dev/zero", local + "/other"], stderr=subprocess.DEVNULL)
     check(file.read())
     # Below the disk's floor, the unfinished file gets no block. It stays only while it is open.
-    assert glob.glob(local + "/copies/*.part")
+    assert os.path.exists(part.name)
     assert percent() == 0
-while glob.glob(local + "/copies/*.part"):
+while os.path.exists(part.name):
     time.sleep(0.02)
 os.remove(local + "/other")
 print("read with a full disk")

@@ -46,7 +46,7 @@ record DlioRows(Bench bench) {
 
   /**
    * With small samples, Blockring and JuiceFS differ less than three epochs of either do. So these
-   * two run more.
+   * run more.
    */
   private static final int MORE_EPOCHS = 4;
 
@@ -74,15 +74,15 @@ record DlioRows(Bench bench) {
   }
 
   void largeSamples() throws Exception {
-    train("large", LARGE, true);
+    train("large", LARGE, 0);
   }
 
   void smallSamples() throws Exception {
-    train("small", SMALL, false);
+    train("small", SMALL, MORE_EPOCHS);
   }
 
   /** NumPy compares each sample with the CRC-32 in its file, so a wrong byte fails the run. */
-  private void train(String name, String workload, boolean suitsFileCache) throws Exception {
+  private void train(String name, String workload, int moreEpochs) throws Exception {
     try (Installation fleet = bench.fleet();
         Dlio dlio = Dlio.start(fleet);
         AutoCloseable _ = bench.bucket()::forgetFiles) {
@@ -98,13 +98,11 @@ record DlioRows(Bench bench) {
       bench.bucket().putFiles(source, "samples/", "copies/");
       List<Process> nodes = fleet.restart("");
       Server server = fleet.first();
+      Server.Mount caching = server.mountWith("", "--file-cache-dir=CACHE --file-cache-size=10GiB");
       List<Place> ours =
-          new ArrayList<>(List.of(new Place("Blockring", server.mount(""), "samples", nodes)));
-      if (suitsFileCache) {
-        Server.Mount caching =
-            server.mountWith("", "--file-cache-dir=CACHE --file-cache-size=10GiB");
-        ours.add(new Place("Blockring with a file cache", caching, "copies", nodes));
-      }
+          List.of(
+              new Place("Blockring", server.mount(""), "samples", nodes),
+              new Place("Blockring with a file cache", caching, "copies", nodes));
       OtherMounts others = new OtherMounts(bench.bucket(), fleet);
       List<Place> peers =
           List.of(
@@ -129,9 +127,8 @@ record DlioRows(Bench bench) {
                 round -> place.runs.add(dlio.run(epoch + round))));
       }
       List<Rounds> costs = bench.measure(1, sides, () -> letCompilersWork(server, compiled, bytes));
-      boolean isClose = !suitsFileCache && bench.profiler() == null;
-      for (int more = 0; isClose && more < MORE_EPOCHS; more++) {
-        for (Side side : sides.subList(0, 2)) {
+      for (int more = 0; bench.profiler() == null && more < moreEpochs; more++) {
+        for (Side side : sides.subList(0, ours.size() + 1)) {
           int round = bench.rounds(1) + more;
           Cost.of(side, () -> side.work().run(round));
         }

@@ -129,7 +129,9 @@ public final class Version {
   @Override
   public boolean equals(Object other) {
     return other instanceof Version that
-        && digest().equals(that.digest())
+        // Equal names spare both hashes.
+        && ((name.equals(that.name) && identity.equals(that.identity))
+            || digest().equals(that.digest()))
         && size == that.size
         && blockBytes == that.blockBytes;
   }

@@ -16,6 +16,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -29,6 +30,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,11 +42,12 @@ import org.jspecify.annotations.Nullable;
 public final class CacheDirectory implements AutoCloseable {
   private static final Pattern NAME = Pattern.compile("([0-9a-f]{32})\\.(part|data)");
   private static final long MAX_FLOOR_BYTES = 10L << 30;
+  private static final int MAX_UNUSED = 256;
   private static final int LOCK_ATTEMPTS = 50;
   private static final long LOCK_PAUSE_MILLIS = 100;
 
   private final Path folder;
-  private final long limitBytes;
+  final long limitBytes;
   private final LongSupplier spareBytes;
 
   /** The bytes that are on their way to the disk, and that its free space may not show yet. */
@@ -289,6 +292,18 @@ public final class CacheDirectory implements AutoCloseable {
     }
   }
 
+  /** Returns the least recently used files, as far as nobody has used them for this long. */
+  synchronized Set<Digest> unusedFor(Duration time) throws IOException {
+    reclaim();
+    scanOnce();
+    long since = System.currentTimeMillis() - time.toMillis();
+    return sizes.keySet().stream()
+        .limit(MAX_UNUSED)
+        .filter(one -> path(one, "data").toFile().lastModified() < since)
+        .filter(one -> path(one, "part").toFile().lastModified() < since)
+        .collect(Collectors.toSet());
+  }
+
   /** Unfinished files go first, because most of them got only a look. */
   @GuardedBy("this")
   private void makeRoom(long bytes, long free, Predicate<Digest> isOpen) throws IOException {
@@ -360,6 +375,10 @@ public final class CacheDirectory implements AutoCloseable {
   private void add(Digest digest, long bytes) {
     sizes.merge(digest, bytes, Long::sum);
     usedBytes += bytes;
+  }
+
+  Path tableOfPacks() {
+    return folder.resolve("packs");
   }
 
   Path path(Digest digest, String kind) {

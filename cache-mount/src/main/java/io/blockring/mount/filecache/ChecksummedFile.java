@@ -141,8 +141,7 @@ final class ChecksummedFile implements AutoCloseable {
     return offset / CELL * Integer.BYTES;
   }
 
-  private static boolean readFully(FileChannel file, long offset, ByteBuffer target)
-      throws IOException {
+  static boolean readFully(FileChannel file, long offset, ByteBuffer target) throws IOException {
     while (target.hasRemaining()) {
       if (file.read(target, offset + target.position()) < 0) {
         return false;
@@ -151,8 +150,7 @@ final class ChecksummedFile implements AutoCloseable {
     return true;
   }
 
-  private static void writeFully(FileChannel file, long offset, ByteBuffer source)
-      throws IOException {
+  static void writeFully(FileChannel file, long offset, ByteBuffer source) throws IOException {
     while (source.hasRemaining()) {
       file.write(source, offset + source.position());
     }

@@ -1,6 +1,7 @@
 package io.blockring.mount.filecache;
 
 import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
@@ -26,10 +27,11 @@ import org.jspecify.annotations.Nullable;
  * the caller then reads from the cluster. Safe for many threads.
  */
 public final class FileCache implements AutoCloseable {
-  /** Smaller files are not cached. */
+  /** Smaller files lie in {@link Packs}. */
   public static final long MIN_FILE_BYTES = 1 << 20;
 
   private static final Duration FLOOR_CHECKS = Duration.ofMillis(500);
+  private static final int MAX_QUEUED_SMALL = 64;
   private static final int CELL = Blocks.CELL_BYTES;
   private static final int MAX_READ_BYTES = 1 << 20;
 
@@ -47,6 +49,9 @@ public final class FileCache implements AutoCloseable {
   private final Options options;
   private final HeldFiles held;
   private final Fetcher fetcher;
+  private final Packs packs;
+  private final WorkerPool packer =
+      WorkerPool.onPlatformThreads("copy-small-", 1, MAX_QUEUED_SMALL);
   private final PeriodicTask floor;
 
   private final DiskCalls disk = new DiskCalls();
@@ -59,6 +64,7 @@ public final class FileCache implements AutoCloseable {
     this.options = options;
     this.held = new HeldFiles(options.directory());
     this.fetcher = new Fetcher(cluster, held, options, onComplete);
+    this.packs = new Packs(options.directory(), held);
     this.floor = PeriodicTask.onPlatformThread("copy-floor", FLOOR_CHECKS, held::giveWay);
     floor.start();
   }
@@ -91,7 +97,10 @@ public final class FileCache implements AutoCloseable {
    */
   public int percent(OpenObject object) {
     Version version = object.version();
-    return version == null || version.size() < MIN_FILE_BYTES
+    if (version != null && version.size() < MIN_FILE_BYTES) {
+      return version.size() == 0 || readSmall(version, _ -> {}) ? 100 : 0;
+    }
+    return version == null
         ? 0
         : Objects.requireNonNullElse(
             disk.within(diskMillis(), () -> options.directory().percent(version)), 0);
@@ -142,6 +151,36 @@ public final class FileCache implements AutoCloseable {
       throw new IllegalStateException("a fetch of " + version + " broke", e);
     } finally {
       held.release(version.digest());
+    }
+  }
+
+  /** Like {@link #read}, for all of a file that {@link #keepSmall} has got. */
+  public boolean readSmall(Version version, Consumer<ByteBuffer> receiver) {
+    Callable<@Nullable Boolean> read =
+        () -> {
+          ByteBuffer bytes = BUFFER.get().slice(0, (int) version.size());
+          boolean isHit = packs.read(version.digest(), bytes);
+          if (isHit) {
+            receiver.accept(bytes);
+          }
+          return isHit;
+        };
+    return Objects.requireNonNullElse(disk.within(diskMillis(), read), false);
+  }
+
+  /**
+   * Stores a file below {@link #MIN_FILE_BYTES} in the background, unless the disk is behind.
+   *
+   * @param release runs when the bytes are no longer needed
+   */
+  public void keepSmall(Version version, ByteBuffer bytes, Runnable release) {
+    Runnable write =
+        () -> {
+          packs.write(version, bytes);
+          release.run();
+        };
+    if (!packer.tryExecute(write)) {
+      release.run();
     }
   }
 
@@ -209,6 +248,7 @@ public final class FileCache implements AutoCloseable {
 
     floor.close();
     fetcher.close();
+    packer.close();
     disk.close();
   }
 }

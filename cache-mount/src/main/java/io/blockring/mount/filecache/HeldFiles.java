@@ -52,6 +52,10 @@ final class HeldFiles {
         });
   }
 
+  boolean isHeld(Digest digest) {
+    return uses.containsKey(digest);
+  }
+
   void release(Digest digest) {
     Use use = Objects.requireNonNull(uses.get(digest));
     boolean isLast = uses.computeIfPresent(digest, (_, _) -> --use.holds == 0 ? null : use) == null;
@@ -98,7 +102,7 @@ final class HeldFiles {
   private @Nullable CachedFile open(OpenObject object, long bytesRead, boolean mayEvict) {
     Version version = Objects.requireNonNull(object.version());
     try {
-      ChecksummedFile file = directory.open(version, mayEvict ? uses::containsKey : _ -> true);
+      ChecksummedFile file = directory.open(version, mayEvict ? this::isHeld : _ -> true);
       return new CachedFile(object, file, directory.percent(version), bytesRead);
     } catch (IOException e) {
       if (mayEvict) {
@@ -119,7 +123,7 @@ final class HeldFiles {
     }
     boolean mayEvict = !cached.isLook();
     try {
-      directory.reserve(bytes, mayEvict ? uses::containsKey : _ -> true);
+      directory.reserve(bytes, mayEvict ? this::isHeld : _ -> true);
       return true;
     } catch (IOException e) {
       if (mayEvict) {
@@ -133,7 +137,7 @@ final class HeldFiles {
   /** See {@link CacheDirectory#giveWay}. */
   void giveWay() {
     try {
-      directory.giveWay(uses::containsKey);
+      directory.giveWay(this::isHeld);
     } catch (IOException e) {
       log.debug("the file cache has made no room on its disk", e);
     }
@@ -163,7 +167,7 @@ final class HeldFiles {
     }
   }
 
-  private void warn(Version version, IOException cause) {
+  void warn(Version version, IOException cause) {
     if (warnings.isDue()) {
       log.warn(
           "{} is not in the file cache and is read from the cluster: {}",

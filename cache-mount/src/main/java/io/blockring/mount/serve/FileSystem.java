@@ -92,9 +92,9 @@ public final class FileSystem {
       this.names = new NameChanges(cluster, folders, lookups, shared, writing, permissions, links);
     }
     this.directories = new Directories(cluster, folders, lookups, inodes, settings, nanoTime);
-    long largestSmall = backing == null ? SmallFiles.LARGEST_BYTES : FileCache.MIN_FILE_BYTES - 1;
+    FileCache cache = backing == null ? null : backing.fileCache();
     this.smallFiles =
-        new SmallFiles(cluster, folders, lookups, inodes, largestSmall, settings.memoryBytes());
+        new SmallFiles(cluster, folders, lookups, inodes, cache, settings.memoryBytes());
     this.readAhead = readAhead;
     this.reads = new FileReads(cluster, new Windows(cluster, settings.memoryBytes()));
   }

@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Folders;
@@ -11,6 +12,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
+import io.blockring.mount.filecache.FileCache;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
@@ -75,7 +77,7 @@ final class SmallFiles {
   private final ListedVersions versions;
   private final InodeTable inodes;
   private final Runs readers;
-  private final long largestBytes;
+  private final @Nullable FileCache fileCache;
   private final long maxKeptBytes;
   private final Semaphore fetchesAhead = new Semaphore(MAX_FETCHES_AHEAD);
 
@@ -87,7 +89,7 @@ final class SmallFiles {
   private long keptBytes;
 
   /**
-   * @param largestBytes at most {@link #LARGEST_BYTES}
+   * @param fileCache comes before the cluster; null for a mount without one
    * @param memoryBytes the buffers of large files. A quarter of that is kept here
    */
   SmallFiles(
@@ -95,18 +97,18 @@ final class SmallFiles {
       Folders folders,
       Lookups lookups,
       InodeTable inodes,
-      long largestBytes,
+      @Nullable FileCache fileCache,
       long memoryBytes) {
     this.cluster = cluster;
     this.versions = new ListedVersions(cluster, folders);
     this.inodes = inodes;
     this.readers = new Runs(folders, lookups, MAX_AHEAD);
-    this.largestBytes = largestBytes;
+    this.fileCache = fileCache;
     this.maxKeptBytes = Math.max(MIN_KEPT_BYTES, memoryBytes / 4);
   }
 
   boolean isSmall(long size) {
-    return size <= largestBytes;
+    return fileCache == null ? size <= LARGEST_BYTES : size < FileCache.MIN_FILE_BYTES;
   }
 
   /** Whether a read should fetch all of its file. A short read at a random place should not. */
@@ -240,10 +242,24 @@ final class SmallFiles {
 
   private OpenObject fetch(OpenObject object, Fetch fetch, ReadScope scope)
       throws ReadException, IOException {
+    Version version = Objects.requireNonNull(object.version());
+    if (fileCache != null
+        && fileCache.readSmall(version, bytes -> keepCopy(object, fetch, bytes))) {
+      return object;
+    }
     try (WholeFile file = new WholeFile((int) object.size())) {
       cluster.read(object, 0, object.size(), file, scope);
       keep(object, fetch, file.bytes());
+      if (fileCache != null) {
+        fileCache.keepSmall(version, file.bytes().nioBuffer(), file.bytes().retain()::release);
+      }
       return object;
+    }
+  }
+
+  private void keepCopy(OpenObject object, Fetch fetch, ByteBuffer bytes) {
+    try (WholeFile file = new WholeFile(bytes.remaining())) {
+      keep(object, fetch, file.bytes().writeBytes(bytes));
     }
   }
 

@@ -36,6 +36,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -389,6 +390,148 @@ class BackingFilesTest {
 
     Files.delete(home.resolve("copies"));
     assertThat(path(copy(file), "data")).hasBinaryContent(bytes(file, 0, SIZE));
+  }
+
+  @Test
+  void a_later_epoch_of_a_mount_fetches_no_small_file() throws Exception {
+    int size = BLOCK - 1;
+    OpenObject file = put("f", size);
+    for (int epoch = 0; epoch < 2; epoch++) {
+      ScriptedKernel mount = ScriptedKernel.withFileCache(cluster, local);
+      ByteBuffer got = mount.read(mount.open(mount.find("f")).handle(), 0, size).bytes();
+      assertThat(got).isEqualTo(ByteBuffer.wrap(bytes(file, 0, size)));
+      mount.end();
+      restart();
+    }
+    assertThat(cluster.fetches).hasSize(1);
+  }
+
+  @Test
+  void small_files_share_packs_and_survive_a_restart() throws Exception {
+    List<OpenObject> files = keepSmall("f", 60, 100_000);
+
+    assertThat(files).allMatch(this::readSmall);
+    assertThat(local.fileCache().percent(files.getFirst())).isEqualTo(100);
+    assertThat(packs()).hasSize(4);
+    cluster.put("f0", 100_000, "another version");
+    assertThat(readSmall(find("f0"))).isFalse();
+    assertThat(local.fileCache().percent(find("f0"))).isZero();
+  }
+
+  @Test
+  void a_damaged_small_file_is_a_miss_until_it_is_kept_again() throws Exception {
+    List<OpenObject> files = keepSmall("f", 2, 1_000);
+    zero(packs().getFirst(), 996);
+
+    assertThat(files).map(this::readSmall).containsExactly(false, true);
+    assertThat(keepSmall("f", 1, 1_000)).allMatch(this::readSmall);
+  }
+
+  @Test
+  void no_flipped_bit_of_the_table_gives_a_wrong_byte() throws Exception {
+    limitBytes = 2L * BLOCK;
+    restart();
+    List<OpenObject> files = keepSmall("f", 3, 100);
+    Path table = home.resolve("copies/packs");
+    byte[] whole = Files.readAllBytes(table);
+
+    long misses = 0;
+    for (int at = 0; at < whole.length; at++) {
+      byte[] damaged = whole.clone();
+      damaged[at] ^= (byte) (0x80 >> (at % 8));
+      Files.write(table, damaged, StandardOpenOption.WRITE);
+      misses += files.stream().filter(file -> !readSmall(file)).count();
+    }
+    assertThat(misses).as("each byte of three slots matters").isEqualTo(3 * 32);
+  }
+
+  @Test
+  void a_full_table_forgets_the_files_of_the_oldest_pack() throws Exception {
+    limitBytes = 4L * BLOCK;
+    restart();
+    List<OpenObject> old = keepSmall("old", 1_000, 10);
+    assertThat(old).filteredOn(this::readSmall).hasSize(128);
+
+    assertThat(keepSmall("new", 16, 10)).allMatch(this::readSmall);
+    assertThat(old).filteredOn(this::readSmall).hasSize(128 - 16);
+  }
+
+  @Test
+  void small_files_evict_only_what_is_closed_and_was_unused_for_an_hour() throws Exception {
+    limitBytes = 7L * BLOCK / 2;
+    restart();
+    OpenObject model = copy(put("model", 2 * BLOCK));
+    List<OpenObject> first = keepSmall("first", 4, BLOCK / 2);
+    assertThat(first).map(this::readSmall).containsExactly(true, true, false, false);
+
+    local.open(1, 1, model);
+    Files.setLastModifiedTime(path(model, "data"), FileTime.fromMillis(0));
+    assertThat(keepSmall("second", 1, 10)).noneMatch(this::readSmall);
+
+    local.release(1, 1);
+    assertThat(keepSmall("second", 1, 10)).allMatch(this::readSmall);
+    assertThat(path(model, "data")).doesNotExist();
+    assertThat(readSmall(first.getFirst())).isTrue();
+  }
+
+  @Test
+  void small_files_leave_the_floor_and_give_way_to_a_large_file() throws Exception {
+    limitBytes = 5L * BLOCK / 2;
+    restart();
+    List<OpenObject> files = keepSmall("f", 1, 10);
+    copy(put("model", 2 * BLOCK));
+    assertThat(files).noneMatch(this::readSmall);
+
+    limitBytes = 100L * BLOCK;
+    spareBytes = () -> 0;
+    restart();
+    assertThat(keepSmall("f", 1, 10)).noneMatch(this::readSmall);
+  }
+
+  @Test
+  void a_planted_folder_gives_and_gets_no_small_file() throws Exception {
+    OpenObject file = keepSmall("f", 1, 10).getFirst();
+    Path away = Files.move(home.resolve("copies"), home.resolve("away"));
+    Files.move(away.resolve("lock"), away.resolve("old lock"));
+    Files.createSymbolicLink(home.resolve("copies"), away);
+
+    assertThat(readSmall(file)).isFalse();
+    keepSmall(put("secret", 10));
+    assertThat(packs()).hasSize(1);
+  }
+
+  /** Offers new small files to the file cache, and then restarts it. */
+  private List<OpenObject> keepSmall(String prefix, int count, int size) throws Exception {
+    List<OpenObject> files = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      files.add(put(prefix + i, size));
+      keepSmall(files.getLast());
+    }
+    restart();
+    return files;
+  }
+
+  private void keepSmall(OpenObject file) throws InterruptedException {
+    CountDownLatch released = new CountDownLatch(1);
+    ByteBuffer content = ByteBuffer.wrap(bytes(file, 0, (int) file.size()));
+    local
+        .fileCache()
+        .keepSmall(Objects.requireNonNull(file.version()), content, released::countDown);
+    assertThat(released.await(2, TimeUnit.MINUTES)).isTrue();
+  }
+
+  /** Whether a pack answered; fails on a wrong byte. */
+  private boolean readSmall(OpenObject file) {
+    ByteBuffer got = ByteBuffer.allocate((int) file.size());
+    boolean isHit = local.fileCache().readSmall(Objects.requireNonNull(file.version()), got::put);
+    assertThat(got.flip()).isEqualTo(ByteBuffer.wrap(bytes(file, 0, isHit ? got.capacity() : 0)));
+    return isHit;
+  }
+
+  private List<Path> packs() throws IOException {
+    try (var files = Files.list(home.resolve("copies"))) {
+      return files.filter(file -> file.toString().endsWith(".part")).toList();
+    }
   }
 
   private void restart() throws Exception {

@@ -51,19 +51,36 @@ final class ScriptedKernel implements KernelChannel {
   private final KernelSession session;
 
   ScriptedKernel(FakeCluster cluster, Duration deadline, IntPredicate isDying) {
-    this(cluster, deadline, isDying, null, null, 1);
+    this(cluster, deadline, isDying, null, null, 1, null);
   }
 
   /** Several threads take its requests, so these have no order. */
   static ScriptedKernel withChannels(FakeCluster cluster, int channels) {
     return new ScriptedKernel(
-        cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, null, null, channels);
+        cluster,
+        Duration.ofSeconds(3 * TIMEOUT_SECONDS),
+        process -> false,
+        null,
+        null,
+        channels,
+        null);
+  }
+
+  static ScriptedKernel withFileCache(FakeCluster cluster, BackingFiles backing) {
+    return new ScriptedKernel(
+        cluster, Duration.ofSeconds(TIMEOUT_SECONDS), _ -> false, null, null, 1, backing);
   }
 
   static ScriptedKernel with(
       FakeCluster cluster, @Nullable Duration freshness, @Nullable Path state) {
     return new ScriptedKernel(
-        cluster, Duration.ofSeconds(3 * TIMEOUT_SECONDS), process -> false, freshness, state, 1);
+        cluster,
+        Duration.ofSeconds(3 * TIMEOUT_SECONDS),
+        process -> false,
+        freshness,
+        state,
+        1,
+        null);
   }
 
   private ScriptedKernel(
@@ -72,13 +89,20 @@ final class ScriptedKernel implements KernelChannel {
       IntPredicate isDying,
       @Nullable Duration freshness,
       @Nullable Path state,
-      int channels) {
+      int channels,
+      @Nullable BackingFiles backing) {
     FileSystem.Options settings =
         new FileSystem.Options(
             "models", "", deadline, freshness, 64L << 20, new Ownership(0, 0, 0444), state);
     FileSystem files =
         new FileSystem(
-            cluster, cluster, new ReadAhead(cluster, 32), settings, null, null, cluster.nanos::get);
+            cluster,
+            cluster,
+            new ReadAhead(cluster, 32),
+            settings,
+            backing,
+            null,
+            cluster.nanos::get);
     this.session = KernelSession.start(files, Collections.nCopies(channels, this), isDying);
   }
 

@@ -160,7 +160,7 @@ final class BenchCommand extends Subcommand {
       lack = room < 0 ? FULL : "the files that it can read are cached, wholly or in part";
     }
     List<Piece> probed = warm.isEmpty() ? cold : warm; // An open may fetch the first block.
-    if (least > MIB && !probed.isEmpty() && hasFileCache(probed.getLast().file())) {
+    if (!probed.isEmpty() && hasFileCache(probed.getLast().file())) {
       return measure("cold, " + kind, Work.COLD, List.of(), 0, "the mount has a file cache");
     }
     warm.addAll(measure("cold, " + kind, Work.COLD, cold, count, lack));
