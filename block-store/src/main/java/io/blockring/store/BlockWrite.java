@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * known.
  */
 final class BlockWrite implements BlockStore.Reservation {
-  private static final int MAX_QUEUED_TEMPORARY = 4;
+  private static final int MAX_QUEUED_TEMPORARY = 8;
 
   private final Disk disk;
   private final BlockKey key;
@@ -141,6 +141,11 @@ final class BlockWrite implements BlockStore.Reservation {
         file.writeDirect(stored.duplicate(), disk.files.dataPosition(place));
       } else {
         file.write(stored.duplicate(), disk.files.dataPosition(place));
+      }
+      if (!place.isSmall()) { // The kernel would read the rest of the page, and lock the file.
+        int end = header.bytes().limit();
+        int padded = ExtentFiles.wholePages(end);
+        header.bytes().limit(padded).put(end, new byte[padded - end]);
       }
       file.write(header.bytes(), disk.files.headerPosition(place));
       VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);

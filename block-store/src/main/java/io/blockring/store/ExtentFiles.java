@@ -75,22 +75,16 @@ final class ExtentFiles {
 
   /** The file of an extent that was written before. */
   DiskFile of(int extent) {
-    return Objects.requireNonNull(files.get(extent / segmentExtents));
+    return Objects.requireNonNull(files.get(segment(extent)));
   }
 
-  /** The file of an extent, made if need be. */
+  /** The file of an extent, made if need be. Its first flush also makes its name durable. */
   private synchronized DiskFile openForWriting(int extent) throws IOException {
     DiskFile file = files.get(segment(extent));
     if (file == null) {
       file = DiskFile.open(path(segment(extent)));
-      try {
-        DiskFile.disableReadAhead(file.path());
-        directory.sync();
-      } catch (IOException e) {
-        file.close();
-        throw e;
-      }
       files.set(segment(extent), file);
+      DiskFile.disableReadAhead(file.path());
     }
     return file;
   }

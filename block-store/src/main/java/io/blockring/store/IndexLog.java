@@ -120,7 +120,8 @@ final class IndexLog {
     }
   }
 
-  synchronized void sync() throws IOException {
+  /** Writers go on meanwhile. It must not overlap a {@link #rewrite}. */
+  void sync() throws IOException {
     file.sync();
   }
 

@@ -69,6 +69,34 @@ class DamageTest {
   }
 
   @Test
+  void the_blocks_of_a_lost_segment_are_misses_and_its_room_is_used_again() throws IOException {
+    try (SsdBlockStore store = open()) {
+      fill(store);
+    }
+    Files.delete(directory.resolve("segment-000000"));
+    try (SsdBlockStore store = open()) {
+      assertThat(countMisses(store)).isEqualTo(KEYS);
+      assertThat(TestBlocks.put(store, TestBlocks.key(0), TestBlocks.EXTENT_BYTES)).isTrue();
+      assertThat(TestBlocks.read(store, TestBlocks.key(0))).isNotNull();
+    }
+  }
+
+  @Test
+  void a_header_replaces_whole_pages_so_that_the_kernel_reads_none_first() throws IOException {
+    try (SsdBlockStore store = open()) {
+      TestBlocks.put(store, TestBlocks.key(0), TestBlocks.EXTENT_BYTES);
+      Path segment = directory.resolve("segment-000000");
+      int lastOfNextHeader = 2 * ExtentFiles.HEADER_BYTES - 1;
+      flip(segment, lastOfNextHeader);
+      TestBlocks.put(store, TestBlocks.key(1), TestBlocks.EXTENT_BYTES);
+      try (var bytes = Files.newInputStream(segment)) {
+        bytes.skipNBytes(lastOfNextHeader);
+        assertThat(bytes.read()).isZero();
+      }
+    }
+  }
+
+  @Test
   void two_swapped_extents_are_two_misses() throws IOException {
     BlockKey one = TestBlocks.key(0);
     BlockKey two = TestBlocks.key(1);

@@ -385,7 +385,7 @@ class SlowDiskTest {
     List<CompletableFuture<Boolean>> writes = queueTemporaryBlocks(20);
     answers.countDown();
     assertThat(writes).allMatch(CompletableFuture::join);
-    assertThat(disk().commits.spilled(0)).isBetween(14L, 16L);
+    assertThat(disk().commits.spilled(0)).isBetween(10L, 12L);
     assertThat(disk().commits.dirtyBytes()).isEqualTo(TestBlocks.EXTENT_BYTES);
   }
 

@@ -218,6 +218,11 @@ public final class ByteBudget {
       return lent;
     }
 
+    /** Notes that a save's block has left for its bucket. It then counts as a spare buffer only. */
+    public void endSave() {
+      permits.getFirst().close();
+    }
+
     @Override
     public void close() {
       ByteBuffer lent = buffer.getAndSet(null);

@@ -100,6 +100,19 @@ class ByteBudgetTest {
   }
 
   @Test
+  void saved_blocks_that_wait_only_for_a_disk_leave_the_last_quarter_free() {
+    ByteBudget twelve = new ByteBudget(12L * BUFFER, BUFFER);
+    List<ByteBudget.Loan> waiting = new ArrayList<>();
+    for (ByteBudget.Loan loan; (loan = twelve.borrowForSave(Holder.SELF)) != null; ) {
+      loan.endSave();
+      waiting.add(loan);
+    }
+    assertThat(waiting).hasSize(9);
+    waiting.forEach(ByteBudget.Loan::close);
+    assertThat(twelve.pools()).extracting(Permits::inUse).containsOnly(0);
+  }
+
+  @Test
   void each_kind_of_work_has_its_part_of_the_buffers() {
     ByteBudget twelve = new ByteBudget(12L * BUFFER + 1, BUFFER);
     assertThat(twelve.totalBytes()).isEqualTo(12L * BUFFER);

@@ -43,6 +43,7 @@ import java.util.stream.Stream;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
 import org.h2.mvstore.MVStoreException;
+import org.h2.mvstore.SingleFileStore;
 import org.h2.mvstore.type.ByteArrayDataType;
 import org.h2.mvstore.type.StringDataType;
 import org.jspecify.annotations.Nullable;
@@ -142,13 +143,23 @@ public final class PageStore implements AutoCloseable {
         .close();
   }
 
+  /** MVStore flushes the disk to shorten its file. A commit waits for that only to gain 16 MiB. */
+  static final class PageFile extends SingleFileStore {
+    PageFile(Path file) {
+      super(Map.of("cacheSize", CACHE_MEBIBYTES));
+      open(file.toString(), false, null);
+    }
+
+    @Override
+    protected void shrinkStoreIfPossible(int minPercent) {
+      super.shrinkStoreIfPossible(minPercent == 0 ? 0 : (int) Math.ceilDiv(1600L << 20, size()));
+    }
+  }
+
   private static Maps open(@Nullable Path file) {
-    MVStore.Builder builder =
-        new MVStore.Builder()
-            .cacheSize(CACHE_MEBIBYTES)
-            .autoCommitBufferSize(WRITE_BUFFER_KIBIBYTES);
+    MVStore.Builder builder = new MVStore.Builder().autoCommitBufferSize(WRITE_BUFFER_KIBIBYTES);
     if (file != null) {
-      builder.fileName(file.toString());
+      builder.adoptFileStore(new PageFile(file));
     }
     MVStore store = builder.open();
     try {

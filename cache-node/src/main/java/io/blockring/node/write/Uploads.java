@@ -239,7 +239,7 @@ public final class Uploads {
               .build();
       crc = Crcs.join(crc, block.getCrc(), block.getLength());
       CompletableFuture<Boolean> ofCaller = new CompletableFuture<>();
-      CompletableFuture<?> uses = ofCaller;
+      CompletableFuture<?> uses = ofCaller.thenRun(loan::endSave);
       List<Routes.Member> order = routes.candidates(block.getPlacementHash(), volume.replicas());
       for (Routes.Member owner : order.subList(0, Math.min(order.size(), volume.replicas()))) {
         if (!part.getHoldersList().contains(owner.id())) {

@@ -13,6 +13,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.wire.v1.StoredMark;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -71,6 +72,22 @@ class PageStoreTest {
 
   private List<String> unsent(String member) {
     return store.unsent(member, 99).stream().map(PageStore.Unsent::after).toList();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"15, false", "17, true"})
+  void a_commit_shortens_the_file_only_for_a_large_gain(int unusedMebibytes, boolean isShortened)
+      throws Exception {
+    Path file = folder.resolve("other");
+    MVStore.open(file.toString()).close();
+    Files.write(file, new byte[unusedMebibytes << 20], StandardOpenOption.APPEND);
+    MVStore.Builder builder = new MVStore.Builder().autoCommitDisabled();
+    try (MVStore other = builder.adoptFileStore(new PageStore.PageFile(file)).open()) {
+      other.openMap("marks").put("id", "mark");
+      other.commit();
+      assertThat(Files.size(file) < 1 << 20).isEqualTo(isShortened);
+    }
+    assertThat(Files.size(file)).isLessThan(1 << 20);
   }
 
   @Test
