@@ -30,7 +30,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -292,16 +291,28 @@ public final class CacheDirectory implements AutoCloseable {
     }
   }
 
-  /** Returns the least recently used files, as far as nobody has used them for this long. */
-  synchronized Set<Digest> unusedFor(Duration time) throws IOException {
+  /** Returns the least recently used files, as far as they are {@link #isUnused unused}. */
+  synchronized Set<Digest> unused() throws IOException {
     reclaim();
     scanOnce();
-    long since = System.currentTimeMillis() - time.toMillis();
-    return sizes.keySet().stream()
-        .limit(MAX_UNUSED)
-        .filter(one -> path(one, "data").toFile().lastModified() < since)
-        .filter(one -> path(one, "part").toFile().lastModified() < since)
-        .collect(Collectors.toSet());
+    return Set.copyOf(sizes.keySet().stream().limit(MAX_UNUSED).filter(this::isUnused).toList());
+  }
+
+  /** Whether a file is gone, or nobody has used it for an hour. */
+  boolean isUnused(Digest digest) {
+    long since = System.currentTimeMillis() - Duration.ofHours(1).toMillis();
+    return path(digest, "part").toFile().lastModified() < since
+        && path(digest, "data").toFile().lastModified() < since;
+  }
+
+  synchronized void deletePacks() throws IOException {
+    for (Digest pack : unfinished.stream().filter(CacheDirectory::isPack).toList()) {
+      delete(pack);
+    }
+  }
+
+  private static boolean isPack(Digest name) {
+    return name.high() == 0;
   }
 
   /** Unfinished files go first, because most of them got only a look. */
@@ -312,7 +323,8 @@ public final class CacheDirectory implements AutoCloseable {
     for (boolean isUnfinished : List.of(true, false)) {
       for (var entries = sizes.entrySet().iterator(); room < bytes && entries.hasNext(); ) {
         Map.Entry<Digest, Long> cached = entries.next();
-        if (unfinished.contains(cached.getKey()) == isUnfinished && !isOpen.test(cached.getKey())) {
+        boolean goesFirst = unfinished.contains(cached.getKey()) && !isPack(cached.getKey());
+        if (goesFirst == isUnfinished && !isOpen.test(cached.getKey())) {
           victims.add(cached.getKey());
           room += cached.getValue();
         }
@@ -320,7 +332,7 @@ public final class CacheDirectory implements AutoCloseable {
     }
     if (room < bytes) {
       throw new IOException(
-          "it needs %d bytes, but %s has room for %d beside open files (limit %d, free above the floor of the disk %d)"
+          "it needs %d bytes, but %s has room for %d beside files in use (limit %d, free above the floor of the disk %d)"
               .formatted(bytes, folder, Math.max(0, room), limitBytes, spareBytes.getAsLong()));
     }
     for (Digest victim : victims) {

@@ -159,7 +159,7 @@ public final class FileCache implements AutoCloseable {
     Callable<@Nullable Boolean> read =
         () -> {
           ByteBuffer bytes = BUFFER.get().slice(0, (int) version.size());
-          boolean isHit = packs.read(version.digest(), bytes);
+          boolean isHit = packs.read(version, bytes);
           if (isHit) {
             receiver.accept(bytes);
           }

@@ -446,14 +446,42 @@ class BackingFilesTest {
   }
 
   @Test
-  void a_full_table_forgets_the_files_of_the_oldest_pack() throws Exception {
+  void a_full_table_forgets_only_files_that_were_unused_for_an_hour() throws Exception {
     limitBytes = 4L * BLOCK;
     restart();
     List<OpenObject> old = keepSmall("old", 1_000, 10);
     assertThat(old).filteredOn(this::readSmall).hasSize(128);
 
+    Path pack = packs().getFirst();
+    assertThat(keepSmall("new", 16, 10)).noneMatch(this::readSmall);
+
+    Files.setLastModifiedTime(pack, FileTime.fromMillis(0));
     assertThat(keepSmall("new", 16, 10)).allMatch(this::readSmall);
     assertThat(old).filteredOn(this::readSmall).hasSize(128 - 16);
+  }
+
+  @Test
+  void another_size_frees_the_room_of_the_small_files() throws Exception {
+    for (int blocks : List.of(9, 11, 4)) {
+      limitBytes = (long) blocks * BLOCK;
+      restart();
+      assertThat(keepSmall("f", 2 * (blocks - 1), BLOCK / 2)).allMatch(this::readSmall);
+      assertThat(packs()).hasSize(blocks - 1);
+    }
+  }
+
+  @Test
+  void a_large_file_evicts_an_old_one_before_small_files_in_use() throws Exception {
+    limitBytes = 7L * BLOCK / 2;
+    restart();
+    OpenObject old = copy(put("old", 2 * BLOCK));
+    Files.setLastModifiedTime(path(old, "data"), FileTime.fromMillis(0));
+    List<OpenObject> files = keepSmall("f", 1, 10);
+
+    copy(put("new", 2 * BLOCK));
+
+    assertThat(files).allMatch(this::readSmall);
+    assertThat(path(old, "data")).doesNotExist();
   }
 
   @Test
