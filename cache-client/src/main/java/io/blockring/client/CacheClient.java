@@ -153,11 +153,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
     }
     VolumeInfo volume = volume(path.substring(1, slash));
     if (volume == null) {
-      throw new ReadException(
-          ReadException.Kind.NOT_FOUND,
-          "no volume '%s'; there are %s"
-              .formatted(
-                  path.substring(1, slash), volumes().stream().map(VolumeInfo::name).toList()));
+      throw noSuchVolume(path.substring(1, slash));
     }
     return volume;
   }
@@ -195,12 +191,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   @Override
   public @Nullable VolumeInfo volume(String name) {
-    for (VolumeInfo volume : volumes()) {
-      if (volume.name().equals(name)) {
-        return volume;
-      }
-    }
-    return null;
+    return volumes().stream().filter(one -> one.name().equals(name)).findFirst().orElse(null);
   }
 
   @Override

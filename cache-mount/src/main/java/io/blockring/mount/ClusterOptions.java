@@ -162,10 +162,7 @@ final class ClusterOptions {
       return name.isEmpty() ? null : file.context(name);
     } catch (ContextException e) {
       boolean isUnknown = e.kind() == ContextException.Kind.NOT_FOUND;
-      throw new MountFailure(
-          isUnknown ? MountFailure.NOT_FOUND : MountFailure.CONFIG,
-          String.valueOf(e.getMessage()),
-          e);
+      throw new MountFailure(isUnknown ? MountFailure.NOT_FOUND : MountFailure.CONFIG, e);
     }
   }
 

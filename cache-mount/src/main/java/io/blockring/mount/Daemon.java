@@ -150,11 +150,7 @@ final class Daemon {
     }
     VolumeInfo volume = cluster.volume(options.volume());
     if (volume == null) {
-      throw new MountFailure(
-          MountFailure.NOT_FOUND,
-          "no volume is called '%s'; there are %s"
-              .formatted(
-                  options.volume(), cluster.volumes().stream().map(VolumeInfo::name).toList()));
+      throw new MountFailure(MountFailure.NOT_FOUND, cluster.noSuchVolume(options.volume()));
     }
     if (options.prefix().isEmpty()) {
       return;
@@ -168,7 +164,7 @@ final class Daemon {
       }
     } catch (ReadException e) {
       if (e.kind() == ReadException.Kind.DENIED) {
-        throw new MountFailure(MountFailure.UNAVAILABLE, String.valueOf(e.getMessage()), e);
+        throw new MountFailure(MountFailure.UNAVAILABLE, e);
       }
       log.warn("mounting without a listing; cached files may still be read: {}", e.getMessage());
     }
@@ -209,7 +205,7 @@ final class Daemon {
     } catch (SystemCallException e) {
       throw e;
     } catch (IOException e) {
-      throw new MountFailure(MountFailure.NO_FUSE, String.valueOf(e.getMessage()), e);
+      throw new MountFailure(MountFailure.NO_FUSE, e);
     }
   }
 

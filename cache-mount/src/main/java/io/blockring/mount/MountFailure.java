@@ -30,6 +30,10 @@ final class MountFailure extends Exception {
     this.status = status;
   }
 
+  MountFailure(int status, Exception cause) {
+    this(status, String.valueOf(cause.getMessage()), cause);
+  }
+
   /** The command line breaks a rule. */
   static MountFailure wrong(String message) {
     return new MountFailure(USAGE, message);

@@ -3,6 +3,7 @@ package io.blockring.origin;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import java.nio.ByteBuffer;
@@ -146,9 +147,7 @@ public interface Origin extends AutoCloseable {
 
     /** Does what {@link #read} does, for bytes that are in a buffer. */
     static int move(ByteBuffer source, ByteBuffer target) {
-      int count = Math.min(source.remaining(), target.remaining());
-      target.put(source.slice(source.position(), count));
-      source.position(source.position() + count);
+      int count = ByteSink.move(source, target);
       return count == 0 ? -1 : count;
     }
 

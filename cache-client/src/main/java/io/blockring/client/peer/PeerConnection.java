@@ -2,6 +2,7 @@ package io.blockring.client.peer;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.TokenHandshake;
+import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -281,7 +282,7 @@ final class PeerConnection {
 
   /** Fills the target up to its limit. */
   void readFully(ByteBuffer target) throws PeerFault {
-    move(buffer, target);
+    ByteSink.move(buffer, target);
     while (target.hasRemaining()) {
       receive(target, null);
     }
@@ -289,7 +290,7 @@ final class PeerConnection {
 
   /** Fills the target, and lets the same system call fetch the head of the next frame. */
   void readFullyAndNextHead(ByteBuffer target) throws PeerFault {
-    move(buffer, target);
+    ByteSink.move(buffer, target);
     if (!target.hasRemaining()) {
       return;
     }
@@ -329,15 +330,6 @@ final class PeerConnection {
       scratch = ByteBuffer.allocateDirect(Math.max(bytes, SCRATCH_BYTES));
     }
     return scratch.clear().limit(bytes);
-  }
-
-  /** Moves as many bytes as fit, and returns how many. */
-  static int move(ByteBuffer source, ByteBuffer target) {
-    int moved = Math.min(source.remaining(), target.remaining());
-    target.put(target.position(), source, source.position(), moved);
-    target.position(target.position() + moved);
-    source.position(source.position() + moved);
-    return moved;
   }
 
   @SuppressWarnings("ReferenceEquality") // Without TLS, the channel is the socket itself.

@@ -1,5 +1,6 @@
 package io.blockring.client.peer;
 
+import io.blockring.client.read.ByteSink;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.ReferenceCounted;
 import java.io.EOFException;
@@ -81,7 +82,7 @@ public final class TlsChannel implements ByteChannel {
     while (target.hasRemaining()) {
       boolean hasRead = target.position() > before;
       if (decrypted.hasRemaining()) {
-        PeerConnection.move(decrypted, target);
+        ByteSink.move(decrypted, target);
       } else if (hasRead && !hasWholeRecord()) {
         break;
       } else if ((takesRecord(target) ? unwrap(target) : unwrapToBuffer()) < 0) {

@@ -33,10 +33,7 @@ public interface ByteSink {
   default void write(ByteBuffer source, TierName tier) throws IOException {
     while (source.hasRemaining()) {
       ByteBuffer room = claim(source.remaining());
-      int step = Math.min(room.remaining(), source.remaining());
-      room.put(room.position(), source, source.position(), step);
-      source.position(source.position() + step);
-      commit(step, tier);
+      commit(move(source, room.duplicate()), tier);
     }
   }
 
@@ -84,5 +81,14 @@ public interface ByteSink {
     public void commit(int bytes, TierName tier) {
       target.position(target.position() + bytes);
     }
+  }
+
+  /** Moves as many bytes as fit, and returns how many. */
+  static int move(ByteBuffer source, ByteBuffer target) {
+    int moved = Math.min(source.remaining(), target.remaining());
+    target.put(target.position(), source, source.position(), moved);
+    target.position(target.position() + moved);
+    source.position(source.position() + moved);
+    return moved;
   }
 }

@@ -35,6 +35,13 @@ public interface Namespace extends ReadAhead.Owners {
    */
   @Nullable VolumeInfo volume(String name);
 
+  /** Returns the error for an unknown volume, which names those there are. */
+  default ReadException noSuchVolume(String name) {
+    List<String> known = volumes().stream().map(VolumeInfo::name).toList();
+    return new ReadException(
+        ReadException.Kind.NOT_FOUND, "no volume is called '" + name + "'; there are " + known);
+  }
+
   /**
    * Asks the metadata cache which version is current. All reads of the result answer from that one
    * version.

@@ -1,5 +1,6 @@
 package io.blockring.client.read;
 
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
@@ -68,5 +69,9 @@ public record OpenObject(
     }
     LockSupport.parkNanos(PAUSE.toNanos());
     return !Thread.currentThread().isInterrupted();
+  }
+
+  public static @Nullable FolderOwner ownerIn(@Nullable OpenObject marker) {
+    return marker == null ? null : FolderOwner.parse(marker.headers.get(FolderOwner.METADATA));
   }
 }

@@ -35,8 +35,7 @@ public sealed interface FuseRequest {
   }
 
   /** Which protocol the kernel speaks. */
-  record Init(Header header, int major, int minor, int maxReadahead, long flags)
-      implements FuseRequest {}
+  record Init(Header header, int major, int minor, long flags) implements FuseRequest {}
 
   /**
    * Asks for a name in a directory.

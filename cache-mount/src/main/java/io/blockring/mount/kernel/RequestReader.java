@@ -206,7 +206,7 @@ final class RequestReader {
     if ((flags & Protocol.INIT_EXT) != 0 && body.limit() >= 20) {
       flags |= Integer.toUnsignedLong(body.getInt(16)) << 32;
     }
-    return new FuseRequest.Init(header, body.getInt(0), body.getInt(4), body.getInt(8), flags);
+    return new FuseRequest.Init(header, body.getInt(0), body.getInt(4), flags);
   }
 
   private static List<FuseRequest.Forgotten> forgotten(ByteBuffer body) {

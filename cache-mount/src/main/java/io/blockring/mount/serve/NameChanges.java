@@ -146,7 +146,7 @@ final class NameChanges {
     OpenObject marker = files.current(volume, prefix);
     FolderOwner owner;
     try {
-      owner = permissions.changed(pending, asked, folder, Permissions.ownerIn(marker));
+      owner = permissions.changed(pending, asked, folder, OpenObject.ownerIn(marker));
     } catch (ErrnoException e) {
       reportRefusal(pending);
       throw e;
@@ -159,7 +159,7 @@ final class NameChanges {
         throw new ErrnoException(Errno.ESTALE, prefix + " was made or removed meanwhile");
       }
     } catch (ErrnoException e) {
-      if (e.errno() != Errno.EACCES || Permissions.ownerIn(marker) != null) {
+      if (e.errno() != Errno.EACCES || OpenObject.ownerIn(marker) != null) {
         throw e;
       }
       // This mount's key cannot state a user, and root's tar must work with it too.
@@ -434,7 +434,7 @@ final class NameChanges {
       boolean hasMarker,
       FuseRequest.Rename asked)
       throws ErrnoException {
-    FolderOwner owner = Permissions.ownerIn(files.current(volume, FolderOwner.topOf(from)));
+    FolderOwner owner = OpenObject.ownerIn(files.current(volume, FolderOwner.topOf(from)));
     if (!isTop(from)) {
       owner =
           owner == null
@@ -444,7 +444,7 @@ final class NameChanges {
     }
     OpenObject replaced = files.current(volume, to);
     String etag = etagOf(replaced);
-    if (replaced != null && (owner == null || Permissions.ownerIn(replaced) == null)) {
+    if (replaced != null && (owner == null || OpenObject.ownerIn(replaced) == null)) {
       // No user may add or remove the owner of a marker.
       bucket.deleteMarker(user, volume, to, etag, to);
       etag = "";

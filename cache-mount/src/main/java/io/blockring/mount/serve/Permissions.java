@@ -274,9 +274,9 @@ final class Permissions {
             ? null
             : folders.openNonBlocking(volume, top.prefix);
     if (marker != null) {
-      return last.basis == Basis.MARKER && Objects.equals(ownerIn(marker), last.owner)
+      return last.basis == Basis.MARKER && Objects.equals(OpenObject.ownerIn(marker), last.owner)
           ? last
-          : remember(top, ownerIn(marker), Basis.MARKER);
+          : remember(top, OpenObject.ownerIn(marker), Basis.MARKER);
     }
     Duration age = Duration.ofNanos(nanoTime.getAsLong() - last.askedNanos);
     boolean isYoung = age.compareTo(BRIEFLY) < 0;
@@ -319,17 +319,14 @@ final class Permissions {
 
   private Known ask(VolumeInfo volume, Top top, ReadScope scope) throws ReadException {
     OpenObject marker = lookups.marker(volume, top.prefix, scope);
-    return remember(top, ownerIn(marker), marker == null ? Basis.NO_MARKER : Basis.MARKER);
+    return remember(
+        top, OpenObject.ownerIn(marker), marker == null ? Basis.NO_MARKER : Basis.MARKER);
   }
 
   private Known remember(Top top, @Nullable FolderOwner owner, Basis basis) {
     Known now = new Known(owner, basis, nanoTime.getAsLong());
     known.put(top, now);
     return now;
-  }
-
-  static @Nullable FolderOwner ownerIn(@Nullable OpenObject marker) {
-    return marker == null ? null : FolderOwner.parse(marker.headers().get(FolderOwner.METADATA));
   }
 
   /** Notes that this mount has written a folder's marker. */

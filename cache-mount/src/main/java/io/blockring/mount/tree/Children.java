@@ -1,13 +1,14 @@
 package io.blockring.mount.tree;
 
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,9 +82,7 @@ public final class Children {
 
   /** Returns a CRC of a name, because {@link String#hashCode} collides for numbered names. */
   public static int hash(String name) {
-    CRC32C hash = new CRC32C();
-    hash.update(name.getBytes(StandardCharsets.UTF_8));
-    return (int) hash.getValue();
+    return Crcs.of(ByteBuffer.wrap(name.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Returns the names on the next page. */

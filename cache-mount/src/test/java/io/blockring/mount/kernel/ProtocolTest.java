@@ -91,7 +91,6 @@ class ProtocolTest {
             new FuseRequest.Header(RequestReader.INIT, 1, 0, 0, 0, 0),
             7,
             45,
-            131_072,
             Protocol.MAX_PAGES | Protocol.ASYNC_READ | Protocol.INIT_EXT | 1 << 1);
     ByteBuffer answer = Replies.init(asked, Protocol.WANTED & asked.flags(), 1 << 20, 4 << 20, 64);
     assertThat(answer.remaining()).isEqualTo(64);

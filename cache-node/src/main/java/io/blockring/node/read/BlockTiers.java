@@ -96,7 +96,7 @@ public final class BlockTiers implements FillTiers {
     if (volumes.isBypassed(block.version()) || (isFirst(block) && store.isWritable())) {
       return List.of();
     }
-    int replicas = replicas(block);
+    int replicas = volumes.replicasOf(block.version());
     List<Routes.Member> order = routes.candidates(block.placementHash(), replicas);
     List<Routes.Member> ahead = new ArrayList<>();
     for (Routes.Member member : order) {
@@ -140,7 +140,8 @@ public final class BlockTiers implements FillTiers {
     List<Tier> tiers = new ArrayList<>();
     tiers.add(new Tier("own SSD", this::readOwnDisks));
     List<Routes.Member> others = new ArrayList<>(routes.previousOwners(block.placementHash()));
-    if (replicas(block) > 1 || !isFirst(block)) { // The only owner needs no walk of the ring.
+    // The only owner needs no walk of the ring.
+    if (volumes.replicasOf(block.version()) > 1 || !isFirst(block)) {
       others.addAll(0, owners(block));
     }
     Set<String> seen = new HashSet<>();
@@ -244,7 +245,7 @@ public final class BlockTiers implements FillTiers {
 
   @Override
   public boolean isFirst(BlockRange block) {
-    return routes.isFirst(block.placementHash(), replicas(block));
+    return routes.isFirst(block.placementHash(), volumes.replicasOf(block.version()));
   }
 
   /** Passes a hint on to the block's first owner, which is another member. */
@@ -269,12 +270,6 @@ public final class BlockTiers implements FillTiers {
 
   /** Returns as many owners as the volume has replicas. The first one fills. */
   private List<Routes.Member> owners(BlockRange block) {
-    return routes.owners(block.placementHash(), replicas(block));
-  }
-
-  private int replicas(BlockRange block) {
-    // A fill or a copy may outlive its volume.
-    Volume volume = volumes.byId(block.version().name().volume());
-    return volume == null ? 1 : volume.info().replicas();
+    return routes.owners(block.placementHash(), volumes.replicasOf(block.version()));
   }
 }

@@ -9,7 +9,6 @@ import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
@@ -81,9 +80,7 @@ public final class ReplicaCopies implements AutoCloseable {
   }
 
   private List<Routes.Member> owners(BlockRange block) {
-    // A fill may outlive its volume.
-    Volume volume = volumes.byId(block.version().name().volume());
-    int replicas = volume == null ? 1 : volume.info().replicas();
+    int replicas = volumes.replicasOf(block.version());
     return replicas == 1 ? List.of() : routes.owners(block.placementHash(), replicas);
   }
 

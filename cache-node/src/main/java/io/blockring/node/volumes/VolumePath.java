@@ -27,10 +27,7 @@ public record VolumePath(VolumeInfo volume, String key) {
     String name = slash < 0 ? rest : rest.substring(0, slash);
     VolumeInfo volume = namespace.volume(name);
     if (volume == null) {
-      throw new ReadException(
-          ReadException.Kind.NOT_FOUND,
-          "no volume is called '%s'; there are %s"
-              .formatted(name, namespace.volumes().stream().map(VolumeInfo::name).toList()));
+      throw namespace.noSuchVolume(name);
     }
     return new VolumePath(volume, slash < 0 ? "" : rest.substring(slash + 1));
   }

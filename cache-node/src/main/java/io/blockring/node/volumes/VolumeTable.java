@@ -127,6 +127,12 @@ public final class VolumeTable {
     return contents.byId().get(id);
   }
 
+  public int replicasOf(Version version) {
+    // A fill or a copy may outlive its volume.
+    Volume volume = byId(version.name().volume());
+    return volume == null ? 1 : volume.info().replicas();
+  }
+
   /**
    * Returns the volume that a caller means: the one with this name if it has this id, else any with
    * this id.

@@ -118,7 +118,7 @@ public final class FolderRights {
 
   /** Whether a key is the marker of a top-level folder that has an owner. */
   public boolean holdsOwner(Volume volume, String key) throws IOException {
-    return isTopMarker(key) && owner(marker(volume, key)) != null;
+    return isTopMarker(key) && OpenObject.ownerIn(marker(volume, key)) != null;
   }
 
   /**
@@ -129,7 +129,7 @@ public final class FolderRights {
     try {
       return !writer.mayChange()
           && isTopMarker(key)
-          && owner(markers.openAnew(volume.info(), key, lookUp())) != null;
+          && OpenObject.ownerIn(markers.openAnew(volume.info(), key, lookUp())) != null;
     } catch (ReadException e) {
       if (e.kind() != ReadException.Kind.NOT_FOUND) {
         throw unknown(volume, key, e);
@@ -209,7 +209,7 @@ public final class FolderRights {
     if (act == Act.CREATE && (asker.user == null || marker != null)) {
       return false; // The folder will be everybody's, or the writer will get a conflict.
     }
-    FolderOwner owner = owner(marker);
+    FolderOwner owner = OpenObject.ownerIn(marker);
     if (!asker.owns(FolderOwner.parse(change.getFolderOwner()))
         || (act == Act.CREATE ? exists(volume, top) : !asker.owns(owner))) {
       throw asker.mayNot("choose the owner of", volume, top, owner);
@@ -243,7 +243,7 @@ public final class FolderRights {
           } else if (isTopMarker(name) && !(act == Act.CREATE && plain.equals(key))) {
             requireOwnMarker(asker, volume, top, plain.equals(key) ? act : Act.COPY);
           } else if (!top.equals("/") && !isGranted(asker.key, written, inBucket, prefix + top)) {
-            FolderOwner owner = owner(marker(volume, top));
+            FolderOwner owner = OpenObject.ownerIn(marker(volume, top));
             if (owner != null
                 && !asker.mayWriteIn(owner)
                 && !(name.equals(top) && asker.owns(owner))) {
@@ -281,7 +281,7 @@ public final class FolderRights {
 
   private void requireOwnMarker(Asker asker, Volume volume, String top, Act act)
       throws DeniedException, IOException {
-    FolderOwner owner = owner(marker(volume, top));
+    FolderOwner owner = OpenObject.ownerIn(marker(volume, top));
     if (act == Act.COPY || (owner != null && !asker.owns(owner))) {
       throw asker.mayNot(act == Act.REMOVE ? "remove" : "replace", volume, top, owner);
     }
@@ -324,10 +324,6 @@ public final class FolderRights {
     } catch (ReadException e) {
       throw unknown(volume, top, e);
     }
-  }
-
-  private static @Nullable FolderOwner owner(@Nullable OpenObject marker) {
-    return marker == null ? null : FolderOwner.parse(marker.headers().get(FolderOwner.METADATA));
   }
 
   private static IOException unknown(Volume volume, String top, ReadException cause) {

@@ -8,6 +8,7 @@ import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.peer.TlsChannel;
 import io.blockring.client.peer.TlsEngines;
+import io.blockring.client.read.ByteSink;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
@@ -102,9 +103,7 @@ final class HazelcastTls {
     @Override
     public HandlerStatus onRead() throws IOException {
       do {
-        int bytes = Math.min(decrypted.remaining(), dst.remaining());
-        dst.put(decrypted.slice(decrypted.position(), bytes));
-        decrypted.position(decrypted.position() + bytes);
+        ByteSink.move(decrypted, dst);
         if (decrypted.hasRemaining()) {
           return HandlerStatus.DIRTY;
         }
