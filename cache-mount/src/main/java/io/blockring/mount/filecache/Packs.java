@@ -120,7 +120,9 @@ final class Packs {
         FileChannel table = FileChannel.open(directory.tableOfPacks(), CREATE, READ, WRITE)) {
       ByteBuffer row = row(table, version);
       int own = findSlot(at -> isOf(version, row, at));
-      int free = own >= 0 ? own : findSlot(at -> directory.isUnused(packOf(row, at)));
+      IntPredicate isEmpty = at -> !directory.path(packOf(row, at), "part").toFile().exists();
+      int empty = own >= 0 ? own : findSlot(isEmpty);
+      int free = empty >= 0 ? empty : findSlot(at -> directory.isUnused(packOf(row, at)));
       if (free < 0) {
         return;
       }

@@ -461,6 +461,17 @@ class BackingFilesTest {
   }
 
   @Test
+  void a_table_with_room_keeps_files_that_were_unused_for_long() throws Exception {
+    limitBytes = 4L * BLOCK;
+    restart();
+    List<OpenObject> old = keepSmall("old", 20, 10);
+    Files.setLastModifiedTime(packs().getFirst(), FileTime.fromMillis(0));
+
+    assertThat(keepSmall("new", 20, 10)).allMatch(this::readSmall);
+    assertThat(old).allMatch(this::readSmall);
+  }
+
+  @Test
   void another_size_frees_the_room_of_the_small_files() throws Exception {
     for (int blocks : List.of(9, 11, 4)) {
       limitBytes = (long) blocks * BLOCK;
