@@ -3,10 +3,7 @@ package io.blockring.client.flow;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.VMOption;
-import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 
 /**
  * The part of its host that a node, a mount or a client takes by default: a quarter of the
@@ -75,15 +72,5 @@ public record HostShare(int hostProcessors, long hostBytes) {
   /** Returns how many requests keep this many bytes in flight, from 64 to 10,000. */
   public static int requests(long bufferBytes) {
     return Math.clamp(bufferBytes / BLOCK_BYTES, 64, 10_000);
-  }
-
-  /** Returns the speed of a link in /sys/class/net; 0 or less if it is virtual or unknown. */
-  public static long megabits(Path link) {
-    boolean isReal = Files.exists(link.resolve("device")) || Files.exists(link.resolve("bonding"));
-    try {
-      return isReal ? Long.parseLong(Files.readString(link.resolve("speed")).strip()) : 0;
-    } catch (IOException | NumberFormatException e) {
-      return 0;
-    }
   }
 }

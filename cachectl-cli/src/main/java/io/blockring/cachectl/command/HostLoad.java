@@ -2,7 +2,6 @@ package io.blockring.cachectl.command;
 
 import static java.lang.Long.parseLong;
 
-import io.blockring.client.flow.HostShare;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +37,7 @@ record HostLoad(Path root, Map<String, String[]> lines) {
       most = Math.max(most, bytes);
     }
     row.putAll(Map.of("link", link, "linkBytes", most));
-    long megabits = HostShare.megabits(root.resolve("sys/class/net/" + link));
+    long megabits = megabits(root.resolve("sys/class/net/" + link));
     if (megabits > 0) {
       row.put("linkPercent", 100 * 8 * most / (megabits * 1_000 * millis));
     }
@@ -50,5 +49,15 @@ record HostLoad(Path root, Map<String, String[]> lines) {
     return from != null && to != null
         ? IntStream.of(columns).mapToLong(at -> parseLong(to[at]) - parseLong(from[at])).sum()
         : 0;
+  }
+
+  /** Returns 0 for a virtual link, because the speed that it claims does not limit it. */
+  private static long megabits(Path link) {
+    boolean isReal = Files.exists(link.resolve("device")) || Files.exists(link.resolve("bonding"));
+    try {
+      return isReal ? parseLong(Files.readString(link.resolve("speed")).strip()) : 0;
+    } catch (IOException e) {
+      return 0;
+    }
   }
 }
