@@ -273,21 +273,23 @@ public final class Imports implements AutoCloseable {
         .toList();
   }
 
-  /**
-   * Stops an import, wherever it runs; one that has ended stays as it is.
-   *
-   * @throws OperationException of kind NOT_FOUND when it is no volume's last import
-   */
-  public Import cancel(String id) throws OperationException {
+  /** Returns an import. It throws NOT_FOUND when that is no volume's last import. */
+  public Import get(String id) throws OperationException {
+    return now(volumeOf(id));
+  }
+
+  private VolumeId volumeOf(String id) throws OperationException {
     for (Volume open : volumes.all()) {
       if (record(open.id()).getLastImport().getId().equals(id)) {
-        return cancel(open.id(), id);
+        return open.id();
       }
     }
     throw OperationException.notFound("no volume's last import is '" + id + "'");
   }
 
-  private Import cancel(VolumeId volume, String id) throws OperationException {
+  /** Stops the import of {@link #get}, wherever it runs; one that has ended stays as it is. */
+  public Import cancel(String id) throws OperationException {
+    VolumeId volume = volumeOf(id);
     Import now;
     do {
       edit(

@@ -12,7 +12,6 @@ import io.blockring.node.metadata.Listings;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.node.warm.Imports;
-import io.blockring.wire.v1.Import;
 import io.blockring.wire.v1.NamePage;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,7 +35,7 @@ public record ListingHandler(
         Route.of("GET", "usage", this::usage, "path", "depth", "start-after", "from"),
         Route.of("GET", "imports", _ -> Map.of("imports", imports.all())),
         Route.of("POST", "imports", this::startImport),
-        Route.of("GET", "imports/{id}", this::importOf),
+        Route.of("GET", "imports/{id}", call -> imports.get(call.variable("id"))),
         Route.of("DELETE", "imports/{id}", call -> imports.cancel(call.variable("id"))));
   }
 
@@ -154,15 +153,5 @@ public record ListingHandler(
           "path", path, "a volume, /" + found.volume().name() + ": an import lists all of it");
     }
     return Reply.json(201, imports.start(found.volume()));
-  }
-
-  private Import importOf(Call call) throws OperationException {
-    String id = call.variable("id");
-    for (Import one : imports.all()) {
-      if (one.getId().equals(id)) {
-        return one;
-      }
-    }
-    throw OperationException.notFound("no volume's last import is '" + id + "'");
   }
 }
