@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -22,10 +24,15 @@ import org.gaul.s3proxy.S3Proxy;
 import org.gaul.s3proxy.auth.AuthenticationType;
 import org.gaul.s3proxy.blobstore.BlobStore;
 import org.gaul.s3proxy.blobstore.ForwardingBlobStore;
+import org.gaul.s3proxy.blobstore.domain.MultipartUpload;
 import org.gaul.s3proxy.nio2blob.FilesystemNio2BlobStore;
+import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
+import software.amazon.awssdk.services.s3.model.CopyObjectResponse;
+import software.amazon.awssdk.services.s3.model.CreateMultipartUploadRequest;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
@@ -62,12 +69,13 @@ public final class EmbeddedBucket implements CountedBucket {
    */
   public static EmbeddedBucket start(Path directory, String name) throws IOException {
     Files.createDirectories(directory);
-    BlobStore objects = new FilesystemNio2BlobStore(directory.toAbsolutePath().toString());
+    BlobStore objects =
+        new FinishedObjects(new FilesystemNio2BlobStore(directory.toAbsolutePath().toString()));
     objects.createContainer(name);
     BucketCredentials credentials = BucketCredentials.random();
     S3Proxy server =
         S3Proxy.builder()
-            .blobStore(new FinishedObjects(objects))
+            .blobStore(objects)
             .endpoint(URI.create("http://127.0.0.1:0"))
             .awsAuthentication(
                 AuthenticationType.AWS_V4, credentials.accessKey(), credentials.secretKey())
@@ -177,15 +185,46 @@ public final class EmbeddedBucket implements CountedBucket {
     private static final Pattern TEMPORARY =
         Pattern.compile("-\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}$");
 
+    /** The keys that clients have written, as far as they look like temporary files. */
+    private final Set<String> real = ConcurrentHashMap.newKeySet();
+
     FinishedObjects(BlobStore all) {
       super(all);
+    }
+
+    private boolean isTemporary(String key) {
+      return TEMPORARY.matcher(key).find() && !real.contains(key);
+    }
+
+    private void noteWritten(String key) {
+      if (isTemporary(key)) {
+        real.add(key);
+      }
+    }
+
+    @Override
+    public PutObjectResponse putBlob(PutObjectRequest request, InputStream content) {
+      noteWritten(request.key());
+      return super.putBlob(request, content);
+    }
+
+    @Override
+    public CopyObjectResponse copyBlob(CopyObjectRequest request) {
+      noteWritten(request.destinationKey());
+      return super.copyBlob(request);
+    }
+
+    @Override
+    public MultipartUpload initiateMultipartUpload(CreateMultipartUploadRequest request) {
+      noteWritten(request.key());
+      return super.initiateMultipartUpload(request);
     }
 
     @Override
     public ListObjectsV2Response list(ListObjectsV2Request request) {
       ListObjectsV2Response page = super.list(request);
       List<S3Object> finished =
-          page.contents().stream().filter(one -> !TEMPORARY.matcher(one.key()).find()).toList();
+          page.contents().stream().filter(one -> !isTemporary(one.key())).toList();
       return page.toBuilder()
           .contents(finished)
           .keyCount(finished.size() + page.commonPrefixes().size())

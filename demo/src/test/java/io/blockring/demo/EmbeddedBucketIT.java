@@ -77,13 +77,14 @@ class EmbeddedBucketIT {
     try (EmbeddedBucket bucket = EmbeddedBucket.start(directory, "acme-models");
         S3Client client = client(bucket, bucket.credentials().secretKey());
         ExecutorService writer = Executors.newSingleThreadExecutor()) {
-      SampleFile file = SampleFile.ofBytes("key", 4 << 20, 1);
-      bucket.put("key", file);
+      String key = "like-a-temporary-file-0f8fad5b-d9cb-469f-a165-70867728950e";
+      SampleFile file = SampleFile.ofBytes(key, 4 << 20, 1);
+      bucket.put(key, file);
       for (int round = 0; round < 30; round++) {
-        Future<String> write = writer.submit(() -> bucket.put("key", file));
+        Future<String> write = writer.submit(() -> bucket.put(key, file));
         assertThat(client.listObjectsV2(r -> r.bucket("acme-models")).contents())
             .extracting(S3Object::key)
-            .containsExactly("key");
+            .containsExactly(key);
         write.get();
       }
     }
