@@ -83,7 +83,8 @@ final class StagingOptions {
     try {
       User everyUser =
           User.newBuilder().setHost(ThisProcess.host()).setIsConfined(mount.isConfined).build();
-      Bucket bucket = new Bucket(cluster.writes(token()), everyUser, mount.timeout);
+      Bucket bucket =
+          new Bucket(cluster.writes(token()), everyUser, mount.timeout, Bucket.LATE_PUT);
       StagedFiles files =
           new StagedFiles(new StagingDirectory(path), cluster, bucket, mount.timeout, isTakeover);
       Commits commits = new Commits(files, bucket);

@@ -24,6 +24,7 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -69,6 +70,7 @@ final class LoggedBucket implements AutoCloseable {
   private final Map<String, Upload> uploads = new ConcurrentHashMap<>();
   private final Map<SampleFile, List<String>> metadata =
       Collections.synchronizedMap(new WeakHashMap<>());
+  private final Map<String, CompletableFuture<Reply>> late = new ConcurrentHashMap<>();
   private volatile Mood mood = Mood.WELL;
   private volatile Predicate<String> isRefused = _ -> false;
   private volatile @Nullable Held held;
@@ -99,6 +101,11 @@ final class LoggedBucket implements AutoCloseable {
   /** From now on, each write of such a key gets a 500. */
   void refuse(Predicate<String> keys) {
     isRefused = keys;
+  }
+
+  /** The next write of this key loses its connection, and is committed 3 s later. */
+  Future<?> commitLate(String key) {
+    return late.computeIfAbsent(key, _ -> new CompletableFuture<>());
   }
 
   Held hold(String key) {
@@ -152,6 +159,10 @@ final class LoggedBucket implements AutoCloseable {
     if (isRefused.test(write.key())) {
       return BROKEN;
     }
+    CompletableFuture<Reply> committed = late.remove(write.key());
+    if (committed != null) {
+      throw applyLater(write, MAX_LATE_MILLIS, committed);
+    }
     Held now = held;
     if (now != null && now.key().equals(write.key())) {
       now.arrived().countDown();
@@ -167,11 +178,8 @@ final class LoggedBucket implements AutoCloseable {
         apply(write);
         throw new IOException("the answer is lost");
       }
-      case 3 -> {
-        CompletableFuture.delayedExecutor(choices.nextInt(MAX_LATE_MILLIS), TimeUnit.MILLISECONDS)
-            .execute(() -> apply(write));
-        throw new IOException("the commit comes later");
-      }
+      case 3 ->
+          throw applyLater(write, choices.nextInt(MAX_LATE_MILLIS), new CompletableFuture<>());
       default -> {
         Reply reply = apply(write);
         if (mood == Mood.SLOW) {
@@ -180,6 +188,12 @@ final class LoggedBucket implements AutoCloseable {
         yield reply;
       }
     };
+  }
+
+  private IOException applyLater(Write write, int millis, CompletableFuture<Reply> committed) {
+    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS)
+        .execute(() -> committed.complete(apply(write)));
+    return new IOException("the commit comes later");
   }
 
   private synchronized Reply apply(Write write) {

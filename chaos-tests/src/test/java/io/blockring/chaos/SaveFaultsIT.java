@@ -387,4 +387,16 @@ class SaveFaultsIT {
       }
     }
   }
+
+  @Test
+  void a_put_that_the_bucket_carries_out_late_brings_no_deleted_file_back() throws Exception {
+    mount("96m", "--timeout=30s");
+    Files.writeString(mount.path("first"), "The nodes have probed the store after this.");
+    Files.delete(mount.path("first"));
+    Future<?> late = bucket.commitLate("lock");
+    Files.writeString(mount.path("lock"), "mine");
+    Files.delete(mount.path("lock"));
+    late.get(Workload.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    assertThat(bucket.objects()).doesNotContainKey("lock");
+  }
 }

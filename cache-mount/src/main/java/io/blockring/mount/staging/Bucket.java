@@ -2,6 +2,7 @@ package io.blockring.mount.staging;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.FolderOwner;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -35,9 +37,15 @@ public final class Bucket {
   /** The first check of a store takes many requests, and no program waits for it. */
   private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
+  /**
+   * A store may carry a put out this long after its connection broke. No store promises a limit.
+   */
+  public static final Duration LATE_PUT = Duration.ofSeconds(5);
+
   private final Nodes nodes;
   private final User everyUser;
   private final Duration timeout;
+  private final Duration latePut;
   private final Patience patience;
   private final WorkerPool reports = WorkerPool.onVirtualThreads("refusals", 1, 1_000);
 
@@ -49,10 +57,16 @@ public final class Bucket {
           .executor(Runnable::run)
           .build();
 
+  /** The keys that a failed put may still create, each with the time until which it may. */
+  private final Map<String, Long> inDoubt =
+      Caffeine.newBuilder().maximumSize(10_000).<String, Long>build().asMap();
+
   /**
    * @param everyUser what all users of this mount have in common, such as their host
+   * @param latePut {@link #LATE_PUT} outside of tests
    */
-  public Bucket(Nodes nodes, User everyUser, Duration timeout) {
+  public Bucket(Nodes nodes, User everyUser, Duration timeout, Duration latePut) {
+    this.latePut = latePut;
     this.everyUser = everyUser;
     this.nodes = nodes;
     this.timeout = timeout;
@@ -94,7 +108,7 @@ public final class Bucket {
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
-    new Bucket(nodes, everyUser, timeout.plus(PROBE_TIME))
+    new Bucket(nodes, everyUser, timeout.plus(PROBE_TIME), latePut)
         .send(
             change(
                 User.getDefaultInstance(),
@@ -148,7 +162,7 @@ public final class Bucket {
 
   /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */
   WriteReply lookUp(User user, String volumeId, String key) throws ErrnoException {
-    return send(change(user, Change.Kind.DELETE, volumeId, key));
+    return send(change(user, Change.Kind.DELETE, volumeId, key), null, 0, () -> true);
   }
 
   static Change.Builder change(User user, Change.Kind kind, String volumeId, String key) {
@@ -171,6 +185,11 @@ public final class Bucket {
   }
 
   WriteReply send(Change.Builder change) throws ErrnoException {
+    Long doubtEnds = inDoubt.get(change.getVolumeId() + change.getKey());
+    if (doubtEnds != null && change.getKind() == Change.Kind.DELETE) {
+      // Without the object, the condition of a late put would hold again.
+      Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(doubtEnds - System.nanoTime()));
+    }
     return send(change, null, 0, () -> true);
   }
 
@@ -203,6 +222,11 @@ public final class Bucket {
         Body bytes =
             new Body(source, offset, !isFirst || change.getLength() <= WriteClient.PIECE_BYTES);
         WriteReply reply = outcome(change, attempt(change, bytes, wait), wait);
+        boolean hasFailed = !isFirst || reply.getStatus() == WriteReply.Status.TRY_AGAIN;
+        if (hasFailed && change.getKind() == Change.Kind.PUT) {
+          inDoubt.put(
+              change.getVolumeId() + change.getKey(), System.nanoTime() + latePut.toNanos());
+        }
         if (isDone(reply)) {
           wait.succeeded();
         }

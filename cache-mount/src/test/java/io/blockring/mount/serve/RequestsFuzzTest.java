@@ -96,7 +96,7 @@ class RequestsFuzzTest {
 
     Kernel(Fuzzer odd, StagingDirectory directory) throws IOException {
       this.odd = odd;
-      Bucket bucket = new Bucket(nodes, User.getDefaultInstance(), TIMEOUT);
+      Bucket bucket = new Bucket(nodes, User.getDefaultInstance(), TIMEOUT, Duration.ZERO);
       StagedFiles staged = new StagedFiles(directory, nodes, bucket, TIMEOUT, false);
       journal = new Journal(staged, new Commits(staged, bucket), bucket);
       var writing = new FileSystem.Writing(bucket, staged, journal.commits(), journal);

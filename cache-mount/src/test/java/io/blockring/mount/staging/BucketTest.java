@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import static io.blockring.mount.staging.FakeBucket.VOLUME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.blockring.client.names.Crcs;
 import io.blockring.client.names.FolderOwner;
@@ -32,7 +33,8 @@ class BucketTest {
   private static final User USER = Host.user(1);
 
   private final FakeBucket nodes = new FakeBucket();
-  private final Bucket bucket = new Bucket(nodes, User.getDefaultInstance(), Duration.ofMinutes(5));
+  private final Bucket bucket =
+      new Bucket(nodes, User.getDefaultInstance(), Duration.ofMinutes(5), Duration.ZERO);
   private final List<Change> sent = new ArrayList<>();
 
   @Test
@@ -92,7 +94,8 @@ class BucketTest {
         Bucket.change(User.getDefaultInstance(), Change.Kind.PUT, "", "key").setLength(2 << 20);
     assertThatThrownBy(
             () ->
-                new Bucket(refusing, User.getDefaultInstance(), Duration.ofMinutes(1))
+                new Bucket(
+                        refusing, User.getDefaultInstance(), Duration.ofMinutes(1), Duration.ZERO)
                     .send(put, damaged, 0, () -> true))
         .hasMessageContaining("the disk has damaged");
     assertThat(refused).hasValue(1);
@@ -120,7 +123,7 @@ class BucketTest {
             .setWriteId("ours")
             .setLength(9);
     Source bytes = (_, target) -> target.put(StandardCharsets.UTF_8.encode("123456789"));
-    return new Bucket(scripted, User.getDefaultInstance(), Duration.ofMinutes(5))
+    return new Bucket(scripted, User.getDefaultInstance(), Duration.ofMinutes(5), Duration.ZERO)
         .send(put, bytes, 0, () -> true);
   }
 
@@ -186,5 +189,24 @@ class BucketTest {
             room.put(bytes, (int) at, Math.min(room.remaining(), bytes.length - (int) at));
     assertThat(source.crc(7, 599_990)).isEqualTo(Crcs.of(ByteBuffer.wrap(bytes, 7, 599_990)));
     Host.assertFails(Errno.EIO, () -> source.crc(7, 600_000));
+  }
+
+  @Test
+  void only_the_deletion_of_its_own_key_waits_for_a_failed_put() throws Exception {
+    Duration late = Duration.ofMillis(500);
+    Bucket careful = new Bucket(nodes, USER, Duration.ofMinutes(5), late);
+    long began = System.nanoTime();
+    nodes.next.put(Change.Kind.PUT, Status.TRY_AGAIN);
+    careful.putMarker(USER, VOLUME, "a/", null, "", "");
+    careful.deleteMarker(USER, VOLUME, "a/", "\"1\"", "a/");
+    assertThat(System.nanoTime() - began).isGreaterThanOrEqualTo(late.toNanos());
+
+    Bucket endless = new Bucket(nodes, USER, Duration.ofMinutes(5), Duration.ofDays(1));
+    nodes.next.put(Change.Kind.PUT, Status.TRY_AGAIN);
+    endless.putMarker(USER, VOLUME, "b/", null, "", "");
+    endless.putMarker(USER, VOLUME, "c/", null, "", "");
+    assertTimeoutPreemptively(
+        Duration.ofMinutes(1), () -> endless.deleteMarker(USER, VOLUME, "c/", "\"3\"", "c/"));
+    assertThat(nodes.objects).containsOnlyKeys("b/");
   }
 }

@@ -52,7 +52,8 @@ final class Host implements AutoCloseable {
   }
 
   private void start(boolean isTakeover) throws IOException {
-    Bucket bucket = new Bucket(nodes, User.newBuilder().setHost("gpu-1").build(), timeout);
+    Bucket bucket =
+        new Bucket(nodes, User.newBuilder().setHost("gpu-1").build(), timeout, Duration.ZERO);
     directory = new StagingDirectory(folder);
     files = new StagedFiles(directory, nodes, bucket, timeout, isTakeover);
     commits = new Commits(files, bucket);
