@@ -257,7 +257,7 @@ final class ClusterOptions {
     List<ControlAddress> addresses = new ArrayList<>();
     for (String one : nodes) {
       try {
-        addresses.add(ControlAddress.ofNode(one));
+        addresses.add(ControlAddress.parse(one));
       } catch (IllegalArgumentException e) {
         throw wrong("the address of a node is HOST or HOST:PORT, not '" + one + "'");
       }

@@ -37,7 +37,7 @@ public final class Blockring implements AutoCloseable {
 
   private Blockring(String nodes, PeerCredentials credentials) throws IOException {
     ControlAddress[] addresses =
-        Stream.of(nodes.split(",")).map(ControlAddress::ofNode).toArray(ControlAddress[]::new);
+        Stream.of(nodes.split(",")).map(ControlAddress::parse).toArray(ControlAddress[]::new);
     this.client =
         CacheClient.connect(CacheClientSettings.of(addresses).withCredentials(credentials));
   }

@@ -1,5 +1,6 @@
 package io.blockring.client.cluster;
 
+import com.google.common.net.HostAndPort;
 import io.blockring.client.read.Routes;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -32,25 +33,10 @@ public record ControlAddress(String host, int port) {
     return new ControlAddress(member.host(), member.controlPort());
   }
 
-  /** Reads {@code HOST[:PORT]}, as a user names a node. */
-  public static ControlAddress ofNode(String text) {
-    String node = text.strip();
-    boolean hasPort = node.indexOf(':') >= 0 && !node.endsWith("]");
-    return parse(hasPort ? node : node + ":" + DEFAULT_PORT);
-  }
-
-  /** Reads {@code HOST:PORT}; an IPv6 address is written in brackets. */
+  /** Reads {@code HOST[:PORT]}; an IPv6 address is written in brackets. */
   public static ControlAddress parse(String text) {
-    int colon = text.lastIndexOf(':');
-    try {
-      String host = text.substring(0, Math.max(0, colon));
-      boolean isBracketed = host.startsWith("[") && host.endsWith("]");
-      return new ControlAddress(
-          isBracketed ? host.substring(1, host.length() - 1) : host,
-          Integer.parseInt(text.substring(colon + 1)));
-    } catch (NumberFormatException e) {
-      throw new IllegalArgumentException("'" + text + "' is not HOST:PORT", e);
-    }
+    HostAndPort parsed = HostAndPort.fromString(text.strip()).requireBracketsForIPv6();
+    return new ControlAddress(parsed.getHost(), parsed.getPortOrDefault(DEFAULT_PORT));
   }
 
   @Override
