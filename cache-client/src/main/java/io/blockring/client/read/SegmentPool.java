@@ -7,22 +7,13 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Off-heap segments of one size, cut from slabs that are allocated when first needed. Safe for many
- * threads.
- */
+/** Off-heap segments of one size, allocated when first needed. Safe for many threads. */
 final class SegmentPool {
-  private static final int SLAB_BYTES = 64 * 1024 * 1024;
-
   private final int segmentBytes;
   private final int segments;
 
   @GuardedBy("this")
   private final Deque<ByteBuffer> free = new ArrayDeque<>();
-
-  /** The newest slab. The part after its position has not been cut into segments yet. */
-  @GuardedBy("this")
-  private ByteBuffer slab = ByteBuffer.allocate(0);
 
   @GuardedBy("this")
   private int everUsed;
@@ -44,14 +35,8 @@ final class SegmentPool {
     if (everUsed == segments) {
       return null;
     }
-    if (!slab.hasRemaining()) {
-      // Slabs double, because all readers wait while one is zeroed: 50 ms for the largest.
-      int count = Math.clamp(Math.min(everUsed, SLAB_BYTES / segmentBytes), 1, segments - everUsed);
-      slab = ByteBuffer.allocateDirect(count * segmentBytes);
-    }
+    ByteBuffer bytes = ByteBuffer.allocateDirect(segmentBytes);
     everUsed++;
-    ByteBuffer bytes = slab.slice(slab.position(), segmentBytes);
-    slab.position(slab.position() + segmentBytes);
     return new Segment(bytes);
   }
 
