@@ -2,7 +2,6 @@ package io.blockring.node.read;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -15,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +54,6 @@ public final class ReplicaCopies implements AutoCloseable {
   /** Each member has its own queue, so one that hangs delays no other. */
   private final Map<String, WorkerPool> queues = new ConcurrentHashMap<>();
 
-  private final LongAdder dropped = new LongAdder();
   private volatile boolean isClosed;
 
   public ReplicaCopies(VolumeTable volumes, Routes routes, Asking asking) {
@@ -73,20 +70,13 @@ public final class ReplicaCopies implements AutoCloseable {
     }
     for (Routes.Member owner : owners.subList(1, owners.size())) {
       WorkerPool queue = queues.computeIfAbsent(owner.id(), ReplicaCopies::newQueue);
-      if (!queue.tryExecute(() -> ask(owner, block))) {
-        dropped.increment();
-      }
+      queue.tryExecute(() -> ask(owner, block));
     }
   }
 
   private List<Routes.Member> owners(BlockRange block) {
     int replicas = volumes.replicasOf(block.version());
     return replicas == 1 ? List.of() : routes.owners(block.placementHash(), replicas);
-  }
-
-  /** The number of copies that were not asked for, or failed. A later read makes them. */
-  public long dropped() {
-    return dropped.sum();
   }
 
   /** The pool needs no closing, because its threads end when nothing is left to copy. */
@@ -98,19 +88,13 @@ public final class ReplicaCopies implements AutoCloseable {
   private void ask(Routes.Member owner, BlockRange block) {
     // While the block waited, the member may have gone away or the ring may have changed.
     if (isClosed || !owners(block).contains(owner)) {
-      dropped.increment();
       return;
     }
     ReadScope scope = ReadScope.of(TrafficClass.REPAIR, TIMEOUT);
     try {
       asking.fill(
-          ControlAddress.of(owner),
-          block.version(),
-          List.of(block.blockIndex()),
-          scope,
-          copy -> dropped.add(ControlWire.isResident(copy) ? 0 : 1));
+          ControlAddress.of(owner), block.version(), List.of(block.blockIndex()), scope, _ -> {});
     } catch (ControlException e) {
-      dropped.increment();
       LOG.debug("{} did not copy {}", owner.id(), block, e);
     }
   }

@@ -45,6 +45,7 @@ class ReplicaCopiesTest {
   private final AtomicInteger copied = new AtomicInteger();
   private final AtomicInteger begun = new AtomicInteger();
   private final CountDownLatch hang = new CountDownLatch(1);
+  private final AtomicInteger lookUps = new AtomicInteger();
   private volatile Routes.Member second = HUNG;
 
   @Test
@@ -65,7 +66,7 @@ class ReplicaCopiesTest {
       eventually(begun, 4);
       second = WELL;
       hang.countDown();
-      Eventually.within(SOON, () -> copies.dropped() == BLOCKS - 4, copies::dropped);
+      eventually(lookUps, 2 * BLOCKS); // Each block is looked up at its fill and at its turn.
       assertThat(begun).hasValue(4);
     }
   }
@@ -107,6 +108,7 @@ class ReplicaCopiesTest {
   private final class TwoOwners implements Routes {
     @Override
     public List<Member> candidates(long placementHash, int replicas) {
+      lookUps.incrementAndGet();
       return List.of(SELF, second);
     }
 
@@ -134,22 +136,22 @@ class ReplicaCopiesTest {
   }
 
   @Test
-  void copies_that_fail_or_find_the_queue_full_are_counted() throws Exception {
+  void a_full_queue_drops_copies_and_a_failure_holds_up_no_others() throws Exception {
     ReplicaCopies.Asking failing =
         (_, _, blocks, _, onBlock) -> {
           awaitUninterruptibly();
+          begun.incrementAndGet();
           if (blocks.getFirst() == 0) {
             throw new ControlException(ControlException.Kind.SILENT, "gone", new IOException());
           }
           onBlock.accept(ControlWire.filled(1, FillResult.Outcome.NO_SPACE, ""));
         };
     try (var copies = new ReplicaCopies(volumes, new TwoOwners(), failing)) {
-      for (int i = 0; i < 4 + 1024 + 2; i++) {
+      for (int i = 0; i < 2_000; i++) {
         copies.filled(BlockRange.whole(VERSION, Math.min(i, 1)));
       }
-      assertThat(copies.dropped()).isEqualTo(2);
       hang.countDown();
-      Eventually.within(SOON, () -> copies.dropped() == 1030, copies::dropped);
+      eventually(begun, 4 + 1024);
     }
   }
 }
