@@ -275,7 +275,9 @@ public final class Imports implements AutoCloseable {
 
   /** Returns an import. It throws NOT_FOUND when that is no volume's last import. */
   public Import get(String id) throws OperationException {
-    return now(volumeOf(id));
+    VolumeId volume = volumeOf(id);
+    Import now = now(volume); // An import that another node has replaced may still run here.
+    return now.getId().equals(id) ? now : record(volume).getLastImport();
   }
 
   private VolumeId volumeOf(String id) throws OperationException {
