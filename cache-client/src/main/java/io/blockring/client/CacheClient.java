@@ -191,7 +191,12 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   @Override
   public @Nullable VolumeInfo volume(String name) {
-    return volumes().stream().filter(one -> one.name().equals(name)).findFirst().orElse(null);
+    for (VolumeInfo volume : volumes()) {
+      if (volume.name().equals(name)) {
+        return volume;
+      }
+    }
+    return null;
   }
 
   @Override

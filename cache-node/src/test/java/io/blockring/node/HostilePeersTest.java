@@ -28,7 +28,6 @@ import io.blockring.wire.v1.RecordStamp;
 import io.blockring.wire.v1.SentPart;
 import io.blockring.wire.v1.SplitRecord;
 import io.blockring.wire.v1.StateExchange;
-import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WriteEnd;
@@ -143,9 +142,7 @@ class HostilePeersTest {
     Duration minute = Duration.ofMinutes(1);
     try (TestedNode node = new TestedNode(folder, "--volumes.a.origin.url=" + bucket.toUri())) {
       ControlAddress at = node.control();
-      VolumeId volume =
-          VolumeId.parse(
-              peer.topology(at, Topology.getDefaultInstance(), minute).getVolumes(0).getId());
+      VolumeId volume = VolumeId.parse(peer.topology(at, minute).getVolumes(0).getId());
       ObjectName name = new ObjectName(volume, "key");
       Identity identity = new Identity(Identity.Kind.ETAG, "e");
       ReadScope scope = ReadScope.forReader(120_000);
@@ -200,10 +197,7 @@ class HostilePeersTest {
     try (TestedNode node =
         new TestedNode(folder, "--volumes.models.origin.url=" + bucket.toUri())) {
       ControlAddress at = node.control();
-      String volume =
-          peer.topology(at, Topology.getDefaultInstance(), Duration.ofMinutes(1))
-              .getVolumes(0)
-              .getId();
+      String volume = peer.topology(at, Duration.ofMinutes(1)).getVolumes(0).getId();
       ReadScope scope = ReadScope.forReader(120_000);
       PageRequest good =
           PageRequest.newBuilder()

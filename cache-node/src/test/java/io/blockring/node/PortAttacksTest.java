@@ -17,7 +17,6 @@ import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.Certificates;
 import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.TestSettings;
-import io.blockring.wire.v1.Topology;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -181,10 +180,7 @@ class PortAttacksTest {
     try (MemberClient client = new MemberClient(PeerCredentials.none())) {
       assertThat(
               client
-                  .topology(
-                      new ControlAddress(HONEST, control),
-                      Topology.getDefaultInstance(),
-                      Duration.ofMinutes(1))
+                  .topology(new ControlAddress(HONEST, control), Duration.ofMinutes(1))
                   .getCluster())
           .isEqualTo("port-attacks");
     }

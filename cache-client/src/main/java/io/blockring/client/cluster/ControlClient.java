@@ -96,10 +96,12 @@ public class ControlClient implements AutoCloseable {
     channels.answerSelf(services);
   }
 
-  /**
-   * Returns the members of the cluster, their addresses and the volumes. If that is the known
-   * topology, it does not cross the network.
-   */
+  /** Returns the members of the cluster, their addresses and the volumes. */
+  public Topology topology(ControlAddress node, Duration deadline) throws ControlException {
+    return topology(node, Topology.getDefaultInstance(), deadline);
+  }
+
+  /** Returns the current topology. If that is the known one, it does not cross the network. */
   public Topology topology(ControlAddress node, Topology known, Duration deadline)
       throws ControlException {
     String fingerprint = known.getFingerprint();

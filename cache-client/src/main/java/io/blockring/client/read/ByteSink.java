@@ -33,7 +33,10 @@ public interface ByteSink {
   default void write(ByteBuffer source, TierName tier) throws IOException {
     while (source.hasRemaining()) {
       ByteBuffer room = claim(source.remaining());
-      commit(move(source, room.duplicate()), tier);
+      int step = Math.min(room.remaining(), source.remaining());
+      room.put(room.position(), source, source.position(), step);
+      source.position(source.position() + step);
+      commit(step, tier);
     }
   }
 

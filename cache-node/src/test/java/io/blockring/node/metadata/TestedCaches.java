@@ -40,7 +40,6 @@ import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.Stats;
-import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WriteMark;
@@ -361,8 +360,7 @@ final class TestedCaches implements AutoCloseable {
 
     private boolean reaches(int other) {
       try {
-        control.topology(
-            new ControlAddress("127.0.0.1", other), Topology.getDefaultInstance(), WAIT);
+        control.topology(new ControlAddress("127.0.0.1", other), WAIT);
         return true;
       } catch (ControlException e) {
         return false;

@@ -154,11 +154,7 @@ final class HandoffNode implements AutoCloseable {
     return StoreSettings.of(
             List.of(
                 new StoreSettings.DiskSettings(
-                    folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)),
-            4,
-            2,
-            0.25,
-            512L << 20)
+                    folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)))
         .withVolumes(
             Map.of(PACKING, VolumeKeeping.DEFAULT.withCompression(VolumeKeeping.Compression.LZ4)));
   }

@@ -39,7 +39,6 @@ import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.StateExchange;
-import io.blockring.wire.v1.Topology;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -171,11 +170,7 @@ class RolesTest {
     try (MemberClient reader = new MemberClient(mode.reader)) {
       assertThatThrownBy(() -> reader.exchange(mode.node.control(), attack.build(), DEADLINE))
           .hasMessageContaining(NEEDS_MEMBER);
-      assertThat(
-              reader
-                  .topology(mode.node.control(), Topology.getDefaultInstance(), DEADLINE)
-                  .getMembersCount())
-          .isOne();
+      assertThat(reader.topology(mode.node.control(), DEADLINE).getMembersCount()).isOne();
     }
   }
 
@@ -215,9 +210,7 @@ class RolesTest {
 
   private static ControlException failure(PeerCredentials credentials, ControlAddress node) {
     try (MemberClient client = new MemberClient(credentials)) {
-      return catchThrowableOfType(
-          ControlException.class,
-          () -> client.topology(node, Topology.getDefaultInstance(), DEADLINE));
+      return catchThrowableOfType(ControlException.class, () -> client.topology(node, DEADLINE));
     }
   }
 
@@ -268,11 +261,7 @@ class RolesTest {
   void a_reader_reads_blocks_and_cannot_ask_for_them_as_a_member(Secured mode) throws Exception {
     String block;
     try (MemberClient control = new MemberClient(mode.reader, DEADLINE)) {
-      String volume =
-          control
-              .topology(mode.node.control(), Topology.getDefaultInstance(), DEADLINE)
-              .getVolumes(0)
-              .getId();
+      String volume = control.topology(mode.node.control(), DEADLINE).getVolumes(0).getId();
       PageRequest request =
           PageRequest.newBuilder()
               .setVolumeId(volume)
@@ -374,10 +363,7 @@ class RolesTest {
     if (isControl) {
       try (MemberClient client = new MemberClient(credentials)) {
         return String.valueOf(
-            catchThrowable(
-                () ->
-                    client.topology(
-                        new ControlAddress(HOST, port), Topology.getDefaultInstance(), DEADLINE)));
+            catchThrowable(() -> client.topology(new ControlAddress(HOST, port), DEADLINE)));
       }
     }
     try (PeerClient client = new PeerClient(PeerSettings.of(DEADLINE), credentials, (_, _) -> {})) {

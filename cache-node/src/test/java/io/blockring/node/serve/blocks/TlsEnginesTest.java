@@ -21,7 +21,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.http.HttpConnection;
-import io.blockring.wire.v1.Topology;
 import io.grpc.Status;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
@@ -159,8 +158,7 @@ class TlsEnginesTest {
   private static ControlException failure(PeerTls caller, ControlAddress address) {
     try (ControlClient client = new ControlClient(new PeerCredentials.Mtls(caller))) {
       return catchThrowableOfType(
-          ControlException.class,
-          () -> client.topology(address, Topology.getDefaultInstance(), Duration.ofSeconds(30)));
+          ControlException.class, () -> client.topology(address, Duration.ofSeconds(30)));
     }
   }
 

@@ -232,13 +232,12 @@ class ControlPortTest {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
       try (MemberClient member = new MemberClient(members);
           MemberClient stranger = new MemberClient(strangers)) {
-        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).getCluster())
-            .isEqualTo("test");
-        assertThatThrownBy(() -> client.topology(there, Topology.getDefaultInstance(), DEADLINE))
+        assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
+        assertThatThrownBy(() -> client.topology(there, DEADLINE))
             .hasMessageContaining("UNAUTHENTICATED: this port needs a token of its cluster");
-        assertThatThrownBy(() -> stranger.topology(there, Topology.getDefaultInstance(), DEADLINE))
+        assertThatThrownBy(() -> stranger.topology(there, DEADLINE))
             .hasMessageContaining("not made with a secret of this cluster");
-        assertThatThrownBy(() -> member.topology(address, Topology.getDefaultInstance(), DEADLINE))
+        assertThatThrownBy(() -> member.topology(address, DEADLINE))
             .as("a port without a token")
             .hasMessageContaining("has not proved that it is a member");
         Eventually.within(
@@ -261,10 +260,9 @@ class ControlPortTest {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
       try (MemberClient member = new MemberClient(members);
           MemberClient stranger = new MemberClient(strangers)) {
-        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).getCluster())
-            .isEqualTo("test");
+        assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
         for (MemberClient refused : List.of(client, stranger)) {
-          assertThatThrownBy(() -> refused.topology(there, Topology.getDefaultInstance(), DEADLINE))
+          assertThatThrownBy(() -> refused.topology(there, DEADLINE))
               .isInstanceOfSatisfying(
                   ControlException.class,
                   e -> assertThat(e.kind()).isEqualTo(ControlException.Kind.SILENT));
@@ -308,10 +306,10 @@ class ControlPortTest {
     try (MemberClient late = new MemberClient(PeerCredentials.none())) {
       for (int i = 0; i < 4; i++) {
         clients.add(new MemberClient(PeerCredentials.none()));
-        clients.getLast().topology(address, Topology.getDefaultInstance(), DEADLINE);
+        clients.getLast().topology(address, DEADLINE);
       }
       assertThat(server.connectionLimit().open()).isEqualTo(4);
-      assertThatThrownBy(() -> late.topology(address, Topology.getDefaultInstance(), DEADLINE))
+      assertThatThrownBy(() -> late.topology(address, DEADLINE))
           .isInstanceOf(ControlException.class)
           .hasMessageContaining("4 connections");
     } finally {
@@ -320,8 +318,7 @@ class ControlPortTest {
     while (server.connectionLimit().open() > 0) {
       Thread.sleep(20);
     }
-    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getCluster())
-        .isEqualTo("test");
+    assertThat(client.topology(address, DEADLINE).getCluster()).isEqualTo("test");
   }
 
   @Test
@@ -337,7 +334,7 @@ class ControlPortTest {
   @Test
   void topology_names_members_volumes_and_the_same_ring() throws Exception {
     cluster.setBypass("models", Long.MAX_VALUE);
-    Topology topology = client.topology(address, Topology.getDefaultInstance(), DEADLINE);
+    Topology topology = client.topology(address, DEADLINE);
 
     assertThat(topology.getCluster()).isEqualTo("test");
     assertThat(topology.getRingFingerprint()).isEqualTo(cluster.view().ring().fingerprint());
@@ -358,8 +355,7 @@ class ControlPortTest {
   void a_topology_that_the_caller_knows_is_not_sent_again() throws Exception {
     Topology known =
         Topology.newBuilder()
-            .setFingerprint(
-                client.topology(address, Topology.getDefaultInstance(), DEADLINE).getFingerprint())
+            .setFingerprint(client.topology(address, DEADLINE).getFingerprint())
             .build();
     assertThat(client.topology(address, known, DEADLINE)).isSameAs(known);
 
@@ -369,11 +365,10 @@ class ControlPortTest {
 
   @Test
   void the_topology_follows_the_volumes_while_the_view_stays() throws Exception {
-    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getVolumesCount())
-        .isEqualTo(2);
+    assertThat(client.topology(address, DEADLINE).getVolumesCount()).isEqualTo(2);
 
     volumes.put(ALIAS.name(), null);
-    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getVolumesList())
+    assertThat(client.topology(address, DEADLINE).getVolumesList())
         .containsExactly(ControlWire.wire(VOLUME, 0));
   }
 

@@ -73,7 +73,7 @@ class WireVersionTest {
         MemberClient client = new MemberClient(PeerCredentials.none())) {
       ControlAddress old = new ControlAddress("127.0.0.1", server.start());
 
-      assertThatThrownBy(() -> client.topology(old, Topology.getDefaultInstance(), SOON))
+      assertThatThrownBy(() -> client.topology(old, SOON))
           .hasMessageContaining("the node at " + old + " " + SENTENCE);
       assertThatThrownBy(() -> client.exchange(old, OLD_MESSAGE, SOON))
           .hasMessageContaining("the node at " + old + " " + SENTENCE);
