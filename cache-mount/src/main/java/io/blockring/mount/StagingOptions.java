@@ -84,7 +84,7 @@ final class StagingOptions {
       User everyUser =
           User.newBuilder().setHost(ThisProcess.host()).setIsConfined(mount.isConfined).build();
       Bucket bucket =
-          new Bucket(cluster.writes(token()), everyUser, mount.timeout, Bucket.LATE_PUT);
+          new Bucket(cluster.writes(token()), everyUser, mount.timeout, Bucket.MAX_LATE);
       StagedFiles files =
           new StagedFiles(new StagingDirectory(path), cluster, bucket, mount.timeout, isTakeover);
       Commits commits = new Commits(files, bucket);

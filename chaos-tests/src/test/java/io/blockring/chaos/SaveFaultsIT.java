@@ -8,8 +8,10 @@ import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.ClusterStatus;
+import io.blockring.demo.GeneratedBucket;
 import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
+import io.blockring.demo.SampleFile;
 import io.blockring.mount.staging.Journal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +26,7 @@ import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
@@ -389,14 +392,27 @@ class SaveFaultsIT {
   }
 
   @Test
-  void a_put_that_the_bucket_carries_out_late_brings_no_deleted_file_back() throws Exception {
+  void a_request_that_the_bucket_carries_out_late_undoes_no_later_change() throws Exception {
     mount("96m", "--timeout=30s");
     Files.writeString(mount.path("first"), "The nodes have probed the store after this.");
     Files.delete(mount.path("first"));
-    Future<?> late = bucket.commitLate("lock");
-    Files.writeString(mount.path("lock"), "mine");
-    Files.delete(mount.path("lock"));
+    Path flag = mount.path("flag");
+    Callable<?> idle = () -> Files.writeString(flag, "idle");
+    Callable<?> delete = () -> Files.deleteIfExists(flag);
+    assertThat(flagAfter(idle, delete)).isNull();
+    idle.call();
+    String etag = GeneratedBucket.etag(Objects.requireNonNull(bucket.objects().get("flag")));
+    assertThat(flagAfter(() -> Files.writeString(flag, "busy"), idle)).isEqualTo(etag);
+    assertThat(flagAfter(delete, idle)).isEqualTo(etag);
+  }
+
+  /** Returns the ETag of the key "flag" after two changes and a late copy of the first. */
+  private @Nullable String flagAfter(Callable<?> first, Callable<?> second) throws Exception {
+    Future<?> late = bucket.commitLate("flag");
+    first.call();
+    second.call();
     late.get(Workload.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    assertThat(bucket.objects()).doesNotContainKey("lock");
+    SampleFile flag = bucket.objects().get("flag");
+    return flag == null ? null : GeneratedBucket.etag(flag);
   }
 }

@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -37,15 +36,13 @@ public final class Bucket {
   /** The first check of a store takes many requests, and no program waits for it. */
   private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
-  /**
-   * A store may carry a put out this long after its connection broke. No store promises a limit.
-   */
-  public static final Duration LATE_PUT = Duration.ofSeconds(5);
+  /** How long a store may still carry out a request that has failed. None promises a limit. */
+  public static final Duration MAX_LATE = Duration.ofSeconds(5);
 
   private final Nodes nodes;
   private final User everyUser;
   private final Duration timeout;
-  private final Duration latePut;
+  private final Duration maxLate;
   private final Patience patience;
   private final WorkerPool reports = WorkerPool.onVirtualThreads("refusals", 1, 1_000);
 
@@ -57,16 +54,17 @@ public final class Bucket {
           .executor(Runnable::run)
           .build();
 
-  /** The keys that a failed put may still create, each with the time until which it may. */
-  private final Map<String, Long> inDoubt =
-      Caffeine.newBuilder().maximumSize(10_000).<String, Long>build().asMap();
+  /** A failed commit or deletion, and the time until which the store may still carry it out. */
+  private record Doubt(Change.Kind kind, String expectedEtag, long endNanos) {}
+
+  private final Cache<String, Doubt> doubts = Caffeine.newBuilder().maximumSize(10_000).build();
 
   /**
    * @param everyUser what all users of this mount have in common, such as their host
-   * @param latePut {@link #LATE_PUT} outside of tests
+   * @param maxLate {@link #MAX_LATE} outside of tests
    */
-  public Bucket(Nodes nodes, User everyUser, Duration timeout, Duration latePut) {
-    this.latePut = latePut;
+  public Bucket(Nodes nodes, User everyUser, Duration timeout, Duration maxLate) {
+    this.maxLate = maxLate;
     this.everyUser = everyUser;
     this.nodes = nodes;
     this.timeout = timeout;
@@ -108,7 +106,7 @@ public final class Bucket {
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
-    new Bucket(nodes, everyUser, timeout.plus(PROBE_TIME), latePut)
+    new Bucket(nodes, everyUser, timeout.plus(PROBE_TIME), maxLate)
         .send(
             change(
                 User.getDefaultInstance(),
@@ -162,7 +160,8 @@ public final class Bucket {
 
   /** Returns a key's ETag and write id. A deletion that expects no object deletes none. */
   WriteReply lookUp(User user, String volumeId, String key) throws ErrnoException {
-    return send(change(user, Change.Kind.DELETE, volumeId, key), null, 0, () -> true);
+    Change lookUp = change(user, Change.Kind.DELETE, volumeId, key).mergeUser(everyUser).build();
+    return repeat(lookUp, (_, _) -> {}, 0, () -> true);
   }
 
   static Change.Builder change(User user, Change.Kind kind, String volumeId, String key) {
@@ -180,16 +179,15 @@ public final class Bucket {
     return from.equals(to) ? change : change.setRename(Rename.newBuilder().setFrom(from).setTo(to));
   }
 
+  private static boolean isCommit(Change.Kind kind) {
+    return kind == Change.Kind.PUT || kind == Change.Kind.COMPLETE_UPLOAD;
+  }
+
   static boolean isDone(WriteReply reply) {
     return reply.getStatus() == WriteReply.Status.DONE;
   }
 
   WriteReply send(Change.Builder change) throws ErrnoException {
-    Long doubtEnds = inDoubt.get(change.getVolumeId() + change.getKey());
-    if (doubtEnds != null && change.getKind() == Change.Kind.DELETE) {
-      // Without the object, the condition of a late put would hold again.
-      Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(doubtEnds - System.nanoTime()));
-    }
     return send(change, null, 0, () -> true);
   }
 
@@ -203,6 +201,14 @@ public final class Bucket {
   WriteReply send(
       Change.Builder change, @Nullable Source bytes, long offset, BooleanSupplier mayRepeat)
       throws ErrnoException {
+    Doubt doubt = doubts.getIfPresent(change.getVolumeId() + change.getKey());
+    if (doubt != null
+        && (isCommit(change.getKind()) || change.getKind() == Change.Kind.DELETE)
+        && (doubt.kind != change.getKind()
+            || !doubt.expectedEtag.equals(change.getExpectedEtag()))) {
+      // This is no repetition, and it could make the condition of the late request hold again.
+      Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(doubt.endNanos - System.nanoTime()));
+    }
     Source source = bytes != null ? bytes : (_, _) -> {};
     long length = WriteClient.bodyLength(change.build());
     change.mergeUser(everyUser).setCrc(source.crc(offset, length));
@@ -222,10 +228,12 @@ public final class Bucket {
         Body bytes =
             new Body(source, offset, !isFirst || change.getLength() <= WriteClient.PIECE_BYTES);
         WriteReply reply = outcome(change, attempt(change, bytes, wait), wait);
+        String etag = change.getExpectedEtag();
         boolean hasFailed = !isFirst || reply.getStatus() == WriteReply.Status.TRY_AGAIN;
-        if (hasFailed && change.getKind() == Change.Kind.PUT) {
-          inDoubt.put(
-              change.getVolumeId() + change.getKey(), System.nanoTime() + latePut.toNanos());
+        boolean deletes = change.getKind() == Change.Kind.DELETE && !etag.isEmpty();
+        if (hasFailed && (deletes || isCommit(change.getKind()))) {
+          Doubt doubt = new Doubt(change.getKind(), etag, System.nanoTime() + maxLate.toNanos());
+          doubts.put(change.getVolumeId() + change.getKey(), doubt);
         }
         if (isDone(reply)) {
           wait.succeeded();
@@ -256,10 +264,8 @@ public final class Bucket {
   /** Looks up whether a commit without an answer has happened, as {@link #lookUp} does. */
   private WriteReply outcome(Change change, WriteReply reply, Patience.Wait wait)
       throws ErrnoException {
-    boolean isCommit =
-        change.getKind() == Change.Kind.PUT || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
     // The look-up would delete a folder's marker, whose deletion has no condition.
-    if (!reply.getIsWorking() || !isCommit || change.getKey().endsWith("/")) {
+    if (!reply.getIsWorking() || !isCommit(change.getKind()) || change.getKey().endsWith("/")) {
       return reply;
     }
     wait.repeat();
