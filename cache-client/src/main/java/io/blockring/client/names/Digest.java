@@ -1,11 +1,13 @@
 package io.blockring.client.names;
 
-import com.google.common.hash.Hashing;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /**
  * The first 128 bits of a SHA-256 over length-prefixed fields. Collisions are so unlikely that
@@ -46,7 +48,13 @@ public record Digest(long high, long low) {
 
   /** The HMAC-SHA256 of a message. */
   public static byte[] hmac(byte[] key, byte[] message) {
-    return Hashing.hmacSha256(key).hashBytes(message).asBytes();
+    try {
+      Mac mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(key, "HmacSHA256"));
+      return mac.doFinal(message);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every Java platform has HmacSHA256", e);
+    }
   }
 
   /** Reads what {@link #toString} wrote: 32 hex digits. */
