@@ -10,6 +10,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -152,6 +153,22 @@ final class DistantBucket implements AutoCloseable {
   /** Returns the bytes that all objects repeat, twice in a row. */
   ByteBuffer contentTwice() {
     return twice.duplicate().clear();
+  }
+
+  /** Whether a block of a file has the bytes that all objects repeat. It reads the whole file. */
+  boolean hasGeneratedBlock(Path file) throws IOException {
+    boolean isFound = false;
+    byte[] block = new byte[BLOCK_BYTES];
+    try (InputStream in = Files.newInputStream(file)) {
+      long at = 0;
+      for (int count; (count = in.readNBytes(block, 0, BLOCK_BYTES)) > 0; at += count) {
+        isFound |=
+            contentTwice()
+                .slice((int) (at % PERIOD_BYTES), count)
+                .equals(ByteBuffer.wrap(block, 0, count));
+      }
+    }
+    return isFound;
   }
 
   /** The bytes of all bodies so far. */

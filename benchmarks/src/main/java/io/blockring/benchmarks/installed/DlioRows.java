@@ -219,9 +219,30 @@ record DlioRows(Bench bench) {
             cost.cpuSecondsPerGigabyte());
       }
       goals("a later checkpoint", seconds, places.subList(0, 1), places.subList(1, 3));
-      Server other = fleet.servers().getLast();
-      other.run(CHECK_ARCHIVES + other.mount("").inside() + "/ours/*/*");
+      loadCheckpoints(fleet.servers().getLast(), bytes);
     }
+  }
+
+  /** The bucket keeps no saved bytes, so only files without an uncached block can be checked. */
+  private void loadCheckpoints(Server server, long bytes) throws Exception {
+    Server.Mount mount = server.mount("");
+    long before = bench.bucket().sentBytes();
+    List<String> names =
+        Programs.run("find", mount.directory() + "/ours", "-type", "f", "-printf", "ours/%P\\n")
+            .lines()
+            .toList();
+    int checked = 0;
+    for (String name : names) {
+      if (!bench.bucket().hasGeneratedBlock(mount.directory().resolve(name))) {
+        server.run(CHECK_ARCHIVES + mount.inside() + "/" + name);
+        checked++;
+      }
+    }
+    System.out.printf("%d of %d files were cached whole, and are right%n", checked, names.size());
+    Goal.atMost(
+        "DLIO, share of the checkpoints' load from the bucket",
+        (double) (bench.bucket().sentBytes() - before) / bytes,
+        0.01);
   }
 
   private static long bytesIn(Path folder) throws IOException {
