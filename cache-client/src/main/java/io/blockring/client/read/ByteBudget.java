@@ -1,8 +1,11 @@
 package io.blockring.client.read;
 
+import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.Permits.Holder;
 import io.blockring.client.flow.Permits.Permit;
+import io.blockring.client.flow.Retry;
+import io.blockring.client.flow.TokenBucket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +16,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +29,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ByteBudget {
   private static final int PAGE_BYTES = 4096;
+  private static final Duration SAVE_PAUSE = Duration.ofMillis(10);
+  private static final int MAX_SAVE_PAUSES = 150;
+
+  /** All saves together pause for 15 s in a burst, and then for a fifth of the time at most. */
+  private final TokenBucket savePauses = new TokenBucket(20, 1_500, System::nanoTime);
 
   private final int bufferBytes;
   private final int buffers;
@@ -113,6 +122,16 @@ public final class ByteBudget {
   /** Like {@link #borrowIfQuiet}, for a block on its way to a bucket. Those get half at most. */
   public @Nullable Loan borrowForSave(Holder holder) {
     return lendIfQuiet(holder, List.of(saves, spare, all));
+  }
+
+  /** Repeats a save's borrowing for up to 1.5 s, because a disk that stalls holds all buffers. */
+  public @Nullable Loan borrowSoon(Supplier<@Nullable Loan> borrowing) {
+    Retry retry = new Retry(Backoff.exact(SAVE_PAUSE, SAVE_PAUSE)).maxAttempts(MAX_SAVE_PAUSES);
+    Loan loan = borrowing.get();
+    while (loan == null && savePauses.tryTake(1) == 0 && retry.pause(Duration.ZERO)) {
+      loan = borrowing.get();
+    }
+    return loan;
   }
 
   private @Nullable Loan lendIfQuiet(Holder holder, List<Permits> pools) {

@@ -3,6 +3,7 @@ package io.blockring.client.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.Permits.Holder;
 import java.nio.ByteBuffer;
@@ -14,6 +15,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -160,5 +162,34 @@ class ByteBudgetTest {
     assertThat(first.alignmentOffset(0, 4096)).isZero();
     assertThat(Objects.requireNonNull(budget.borrow(Holder.SELF, 0)).buffer()).isSameAs(first);
     assertThat(first.remaining()).isEqualTo(BUFFER);
+  }
+
+  @Test
+  void a_save_gets_a_buffer_that_comes_free_soon_and_else_gives_up() {
+    ByteBudget four = new ByteBudget(4L * BUFFER, BUFFER);
+    AtomicInteger tries = new AtomicInteger();
+    assertThat(
+            four.borrowSoon(
+                () -> tries.incrementAndGet() < 3 ? null : four.borrowForSave(Holder.SELF)))
+        .isNotNull();
+    assertThat(four.borrowSoon(() -> null)).isNull();
+  }
+
+  @Test
+  void all_saves_share_one_allowance_of_pauses() throws Exception {
+    ByteBudget four = new ByteBudget(4L * BUFFER, BUFFER);
+    AtomicInteger tries = new AtomicInteger();
+    long began = System.nanoTime();
+    BoundedThreads.forEach(
+        100,
+        Collections.nCopies(100, four),
+        one ->
+            one.borrowSoon(
+                () -> {
+                  tries.incrementAndGet();
+                  return null;
+                }));
+    long refilled = (System.nanoTime() - began) / 50_000_000;
+    assertThat(tries.get() - 100L).isBetween(1_500L, 1_501 + refilled);
   }
 }

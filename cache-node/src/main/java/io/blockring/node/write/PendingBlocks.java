@@ -95,11 +95,11 @@ public final class PendingBlocks implements AutoCloseable {
   }
 
   /**
-   * Takes a block from another member if a buffer is free now. The reply does not wait for the
+   * Takes a block from another member if a buffer is free soon. The reply does not wait for the
    * disk.
    */
   WriteReply receive(PendingBlock block, WriteBytes sent) throws IOException {
-    ByteBudget.Loan loan = buffers.borrowIfQuiet(Permits.Holder.SELF);
+    ByteBudget.Loan loan = buffers.borrowSoon(() -> buffers.borrowIfQuiet(Permits.Holder.SELF));
     if (loan == null) {
       return ConditionalWrite.reply(Status.TRY_AGAIN, "no buffer is free").build();
     }

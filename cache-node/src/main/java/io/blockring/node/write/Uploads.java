@@ -176,7 +176,7 @@ public final class Uploads {
     private ByteBudget.@Nullable Loan borrowIfBlockBegins() {
       return part.getDigest().isEmpty() || position % volume.blockBytes() != 0
           ? null
-          : buffers.borrowForSave(holder);
+          : buffers.borrowSoon(() -> buffers.borrowForSave(holder));
     }
 
     /**
