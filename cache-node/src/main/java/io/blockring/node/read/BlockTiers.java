@@ -1,6 +1,8 @@
 package io.blockring.node.read;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Version;
@@ -45,6 +47,8 @@ public final class BlockTiers implements FillTiers {
   private static final int MAX_SOURCES = 3;
 
   private static final Duration COMMIT_WAIT = Duration.ofSeconds(3);
+  private static final Backoff PEEK_PAUSES =
+      Backoff.exact(Duration.ofMillis(50), Duration.ofMillis(200));
 
   private final Routes routes;
   private final PeerClient peers;
@@ -66,6 +70,9 @@ public final class BlockTiers implements FillTiers {
 
   /** A version whose reader has waited for a commit in vain is older than the running write. */
   private final Map<Version, Boolean> older = expiring(20_000, Duration.ofHours(1));
+
+  /** The versions that were just saved, whose owners may still be naming their blocks. */
+  private final Map<Version, Boolean> justSaved = expiring(20_000, Duration.ofSeconds(10));
 
   public BlockTiers(
       Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store, ByteBudget budget) {
@@ -176,6 +183,11 @@ public final class BlockTiers implements FillTiers {
     return ownDisks.readIfWorthWaiting(range, sink, scope);
   }
 
+  /** Notes the end of a save. After a rename, its blocks are awaited as after a commit. */
+  public void saved(Version version) {
+    justSaved.put(version, true);
+  }
+
   /** Notes that a version has the bytes of another, whose owners then come before the origin. */
   public void copied(Version source, Version copy) {
     sources.put(
@@ -192,6 +204,21 @@ public final class BlockTiers implements FillTiers {
     return ReadPath.read(sourceTiers(block, true), block, sink, scope);
   }
 
+  private Answer readAs(
+      Version source, BlockSource stored, BlockRange range, ByteSink sink, ReadScope scope)
+      throws IOException {
+    BlockRange old = new BlockRange(source, range.blockIndex(), range.offset(), range.length());
+    long waitMillis = Math.min(COMMIT_WAIT.toMillis(), scope.remainingMillis() / 2);
+    Retry retry = new Retry(PEEK_PAUSES).until(System.nanoTime() + waitMillis * 1_000_000);
+    Answer answer;
+    do {
+      answer = stored.read(old, sink, scope);
+    } while (answer instanceof Answer.Absent
+        && justSaved.containsKey(source)
+        && retry.pause(Duration.ZERO));
+    return answer instanceof Answer.Changed gone ? new Answer.Failed(gone.reason()) : answer;
+  }
+
   private List<Tier> sourceTiers(BlockRange block, boolean readsOwnDisks) {
     List<Tier> tiers = new ArrayList<>();
     for (Version source : sources.getOrDefault(block.version(), List.of())) {
@@ -202,18 +229,7 @@ public final class BlockTiers implements FillTiers {
                 : peers.tiers(List.of(owner), Kind.PEEK, routes).getFirst().source();
         tiers.add(
             new Tier(
-                owner.id(),
-                (range, sink, scope) -> {
-                  Answer answer =
-                      stored.read(
-                          new BlockRange(
-                              source, range.blockIndex(), range.offset(), range.length()),
-                          sink,
-                          scope);
-                  return answer instanceof Answer.Changed gone
-                      ? new Answer.Failed(gone.reason())
-                      : answer;
-                }));
+                owner.id(), (range, sink, scope) -> readAs(source, stored, range, sink, scope)));
       }
     }
     return tiers;

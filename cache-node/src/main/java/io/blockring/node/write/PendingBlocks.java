@@ -153,6 +153,9 @@ public final class PendingBlocks implements AutoCloseable {
       return 0;
     }
     Version version = ControlWire.version(end.getVersion());
+    if (!end.hasSource()) {
+      tiers.saved(version);
+    }
     int named = 0;
     ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, NAMING_DEADLINE);
     for (SentPart part : end.getKeptList()) {

@@ -10,6 +10,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
@@ -20,16 +21,20 @@ import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.read.fill.FakeStore;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
+import io.blockring.store.CellChecksums;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BlockTiersTest {
   private static final int BLOCK = 1 << 20;
@@ -172,5 +177,33 @@ class BlockTiersTest {
     assertThat(tiers(1, B, SELF).own(block))
         .extracting(Tier::name)
         .containsExactly("own SSD", "b", "bucket");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_renamed_file_waits_for_its_old_blocks_only_right_after_their_save(boolean isJustSaved)
+      throws IOException {
+    Version old = block.version();
+    Version renamed =
+        new Version(new ObjectName(volume(1).id(), "new"), old.identity(), BLOCK, BLOCK);
+    CompletableFuture<Boolean> named = new CompletableFuture<>();
+    store.disk = named;
+    store.afterLookUp = () -> named.complete(true);
+    try (var room = Objects.requireNonNull(store.reserve(block.key(), volume(1).id(), 0, BLOCK))) {
+      var _ = room.commit(ByteBuffer.allocate(BLOCK), new CellChecksums(BLOCK), false);
+    }
+    BlockTiers tiers = tiers(1, SELF);
+    if (isJustSaved) {
+      tiers.saved(old);
+    }
+    tiers.copied(old, renamed);
+
+    Answer answer =
+        tiers.readSources(
+            BlockRange.whole(renamed, 0),
+            new ByteSink.IntoBuffer(ByteBuffer.allocate(BLOCK)),
+            ReadScope.forReader(60_000));
+
+    assertThat(answer instanceof Answer.Complete).as("%s", answer).isEqualTo(isJustSaved);
   }
 }

@@ -31,6 +31,7 @@ public final class FakeStore implements BlockStore {
   public final Set<BlockKey> expected = ConcurrentHashMap.newKeySet();
   public volatile int maxExpected = Integer.MAX_VALUE;
   public volatile boolean isRefusing;
+  public volatile Runnable afterLookUp = () -> {};
 
   /** Refuses, for the moment. */
   public volatile boolean isBehind;
@@ -44,6 +45,7 @@ public final class FakeStore implements BlockStore {
   @Override
   public @Nullable BlockLease lease(BlockKey key) {
     byte[] block = blocks.get(key);
+    afterLookUp.run();
     return block == null ? null : new FakeLease(block, !isCold);
   }
 
