@@ -57,7 +57,7 @@ public final class Bucket {
   /** A failed commit or deletion, and the time until which the store may still carry it out. */
   private record Doubt(Change.Kind kind, String expectedEtag, long endNanos) {}
 
-  private final Cache<String, Doubt> doubts = Caffeine.newBuilder().maximumSize(10_000).build();
+  private final Cache<String, Doubt> doubts;
 
   /**
    * @param everyUser what all users of this mount have in common, such as their host
@@ -65,6 +65,7 @@ public final class Bucket {
    */
   public Bucket(Nodes nodes, User everyUser, Duration timeout, Duration maxLate) {
     this.maxLate = maxLate;
+    this.doubts = Caffeine.newBuilder().maximumSize(10_000).expireAfterWrite(maxLate).build();
     this.everyUser = everyUser;
     this.nodes = nodes;
     this.timeout = timeout;
