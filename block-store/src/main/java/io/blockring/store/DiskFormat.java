@@ -2,13 +2,13 @@ package io.blockring.store;
 
 import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
 
+import io.blockring.client.host.DurableFile;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
@@ -101,15 +101,8 @@ record DiskFormat(long diskId, int segmentExtents) {
   }
 
   private void write(Directory directory) throws IOException {
-    String temporary = FILE + ".new";
-    Files.writeString(
-        directory.path().resolve(temporary),
-        text(),
-        StandardCharsets.ISO_8859_1,
-        StandardOpenOption.CREATE,
-        StandardOpenOption.TRUNCATE_EXISTING,
-        StandardOpenOption.SYNC);
-    directory.rename(temporary, FILE);
+    DurableFile.replace(
+        directory.path().resolve(FILE), text().getBytes(StandardCharsets.ISO_8859_1));
   }
 
   /** Removes the store's own files; whatever else lies there is not ours. */

@@ -2,6 +2,7 @@ package io.blockring.mount;
 
 import static io.blockring.mount.MountFailure.wrong;
 
+import com.google.common.base.Throwables;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
@@ -227,10 +228,7 @@ final class ClusterOptions {
 
   private void checkCredentials(IOException failure) throws MountFailure {
     if (failure instanceof ControlException call && call.isAboutCredentials()) {
-      Throwable cause = call;
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
+      Throwable cause = Throwables.getRootCause(call);
       throw new MountFailure(MountFailure.DENIED, advice() + ": " + cause.getMessage(), failure);
     }
     for (ControlAddress node : nodes()) {

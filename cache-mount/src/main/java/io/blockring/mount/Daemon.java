@@ -3,6 +3,7 @@ package io.blockring.mount;
 import io.blockring.client.CacheClient;
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.host.Mounted;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadException;
@@ -194,7 +195,7 @@ final class Daemon {
       FuseDevice device =
           state == null ? FuseDevice.open() : FuseDevice.inherit(Supervisor.DESCRIPTOR);
       device.mount(
-          MountPoint.SOURCE_PREFIX + options.path,
+          Mounted.SOURCE_PREFIX + options.path,
           target.toString(),
           options.ownership(),
           options.allowsOthers,
@@ -243,8 +244,7 @@ final class Daemon {
    * A disk that has failed since the mount began must not end the mount. A directory without room
    * takes its place, because {@link BackingFiles} must go on tracking the open files.
    */
-  private @Nullable CacheDirectory reopenFileCache(MountState inherited)
-      throws IOException, InterruptedException {
+  private @Nullable CacheDirectory reopenFileCache(MountState inherited) throws IOException {
     try {
       return options.openFileCache();
     } catch (MountFailure e) {

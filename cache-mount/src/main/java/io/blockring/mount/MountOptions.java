@@ -253,7 +253,7 @@ final class MountOptions {
   }
 
   /** Locks the directory until the process ends; null when no file cache is wanted. */
-  @Nullable CacheDirectory openFileCache() throws MountFailure, InterruptedException {
+  @Nullable CacheDirectory openFileCache() throws MountFailure {
     try {
       return cacheDirectory == null || cacheSize == null
           ? null

@@ -2,6 +2,7 @@ package io.blockring.mount;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockring.client.host.Mounted;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.ThisProcess;
 import java.io.BufferedReader;
@@ -71,7 +72,7 @@ record Supervisor(List<String> options, MountPoint target, MountState state) {
       boolean isOwnStatus = code >= MountFailure.USAGE && code <= MountFailure.CONFIG;
       throw new MountFailure(isOwnStatus ? code : MountFailure.INTERNAL, reason(log, before));
     }
-    String source = target.source().substring(MountPoint.SOURCE_PREFIX.length());
+    String source = target.source().substring(Mounted.SOURCE_PREFIX.length());
     System.out.printf(
         "%s is mounted at %s (process %d, log %s)%n", source, target, process.pid(), log);
   }

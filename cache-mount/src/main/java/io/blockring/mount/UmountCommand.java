@@ -1,5 +1,6 @@
 package io.blockring.mount;
 
+import io.blockring.client.host.Mounted;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
@@ -51,7 +52,7 @@ final class UmountCommand implements Callable<Integer> {
     System.out.println(
         "%s is no longer mounted at %s%s"
             .formatted(
-                source.substring(MountPoint.SOURCE_PREFIX.length()),
+                source.substring(Mounted.SOURCE_PREFIX.length()),
                 target,
                 state == MountPoint.State.STALE ? " (its process had died)" : ""));
     if (!unsaved.isEmpty()) {

@@ -55,13 +55,14 @@ class ArchitectureTest {
                   "client.read.StoredBytes",
                   "client.read.ByteBudget",
                   "client.flow",
+                  "client.host",
                   "client.units",
                   "client.credentials"),
           "origin", List.of("client", "ring", "wire"), // A writer takes the CopySource of a mount.
           "mirror", List.of("origin", "client", "ring", "wire"),
           "warmup", List.of("origin", "client", "ring", "wire"),
           "ui", List.of(),
-          "cachectl", List.of("client.credentials", "client.units"),
+          "cachectl", List.of("client.credentials", "client.host", "client.units"),
           "mount", List.of("client", "ring", "wire"),
           "node", List.of("ui", "warmup", "mirror", "origin", "store", "client", "ring", "wire"));
 

@@ -3,6 +3,7 @@ package io.blockring.origin;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -47,12 +48,15 @@ public record OriginSettings(
 
   /** Returns the settings in which only the URL is set. */
   public static OriginSettings at(String url) {
-    OriginOptions none = OriginOptions.NONE;
+    return at(url, "", Map.of());
+  }
+
+  public static OriginSettings at(String url, String endpoint, Map<String, String> options) {
     return new OriginSettings(
         OriginLocation.parse(url),
-        "",
-        none,
-        none,
+        endpoint,
+        new OriginOptions(options),
+        OriginOptions.NONE,
         IdentityMode.AUTO,
         OriginLimits.DEFAULT,
         NO_MARK);

@@ -1,7 +1,6 @@
 package io.blockring.origin;
 
 import java.net.ConnectException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A request for an origin has come to the cluster that sent it, and so has reached no origin. The
@@ -26,14 +25,5 @@ public final class OwnCluster extends ConnectException {
    */
   public OwnCluster(String endpoint, String source) {
     super("%s, from %s, leads to this cluster: %s".formatted(endpoint, source, RULE));
-  }
-
-  /** Returns this kind of failure if it is among the causes, else null. */
-  public static @Nullable OwnCluster behind(@Nullable Throwable thrown) {
-    return switch (thrown) {
-      case null -> null;
-      case OwnCluster loop -> loop;
-      default -> behind(thrown.getCause());
-    };
   }
 }

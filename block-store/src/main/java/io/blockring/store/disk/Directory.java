@@ -1,23 +1,21 @@
 package io.blockring.store.disk;
 
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.host.DirectoryLock;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A directory that belongs to one process at a time, from {@link #take} to {@link #close}. */
 public final class Directory implements AutoCloseable {
-  private static final String LOCK = "lock";
-
   private final Path path;
   private final FileChannel lockFile;
 
@@ -40,12 +38,11 @@ public final class Directory implements AutoCloseable {
    */
   public static Directory take(Path path) throws IOException {
     SecretFile.createDirectories(path);
-    FileChannel lockFile =
-        FileChannel.open(path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    FileChannel lockFile = DirectoryLock.take(path, Duration.ZERO);
+    if (lockFile == null) {
+      throw new DirectoryInUseException(path);
+    }
     try {
-      if (tryLock(lockFile) == null) {
-        throw new DirectoryInUseException(path);
-      }
       requireReusableRanges(path);
       return new Directory(path, lockFile);
     } catch (IOException e) {
@@ -95,15 +92,8 @@ public final class Directory implements AutoCloseable {
   }
 
   private static @Nullable Object identity(Path path) throws IOException {
-    return Files.readAttributes(path.resolve(LOCK), BasicFileAttributes.class).fileKey();
-  }
-
-  private static @Nullable FileLock tryLock(FileChannel file) throws IOException {
-    try {
-      return file.tryLock();
-    } catch (OverlappingFileLockException e) {
-      return null;
-    }
+    return Files.readAttributes(path.resolve(DirectoryLock.FILE), BasicFileAttributes.class)
+        .fileKey();
   }
 
   /**

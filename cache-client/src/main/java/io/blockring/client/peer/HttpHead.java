@@ -1,11 +1,14 @@
 package io.blockring.client.peer;
 
+import io.netty.handler.codec.DateFormatter;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -352,5 +355,12 @@ public final class HttpHead {
     public MalformedHeadException(String message) {
       super(message, null, false, false);
     }
+  }
+
+  /** Reads a date in any of HTTP's forms; null when it is none of them. */
+  public static @Nullable Instant parseDate(@Nullable String header) {
+    // Netty throws beyond 64 characters.
+    Date date = header == null || header.length() > 64 ? null : DateFormatter.parseHttpDate(header);
+    return date == null ? null : date.toInstant();
   }
 }

@@ -109,4 +109,11 @@ public final class OriginException extends Exception {
   public Duration retryAfter() {
     return retryAfter;
   }
+
+  /** Returns the first exception of a type among an exception and its causes. */
+  public static <T extends Throwable> @Nullable T find(Class<T> type, @Nullable Throwable thrown) {
+    return thrown == null || type.isInstance(thrown)
+        ? type.cast(thrown)
+        : find(type, thrown.getCause());
+  }
 }

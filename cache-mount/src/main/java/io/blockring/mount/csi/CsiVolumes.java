@@ -1,8 +1,8 @@
 package io.blockring.mount.csi;
 
+import io.blockring.client.host.Mounted;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.MountPoint;
-import io.blockring.mount.kernel.MountPoint.Mounted;
 import io.blockring.mount.kernel.SystemCallException;
 import io.grpc.Context;
 import io.grpc.Status;

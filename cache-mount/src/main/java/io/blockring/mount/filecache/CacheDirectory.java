@@ -1,6 +1,7 @@
 package io.blockring.mount.filecache;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.host.DirectoryLock;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.mount.kernel.ThisProcess;
@@ -13,7 +14,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -42,8 +42,7 @@ public final class CacheDirectory implements AutoCloseable {
   private static final Pattern NAME = Pattern.compile("([0-9a-f]{32})\\.(part|data)");
   private static final long MAX_FLOOR_BYTES = 10L << 30;
   private static final int MAX_UNUSED = 256;
-  private static final int LOCK_ATTEMPTS = 50;
-  private static final long LOCK_PAUSE_MILLIS = 100;
+  private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 
   private final Path folder;
   final long limitBytes;
@@ -78,7 +77,7 @@ public final class CacheDirectory implements AutoCloseable {
    * @throws IOException also when another process uses the directory, or another user has prepared
    *     it
    */
-  public CacheDirectory(Path directory, long limitBytes) throws IOException, InterruptedException {
+  public CacheDirectory(Path directory, long limitBytes) throws IOException {
     this(directory, limitBytes, () -> spareBytes(directory.toFile()));
   }
 
@@ -91,24 +90,16 @@ public final class CacheDirectory implements AutoCloseable {
    * @param spareBytes the free space above the floor; negative below it
    */
   public CacheDirectory(Path directory, long limitBytes, LongSupplier spareBytes)
-      throws IOException, InterruptedException {
+      throws IOException {
     this.spareBytes = spareBytes;
     this.folder = directory.resolve("copies");
     this.limitBytes = limitBytes;
-    Claim first = tryClaim(folder);
     // The daemon of a directory that was just unmounted may still be ending.
-    for (int attempt = 1; first == null; attempt++) {
-      if (attempt == LOCK_ATTEMPTS) {
-        throw new IOException("another mount uses it; give each mount a directory of its own");
-      }
-      Thread.sleep(LOCK_PAUSE_MILLIS);
-      first = tryClaim(folder);
-    }
-    this.claim = first;
+    this.claim = claim(folder, LOCK_WAIT);
   }
 
-  /** Creates the folder and locks it. Returns null when another process has the lock. */
-  private static @Nullable Claim tryClaim(Path folder) throws IOException {
+  /** Creates the folder and locks it. */
+  private static Claim claim(Path folder, Duration wait) throws IOException {
     Files.createDirectories(folder);
     // Another owner could plant wrong files here, or links to files that this process overwrites.
     int owner = (int) Files.getAttribute(folder, "unix:uid", LinkOption.NOFOLLOW_LINKS);
@@ -118,22 +109,21 @@ public final class CacheDirectory implements AutoCloseable {
     }
     // Other users must not read here what the mount would refuse them.
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
-    FileChannel lock =
-        FileChannel.open(
-            folder.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    Claim made = null;
+    FileChannel lock = DirectoryLock.take(folder, wait);
+    if (lock == null) {
+      throw new IOException("another mount uses it; give each mount a directory of its own");
+    }
     try {
-      made = lock.tryLock() == null ? null : new Claim(lock, lockKey(folder));
-      return made;
-    } finally {
-      if (made == null) {
-        lock.close();
-      }
+      return new Claim(lock, lockKey(folder));
+    } catch (IOException e) {
+      lock.close();
+      throw e;
     }
   }
 
   private static Object lockKey(Path folder) throws IOException {
-    return Files.getAttribute(folder.resolve("lock"), "fileKey", LinkOption.NOFOLLOW_LINKS);
+    return Files.getAttribute(
+        folder.resolve(DirectoryLock.FILE), "fileKey", LinkOption.NOFOLLOW_LINKS);
   }
 
   /** Whether the folder is still the one that this process has checked and locked. */
@@ -151,10 +141,7 @@ public final class CacheDirectory implements AutoCloseable {
     if (isClaimed()) {
       return;
     }
-    Claim next = tryClaim(folder);
-    if (next == null) {
-      throw new IOException("another mount has taken " + folder);
-    }
+    Claim next = claim(folder, Duration.ZERO);
     claim.lock().close();
     claim = next;
     sizes.clear();

@@ -1,5 +1,6 @@
 package io.blockring.mount.kernel;
 
+import io.blockring.client.host.Mounted;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -124,7 +125,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
         "mount " + target,
         source,
         target,
-        MountPoint.TYPE,
+        Mounted.TYPE,
         (isWritable ? 0 : Libc.MS_RDONLY) | Libc.MS_NOSUID | Libc.MS_NODEV,
         "fd=%s,rootmode=40000,user_id=%s,group_id=%s%s%s"
             .formatted(

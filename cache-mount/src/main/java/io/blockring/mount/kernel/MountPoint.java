@@ -1,12 +1,11 @@
 package io.blockring.mount.kernel;
 
+import io.blockring.client.host.Mounted;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -20,42 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record MountPoint(Path target) {
   private static final Duration PROBE = Duration.ofSeconds(5);
-  private static final String DELETED = "//deleted";
-
-  /** The file system type of all Blockring mounts. */
-  static final String TYPE = "fuse.blockring";
-
-  /** In the table of mounts, this stands before the path of the cluster that is mounted. */
-  public static final String SOURCE_PREFIX = "blockring:";
-
-  /**
-   * One mount.
-   *
-   * @param device {@code major:minor}
-   * @param root the folder of the file system that a bind mount shows; otherwise {@code /}
-   * @param source what was mounted, as {@code blockring:/models}
-   * @param isWritable whether the file system takes writes, whatever the flags of a bind mount say
-   */
-  public record Mounted(
-      String device, String root, String target, String type, String source, boolean isWritable) {
-    public boolean isOurs() {
-      return type.equals(TYPE);
-    }
-
-    /** The path of the cluster that a Blockring mount shows. */
-    public Path path() {
-      return Path.of("/", source.replaceFirst("^" + SOURCE_PREFIX, ""), root.replace(DELETED, ""));
-    }
-
-    public boolean shows(Path path) {
-      return isOurs() && path().equals(path);
-    }
-
-    /** Whether the kernel has dropped the bound folder. Nothing can be mounted over it then. */
-    public boolean isDeleted() {
-      return root.endsWith(DELETED);
-    }
-  }
 
   /** What a probe finds. */
   public enum State {
@@ -158,39 +121,8 @@ public record MountPoint(Path target) {
 
   /** Returns the topmost mount at each directory that has one. */
   public static Map<String, Mounted> table() throws IOException {
-    // Not readAllLines, which fails when anybody has mounted at a name that is not UTF-8.
-    byte[] bytes = Files.readAllBytes(Path.of("/proc/self/mountinfo"));
-    return table(List.of(new String(bytes, StandardCharsets.UTF_8).split("\n")));
-  }
-
-  static Map<String, Mounted> table(List<String> lines) {
     Map<String, Mounted> table = new HashMap<>();
-    lines.stream().map(MountPoint::parse).forEach(one -> table.put(one.target(), one));
+    Mounted.read(Mounted.TABLE).forEach(one -> table.put(one.target(), one));
     return table;
-  }
-
-  /** See proc(5): the fields after the hyphen come after a varying number of optional ones. */
-  private static Mounted parse(String line) {
-    String[] fields = line.split(" ", -1);
-    int hyphen = 6;
-    while (!fields[hyphen].equals("-")) {
-      hyphen++;
-    }
-    return new Mounted(
-        fields[2],
-        unescape(fields[3]),
-        unescape(fields[4]),
-        fields[hyphen + 1],
-        unescape(fields[hyphen + 2]),
-        fields[hyphen + 3].startsWith("rw"));
-  }
-
-  /** The kernel writes space, tab, newline and backslash in octal. */
-  private static String unescape(String field) {
-    return field
-        .replace("\\040", " ")
-        .replace("\\011", "\t")
-        .replace("\\012", "\n")
-        .replace("\\134", "\\");
   }
 }

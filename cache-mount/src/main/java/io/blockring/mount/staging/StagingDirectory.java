@@ -1,15 +1,13 @@
 package io.blockring.mount.staging;
 
-import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.credentials.SecretFile;
-import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.HostShare;
-import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.WorkerPool;
+import io.blockring.client.host.DirectoryLock;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import java.io.IOException;
@@ -52,7 +50,6 @@ public final class StagingDirectory implements AutoCloseable {
   /** The daemon of a mount that was just unmounted may need a moment to end. */
   private static final Duration LOCK_WAIT = Duration.ofSeconds(10);
 
-  private static final Duration LOCK_PAUSE = Duration.ofMillis(100);
   private static final int THREADS = HostShare.scale(8, HostShare.current().processors());
   private static final int BLOCK_BYTES = 4096;
   private static final int MAX_WAITING = 8192;
@@ -96,16 +93,11 @@ public final class StagingDirectory implements AutoCloseable {
   public StagingDirectory(Path path) throws IOException {
     this.boot = Files.isReadable(BOOT_ID) ? Files.readAllLines(BOOT_ID).getFirst() : "";
     this.path = SecretFile.createDirectories(path);
-    this.lock = FileChannel.open(path.resolve("lock"), CREATE, READ, WRITE);
-    Retry retry =
-        new Retry(Backoff.exact(LOCK_PAUSE, LOCK_PAUSE))
-            .until(System.nanoTime() + LOCK_WAIT.toNanos());
-    while (lock.tryLock() == null) {
-      if (!retry.pause(Duration.ZERO)) {
-        lock.close();
-        throw new IOException("another mount uses it");
-      }
+    FileChannel taken = DirectoryLock.take(path, LOCK_WAIT);
+    if (taken == null) {
+      throw new IOException("another mount uses it");
     }
+    this.lock = taken;
     this.id = idIn(lock);
   }
 

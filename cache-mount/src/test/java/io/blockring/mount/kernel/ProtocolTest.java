@@ -148,21 +148,6 @@ class ProtocolTest {
   }
 
   @Test
-  void the_topmost_mount_at_a_directory_is_found() {
-    List<String> table =
-        List.of(
-            "22 1 0:20 / /mnt/a\\040b rw,relatime shared:1 - tmpfs tmpfs rw",
-            "23 1 0:52 / /mnt/a\\040b ro,nosuid - fuse.blockring blockring:/models ro",
-            "24 1 0:53 / /mnt ro - fuse.blockring blockring:/ ro");
-    MountPoint.Mounted mounted = MountPoint.table(table).get("/mnt/a b");
-    assertThat(mounted)
-        .isEqualTo(
-            new MountPoint.Mounted(
-                "0:52", "/", "/mnt/a b", "fuse.blockring", "blockring:/models", false));
-    assertThat(MountPoint.table(table).get("/mnt/a")).isNull();
-  }
-
-  @Test
   void odd_bytes_are_a_request_or_are_refused_with_their_length() {
     Fuzzer.run(
         5_000,

@@ -1,5 +1,6 @@
 package io.blockring.node.config;
 
+import com.google.common.base.Throwables;
 import java.io.IOException;
 
 /**
@@ -25,11 +26,7 @@ public class StartException extends Exception {
    */
   public static StartException port(
       String purpose, String setting, String host, int port, IOException cause) {
-    Throwable root = cause;
-    while (root.getCause() != null) {
-      root = root.getCause();
-    }
-    String reason = String.valueOf(root.getMessage());
+    String reason = String.valueOf(Throwables.getRootCause(cause).getMessage());
     return new StartException(
         "the %s cannot listen on %s:%d: %s"
             .formatted(

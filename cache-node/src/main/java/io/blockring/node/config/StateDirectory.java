@@ -1,16 +1,17 @@
 package io.blockring.node.config;
 
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.host.DirectoryLock;
+import io.blockring.client.host.DurableFile;
 import io.blockring.client.names.Crcs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
@@ -43,16 +44,14 @@ public record StateDirectory(Path path, FileChannel lockFile, String nodeId)
     }
     try {
       SecretFile.createDirectories(path);
-      FileChannel lockFile =
-          FileChannel.open(
-              path.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      FileChannel lockFile = DirectoryLock.take(path, Duration.ZERO);
+      if (lockFile == null) {
+        throw new StartException(
+            "node.stateDir " + path + " is in use by another process: two nodes cannot share it");
+      }
       try {
-        if (!isLocked(lockFile)) {
-          throw new StartException(
-              "node.stateDir " + path + " is in use by another process: two nodes cannot share it");
-        }
         restrict(path, "rwx------");
-        restrict(path.resolve("lock"), "rw-------");
+        restrict(path.resolve(DirectoryLock.FILE), "rw-------");
         return new StateDirectory(path, lockFile, readOrMakeId(path.resolve("node-id"), wantedId));
       } catch (StartException | IOException e) {
         lockFile.close();
@@ -72,14 +71,6 @@ public record StateDirectory(Path path, FileChannel lockFile, String nodeId)
     } catch (IOException e) {
       // The directory may belong to another user. The files in it are private all the same.
       LOG.warn("{} cannot get permissions {}: {}", path, permissions, e.getMessage());
-    }
-  }
-
-  private static boolean isLocked(FileChannel file) throws IOException {
-    try {
-      return file.tryLock() != null;
-    } catch (OverlappingFileLockException e) {
-      return false; // This very process has it.
     }
   }
 

@@ -2,10 +2,8 @@ package io.blockring.node.config;
 
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import io.blockring.client.flow.HostShare;
-import io.blockring.origin.IdentityMode;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginLocation;
-import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import java.time.Duration;
 import java.util.Map;
@@ -31,20 +29,9 @@ public record VolumeOrigin(
     }
     // This refuses what could not be opened, before anybody writes it down.
     if (!url.isEmpty()) {
-      var _ = settings(url, endpoint, options);
+      var _ = OriginSettings.at(url, endpoint, options);
     }
     var _ = limits(1, requestTimeout, hedgeAfter);
-  }
-
-  private static OriginSettings settings(String url, String endpoint, Map<String, String> options) {
-    return new OriginSettings(
-        OriginLocation.parse(url),
-        endpoint,
-        new OriginOptions(options),
-        OriginOptions.NONE,
-        IdentityMode.AUTO,
-        OriginLimits.DEFAULT,
-        OriginSettings.NO_MARK);
   }
 
   private static OriginLimits limits(int requests, Duration request, Duration hedgeAfter) {
@@ -60,7 +47,7 @@ public record VolumeOrigin(
    * @throws IllegalArgumentException when the node lacks the credentials, or the provider refuses
    */
   public OriginSettings settings(NodeSettings node, VolumeSettings volume) {
-    return settings(url, canonicalEndpoint(), options)
+    return OriginSettings.at(url, canonicalEndpoint(), options)
         .withCredentials(credentials.resolve(node).forProvider())
         .withIdentityMode(volume.identity())
         .withLimits(limits(requests(node), requestTimeout, hedgeAfter));

@@ -230,7 +230,7 @@ public final class BucketHealth {
       // The probe got no connection. The requests that hold all connections either work or hang.
       return isStalled ? Cause.UNREACHABLE : null;
     }
-    if (OwnCluster.behind(e) != null) {
+    if (OriginException.find(OwnCluster.class, e) != null) {
       return Cause.UNREACHABLE;
     }
     if (e.isOfCredentials()) {

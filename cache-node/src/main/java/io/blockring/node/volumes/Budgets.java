@@ -2,9 +2,9 @@ package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.host.DurableFile;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.TierName;
-import io.blockring.node.config.DurableFile;
 import io.blockring.origin.OriginBudget;
 import io.blockring.origin.OriginCounters;
 import java.io.IOException;

@@ -9,6 +9,7 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.command.BenchStream.Piece;
 import io.blockring.cachectl.command.BenchStream.Work;
 import io.blockring.cachectl.screen.Human;
+import io.blockring.client.host.Mounted;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -107,7 +108,7 @@ final class BenchCommand extends Subcommand {
   }
 
   private static boolean isMounted(Path folder) throws IOException {
-    return Files.isDirectory(folder) && Files.getFileStore(folder).type().equals("fuse.blockring");
+    return Files.isDirectory(folder) && Files.getFileStore(folder).type().equals(Mounted.TYPE);
   }
 
   private void interrupt(CompletableFuture<Boolean> cleaned) {

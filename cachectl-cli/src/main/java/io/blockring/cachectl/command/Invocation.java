@@ -8,6 +8,7 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.credentials.ContextFile;
+import io.blockring.client.host.Mounted;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -164,8 +165,7 @@ public final class Invocation {
     if (pathNames == null) {
       pathNames =
           new PathNames(
-              () -> pollingClient().ask(Request.get("volumes")).objects("volumes"),
-              Path.of("/proc/self/mountinfo"));
+              () -> pollingClient().ask(Request.get("volumes")).objects("volumes"), Mounted.TABLE);
     }
     return pathNames.inCluster(name);
   }

@@ -1,12 +1,10 @@
 package io.blockring.cachectl.command;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.client.host.Mounted;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * request.
  */
 final class PathNames {
-  private static final String MOUNT = " - fuse.blockring blockring:";
   static final String HUB = "hf://";
 
   /** Asks the cluster for its volumes. */
@@ -30,7 +27,7 @@ final class PathNames {
   private final Volumes source;
   private final Path mountTable;
   private @Nullable List<Json> volumes;
-  private @Nullable List<String> mounts;
+  private @Nullable List<Mounted> mounts;
 
   /**
    * @param mountTable has the form of {@code /proc/self/mountinfo}, and need not exist
@@ -81,40 +78,19 @@ final class PathNames {
     try {
       Path local = Path.of(name).toAbsolutePath().normalize();
       String shown = null;
-      // A later mount covers an earlier one.
-      for (String line : mounts()) {
-        String[] fields = line.split(" ");
-        if (local.startsWith(unescaped(fields[4]))) {
-          String mounted =
-              unescaped(line.substring(line.indexOf(MOUNT) + MOUNT.length()).split(" ")[0]);
-          String below = Path.of(unescaped(fields[4])).relativize(local).toString();
-          shown =
-              Path.of("/", mounted, unescaped(fields[3]), below) + (name.endsWith("/") ? "/" : "");
+      if (mounts == null) { // A file of paths must not read the table for each.
+        mounts = Mounted.read(mountTable).stream().filter(Mounted::isOurs).toList();
+      }
+      for (Mounted mount : mounts) {
+        if (local.startsWith(mount.target())) {
+          Path below = Path.of(mount.target()).relativize(local);
+          shown = mount.path().resolve(below) + (name.endsWith("/") ? "/" : "");
         }
       }
       return shown;
     } catch (IOException | InvalidPathException e) {
       return null;
     }
-  }
-
-  /** Returns the table's lines of our mounts. A file of paths must not read it for each. */
-  private List<String> mounts() throws IOException {
-    if (mounts == null) {
-      String table = new String(Files.readAllBytes(mountTable), UTF_8);
-      mounts = table.lines().filter(line -> line.contains(MOUNT)).toList();
-    }
-    return mounts;
-  }
-
-  /** The kernel writes white space and backslashes in octal. */
-  private static String unescaped(String field) {
-    return field
-        .replace("\\040", " ")
-        .replace("\\011", "\t")
-        .replace("\\012", "\n")
-        .replace("\\043", "#")
-        .replace("\\134", "\\");
   }
 
   private List<Json> volumes() throws CommandFailure {

@@ -292,7 +292,7 @@ public final class HubOrigin implements Origin, Registry {
         client.probe(deadlineNanos);
       } catch (OriginException e) {
         // A proxy of the Hub may fail the probe and still serve every repository.
-        if (OwnCluster.behind(e) != null) {
+        if (OriginException.find(OwnCluster.class, e) != null) {
           throw e;
         }
       }

@@ -1,5 +1,6 @@
 package io.blockring.origin.remote;
 
+import io.blockring.client.read.OriginException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +15,7 @@ public final class CredentialsFailure extends RuntimeException {
    */
   public CredentialsFailure(String message, boolean isLocal, @Nullable Throwable cause) {
     super(message, cause);
-    this.isOutage = !isLocal && StoreRefusal.find(IOException.class, cause) != null;
+    this.isOutage = !isLocal && OriginException.find(IOException.class, cause) != null;
   }
 
   /** Creates the failure of a token service that has answered with this status. */

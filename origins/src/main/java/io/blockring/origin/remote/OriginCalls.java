@@ -465,7 +465,7 @@ public final class OriginCalls {
   }
 
   OriginException translate(Question question, Throwable thrown) {
-    OwnCluster loop = OwnCluster.behind(thrown);
+    OwnCluster loop = OriginException.find(OwnCluster.class, thrown);
     if (loop != null) {
       return new OriginException(Kind.NO_BUCKET, question.what() + ": " + loop.getMessage(), loop);
     }

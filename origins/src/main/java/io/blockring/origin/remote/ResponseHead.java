@@ -1,9 +1,8 @@
 package io.blockring.origin.remote;
 
 import io.blockring.client.peer.HttpHead;
-import io.netty.handler.codec.DateFormatter;
 import java.time.Duration;
-import java.util.Date;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param headers by lower-case names; repeated headers are joined with commas
  */
 public record ResponseHead(int status, Map<String, String> headers) {
-  private static final int MAX_DATE_CHARS = 64;
   private static final long MAX_RETRY_AFTER_MILLIS = Duration.ofHours(1).toMillis();
 
   /** Returns a header's value; empty when there is none. */
@@ -31,9 +29,8 @@ public record ResponseHead(int status, Map<String, String> headers) {
 
   /** Returns a header that is a date; 0 when it is missing or none. */
   public long epochMillis(String name) {
-    String value = header(name);
-    Date date = value.length() > MAX_DATE_CHARS ? null : DateFormatter.parseHttpDate(value);
-    return date == null ? 0 : date.toInstant().toEpochMilli();
+    Instant date = HttpHead.parseDate(header(name));
+    return date == null ? 0 : date.toEpochMilli();
   }
 
   /** Reads Retry-After. A date counts from the answer's own date, because clocks may differ. */

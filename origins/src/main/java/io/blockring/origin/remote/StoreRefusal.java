@@ -3,7 +3,6 @@ package io.blockring.origin.remote;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 
 /** An answer of any store that is no success. It is unchecked, so that it can leave a lambda. */
 public class StoreRefusal extends RuntimeException {
@@ -76,7 +75,7 @@ public class StoreRefusal extends RuntimeException {
 
   /** Turns what a request to a store throws into what a caller can act on. */
   public static OriginException translate(OriginCalls.Question question, Throwable thrown) {
-    StoreRefusal refusal = find(StoreRefusal.class, thrown);
+    StoreRefusal refusal = OriginException.find(StoreRefusal.class, thrown);
     if (refusal != null) {
       String message = question.what() + ": " + refusal.getMessage() + refusal.hint(question);
       return refusal.isOfCredentials
@@ -84,7 +83,7 @@ public class StoreRefusal extends RuntimeException {
           : new OriginException(
               refusal.meaning(question), message, refusal.head.retryAfter(), refusal);
     }
-    CredentialsFailure credentials = find(CredentialsFailure.class, thrown);
+    CredentialsFailure credentials = OriginException.find(CredentialsFailure.class, thrown);
     if (credentials != null) {
       String message = question.what() + ": no credentials: " + credentials.getMessage();
       return credentials.isOutage
@@ -92,16 +91,9 @@ public class StoreRefusal extends RuntimeException {
           : OriginException.ofCredentials(message, credentials);
     }
     // A writer learns from the cause whether its request can have arrived.
-    IOException network = find(IOException.class, thrown);
+    IOException network = OriginException.find(IOException.class, thrown);
     String message = question.what() + ": no answer: " + shortened(HostNetwork.whyNoAnswer(thrown));
     return new OriginException(Kind.UNAVAILABLE, message, network == null ? thrown : network);
-  }
-
-  /** Returns the first exception of a type among an exception and its causes. */
-  public static <T extends Throwable> @Nullable T find(Class<T> type, @Nullable Throwable thrown) {
-    return thrown == null || type.isInstance(thrown)
-        ? type.cast(thrown)
-        : find(type, thrown.getCause());
   }
 
   public static String shortened(String text) {

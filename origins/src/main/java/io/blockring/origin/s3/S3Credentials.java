@@ -1,5 +1,6 @@
 package io.blockring.origin.s3;
 
+import io.blockring.client.read.OriginException;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.remote.CredentialsFailure;
 import io.blockring.origin.remote.HostNetwork;
@@ -76,7 +77,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
           String.valueOf(e.getMessage())
               .replaceFirst("(?s)^Unable to load credentials from any .*", NOTHING_IN_CHAIN);
       String message = StoreRefusal.shortened(source + ": " + why);
-      AwsServiceException byService = StoreRefusal.find(AwsServiceException.class, e);
+      AwsServiceException byService = OriginException.find(AwsServiceException.class, e);
       throw byService == null
           ? new CredentialsFailure(message, isLocal, e)
           : new CredentialsFailure(message, byService.statusCode(), e);

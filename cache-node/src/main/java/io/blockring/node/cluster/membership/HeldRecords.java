@@ -2,10 +2,10 @@ package io.blockring.node.cluster.membership;
 
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.host.DurableFile;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
-import io.blockring.node.config.DurableFile;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.wire.v1.Member;

@@ -1,7 +1,7 @@
 package io.blockring.node.cluster.state;
 
+import io.blockring.client.host.DurableFile;
 import io.blockring.client.names.Crcs;
-import io.blockring.node.config.DurableFile;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.StateExchange;
 import java.io.IOException;

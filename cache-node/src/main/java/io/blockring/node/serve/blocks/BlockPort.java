@@ -1,6 +1,7 @@
 package io.blockring.node.serve.blocks;
 
 import io.blockring.client.credentials.PeerTls;
+import io.blockring.client.host.DirectoryLock;
 import io.blockring.client.peer.LocalSocket;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.TlsEngines;
@@ -15,12 +16,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -82,13 +80,8 @@ public final class BlockPort extends HttpPort {
       return;
     }
     try {
-      // A user who could open the file could lock it.
-      localLock =
-          FileChannel.open(
-              local.folder().resolve("lock"),
-              Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-              PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-      if (localLock.tryLock() != null) {
+      localLock = DirectoryLock.take(local.folder(), Duration.ZERO);
+      if (localLock != null) {
         bindLocal(
             local.socket(),
             new InetSocketAddress(InetAddress.getByName(published.host()), published.port()));
@@ -98,7 +91,7 @@ public final class BlockPort extends HttpPort {
             PosixFilePermissions.fromString("rw-r--r--"));
         LOG.info("readers on this host get blocks without encryption from {}", local.socket());
       }
-    } catch (IOException | OverlappingFileLockException e) {
+    } catch (IOException e) {
       LOG.warn(
           "readers on this host use the port, because {} failed: {}", local.socket(), e.toString());
     }

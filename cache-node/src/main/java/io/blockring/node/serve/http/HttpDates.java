@@ -1,7 +1,6 @@
 package io.blockring.node.serve.http;
 
 import io.netty.handler.codec.DateFormatter;
-import java.time.Instant;
 import java.util.Date;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +24,5 @@ public final class HttpDates {
       RECENT[index] = date;
     }
     return date.text;
-  }
-
-  /** Reads what {@link #date} wrote, or HTTP's older forms; null when it is none of them. */
-  public static @Nullable Instant parseDate(@Nullable String header) {
-    // Netty throws beyond 64 characters.
-    Date date = header == null || header.length() > 64 ? null : DateFormatter.parseHttpDate(header);
-    return date == null ? null : date.toInstant();
   }
 }

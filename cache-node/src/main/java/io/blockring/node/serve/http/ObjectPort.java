@@ -31,11 +31,6 @@ public abstract class ObjectPort<R extends HttpReply> extends HttpPort {
     super(name, "reads", settings, tls == null ? null : TlsEngines.ofS3Port(tls));
   }
 
-  /** Returns the number of send buffers that are allocated and not in use. */
-  public int idleSegments() {
-    return idleSegments.size();
-  }
-
   protected abstract R newReply(HttpConnection connection, RequestLine line, String traceId);
 
   /**

@@ -31,7 +31,7 @@ public final class Preconditions {
     String ifMatch = request.joined("If-Match");
     long modified = lastModifiedEpochMillis / 1000;
     Instant until =
-        modified == 0 ? null : HttpDates.parseDate(request.joined("If-Unmodified-Since"));
+        modified == 0 ? null : HttpHead.parseDate(request.joined("If-Unmodified-Since"));
     boolean isTooNew = until != null && modified > until.getEpochSecond();
     if (ifMatch != null ? !matches(ifMatch, etag, true) : isTooNew) {
       return 412;
@@ -40,7 +40,7 @@ public final class Preconditions {
     if (ifNoneMatch != null) {
       return matches(ifNoneMatch, etag, false) ? 304 : 200;
     }
-    Instant since = modified == 0 ? null : HttpDates.parseDate(request.joined("If-Modified-Since"));
+    Instant since = modified == 0 ? null : HttpHead.parseDate(request.joined("If-Modified-Since"));
     return since != null && modified <= since.getEpochSecond() ? 304 : 200;
   }
 
@@ -52,7 +52,7 @@ public final class Preconditions {
     if (ifRange == null) {
       return true;
     }
-    Instant since = HttpDates.parseDate(ifRange);
+    Instant since = HttpHead.parseDate(ifRange);
     return since != null
         ? since.getEpochSecond() == lastModifiedEpochMillis / 1000
         : matches(ifRange, etag, true);

@@ -3,10 +3,10 @@ package io.blockring.node.serve.s3;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.Digest;
+import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.WireText;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
-import io.blockring.node.serve.http.HttpDates;
 import io.blockring.node.serve.s3.S3Request.Parameter;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -312,7 +312,7 @@ record SigV4(InstantSource clock) {
       if (amzDate != null) {
         return timestamp(amzDate, S3Code.ACCESS_DENIED);
       }
-      Instant date = HttpDates.parseDate(request.header("Date"));
+      Instant date = HttpHead.parseDate(request.header("Date"));
       if (date == null) {
         throw new S3Exception(
             S3Code.ACCESS_DENIED, "AWS authentication requires a valid Date or x-amz-date header");

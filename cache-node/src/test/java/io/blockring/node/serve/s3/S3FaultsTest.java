@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -445,6 +446,8 @@ class S3FaultsTest {
       }
     }
     until("all requests have ended", () -> endpoint.counters().active.sum() == 0);
-    assertThat(endpoint.idleSegments()).isBetween(1, 4 * S3Reply.WINDOW);
+    assertThat(endpoint)
+        .extracting("idleSegments", InstanceOfAssertFactories.COLLECTION)
+        .hasSizeBetween(1, 4 * S3Reply.WINDOW);
   }
 }

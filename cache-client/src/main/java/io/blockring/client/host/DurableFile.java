@@ -1,4 +1,4 @@
-package io.blockring.node.config;
+package io.blockring.client.host;
 
 import io.blockring.client.credentials.SecretFile;
 import java.io.FileOutputStream;

@@ -1,0 +1,5 @@
+/** What all our programs need of their host: locks, durable files and the table of mounts. */
+@NullMarked
+package io.blockring.client.host;
+
+import org.jspecify.annotations.NullMarked;
