@@ -1,9 +1,9 @@
 package io.blockring.node.warm;
 
+import io.blockring.node.cluster.handoff.Targets;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.ring.Ring;
-import io.blockring.ring.RingMember;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,15 +72,14 @@ final class Absences {
   /**
    * Returns the members that must have a block, which are none if the origin stands in for all.
    *
-   * @return null if nobody is excused, so that the members that keep the block now must have it
+   * @return null if nobody can be excused, so the members that keep the block now must have it
    */
   @Nullable List<String> required(long placementHash, int replicas) {
-    if (absent.isEmpty() || !isFew) {
+    if (!isFew) {
       return null;
     }
     Ring ring = view.ring();
-    List<String> owners =
-        ring.owners(ring.slotOf(placementHash), replicas).stream().map(RingMember::id).toList();
+    List<String> owners = Targets.owners(ring, ring.slotOf(placementHash), replicas);
     List<String> present = owners.stream().filter(id -> !absent.contains(id)).toList();
     if (present.isEmpty()) {
       if (isOriginAway) {

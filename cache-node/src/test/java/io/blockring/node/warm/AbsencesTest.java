@@ -54,4 +54,15 @@ class AbsencesTest {
     assertThat(absences.excused()).containsExactly("n1");
     assertThat(absences.excuse("n2")).isFalse();
   }
+
+  /** The member that stands in for it a moment later has none of its blocks. */
+  @Test
+  void an_owner_that_dies_during_a_check_is_asked_and_then_excused() {
+    ClusterView view = Views.of(3, 0);
+    Absences absences = new Absences(view);
+
+    assertThat(absences.required(blockOf(view, "n1"), 1)).containsExactly("n1");
+    assertThat(absences.excuse("n1")).isTrue();
+    assertThat(absences.required(blockOf(view, "n1"), 1)).isEmpty();
+  }
 }

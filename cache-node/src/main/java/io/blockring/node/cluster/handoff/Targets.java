@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Decides who should have a block. The sender and the receiver of an offer both use it. */
-final class Targets {
+public final class Targets {
   private Targets() {}
 
   /** Whether this node keeps the block: as an owner, or in place of an owner that is away. */
@@ -39,7 +39,7 @@ final class Targets {
   }
 
   /** Returns the ids of a slot's owners in the ring's order, including those that are away. */
-  static List<String> owners(Ring ring, int slot, int replicas) {
+  public static List<String> owners(Ring ring, int slot, int replicas) {
     return replicas == 1
         ? ring.ownerOf(slot).map(RingMember::id).stream().toList()
         : ring.owners(slot, replicas).stream().map(RingMember::id).toList();
