@@ -497,6 +497,7 @@ public final class FileSystem {
     Version version = Objects.requireNonNull(file.version());
     ReadScope scope = scope();
     if (smallFiles.isReadWhole(file, asked)) {
+      smallFiles.fetchAfter(file, scope);
       smallFiles.bringIn(file, scope);
       if (smallFiles.answer(file, asked, pending)) {
         return;

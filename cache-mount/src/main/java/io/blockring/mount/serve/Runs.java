@@ -24,7 +24,7 @@ final class Runs {
   private static final int SHORTEST_RUN = 3;
 
   /** A run fetches about this much ahead, if its next files are like its last. */
-  private static final int MAX_AHEAD_BYTES = 4 << 20;
+  static final int MAX_AHEAD_BYTES = 4 << 20;
 
   /** After this many visits without a run, reads look shuffled, and few visits begin a run. */
   private static final int SHUFFLED_AFTER = 64;

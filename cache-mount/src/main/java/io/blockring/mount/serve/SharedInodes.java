@@ -41,8 +41,8 @@ record SharedInodes(InodeTable inodes, StagedFiles files, @Nullable BackingFiles
     StagedFile file = files.stillRead(volume.name(), key, stamp.etag(), stamp.size());
     if (file == null) {
       file = files.unnamed(volume, key, stamp.etag(), stamp.size());
-      Inode.File inode = inodes.findOpen(volume.name(), key, stamp);
-      if (inode != null && mayShare(inode)) {
+      Inode.File inode = inodes.find(volume.name(), key, stamp);
+      if (inode != null && inodes.isOpen(inode.id()) && mayShare(inode)) {
         file.showAs(inode.id(), inode.attributes());
         share(inode, file);
         files.keepForReaders(file);

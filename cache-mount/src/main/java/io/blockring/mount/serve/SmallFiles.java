@@ -25,11 +25,13 @@ import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +46,15 @@ final class SmallFiles {
   private static final int MAX_FETCHES_AHEAD = 64;
   private static final long MIN_KEPT_BYTES = 8 << 20;
   private static final int OVERHEAD_BYTES = 1 << 10;
+  private static final int MAX_TAKEN = 1024;
+
+  /** In an outage these fetches may hang, so they leave half of the connections to a node. */
+  private static final int MAX_FETCHES_AFTER = 16;
+
+  // A file that the kernel takes earns this share of its bytes as credit.
+  private static final double EARNED_BY_HIT = 1.5;
+  private static final double EARNED_BY_MISS = 1.0 / 64;
+  private static final int MIN_CREDIT_FILES = 4;
 
   /** The bytes of one file, on their way or here. The lock of the table guards its fields. */
   private static final class Fetch {
@@ -56,6 +67,7 @@ final class SmallFiles {
 
     @Nullable ByteBuf bytes;
     int takenBytes;
+    double earns = EARNED_BY_MISS;
 
     Fetch(Stamp stamp) {
       this.stamp = stamp;
@@ -74,12 +86,13 @@ final class SmallFiles {
   }
 
   private final Namespace cluster;
+  private final Folders folders;
   private final ListedVersions versions;
   private final InodeTable inodes;
   private final Runs readers;
   private final @Nullable FileCache fileCache;
   private final long maxKeptBytes;
-  private final Semaphore fetchesAhead = new Semaphore(MAX_FETCHES_AHEAD);
+  private final AtomicInteger fetchesAhead = new AtomicInteger();
 
   // The oldest fetch is first.
   @GuardedBy("this")
@@ -87,6 +100,13 @@ final class SmallFiles {
 
   @GuardedBy("this")
   private long keptBytes;
+
+  // The page cache probably has these files. The oldest is first.
+  @GuardedBy("this")
+  private final SequencedSet<ObjectName> taken = new LinkedHashSet<>();
+
+  @GuardedBy("this")
+  private long creditBytes;
 
   /**
    * @param fileCache comes before the cluster; null for a mount without one
@@ -100,6 +120,7 @@ final class SmallFiles {
       @Nullable FileCache fileCache,
       long memoryBytes) {
     this.cluster = cluster;
+    this.folders = folders;
     this.versions = new ListedVersions(cluster, folders);
     this.inodes = inodes;
     this.readers = new Runs(folders, lookups, MAX_AHEAD);
@@ -120,7 +141,9 @@ final class SmallFiles {
   @Nullable OpenObject openCached(VolumeInfo volume, Inode.File file, ReadScope scope) {
     OpenObject bound = inodes.bound(file, volume);
     if (bound == null) {
-      fetchAhead(volume, file.key(), scope);
+      for (ListPage.Entry entry : readers.visit(volume, file.key())) {
+        fetchAhead(volume, entry, null, scope.ahead());
+      }
     }
     OpenObject current = versions.known(volume, file.key());
     if (current == null || !isReadableAs(file.stamp(), current)) {
@@ -207,37 +230,61 @@ final class SmallFiles {
     return one != null && Objects.equals(one.version(), other.version());
   }
 
-  private void fetchAhead(VolumeInfo volume, String key, ReadScope reader) {
-    for (ListPage.Entry entry : readers.visit(volume, key)) {
-      boolean isSmallFile = !entry.isPrefix() && entry.size() > 0 && isSmall(entry.size());
-      if (isSmallFile && fetchesAhead.tryAcquire()) {
-        start(volume, entry.name(), Stamp.of(entry), reader.ahead());
+  /**
+   * Fetches the files after one that the kernel has lost, if they were opened before. That costs
+   * less at once than one by one, and it goes on while most of them are read. See ADR 0075.
+   */
+  synchronized void fetchAfter(OpenObject missed, ReadScope reader) {
+    if (creditBytes < MIN_CREDIT_FILES * cost(missed.size())
+        || fetches.containsKey(missed.name())) {
+      return;
+    }
+    VolumeInfo volume = missed.volume();
+    long floor = Math.max(0, creditBytes - Runs.MAX_AHEAD_BYTES);
+    for (ListPage.Entry entry : folders.following(volume, missed.name().key(), MAX_AHEAD)) {
+      if (creditBytes > floor && fetchesAhead.get() < MAX_FETCHES_AFTER) {
+        Inode.File file = inodes.find(volume.name(), entry.name(), Stamp.of(entry));
+        OpenObject bound = file == null ? null : inodes.bound(file, volume);
+        boolean hasBegun = bound != null && fetchAhead(volume, entry, bound, reader.ahead());
+        // A look costs something too, or a reader that gains nothing would look at each miss.
+        creditBytes -= hasBegun ? cost(entry.size()) : cost(missed.size()) / 64;
       }
     }
   }
 
-  /** Releases the caller's permit when the fetch has ended. */
-  private void start(VolumeInfo volume, String key, Stamp stamp, ReadScope scope) {
-    ObjectName name = new ObjectName(volume.id(), key);
-    Fetch own = new Fetch(stamp);
-    if (!join(name, own).equals(own)) {
-      fetchesAhead.release();
-      return;
+  private static long cost(long size) {
+    return OVERHEAD_BYTES + size;
+  }
+
+  /** Returns whether a fetch has begun. It gets the current version, unless one is given. */
+  private synchronized boolean fetchAhead(
+      VolumeInfo volume, ListPage.Entry entry, @Nullable OpenObject given, ReadScope scope) {
+    boolean hasRoom = fetchesAhead.get() < MAX_FETCHES_AHEAD;
+    if (!hasRoom || entry.isPrefix() || entry.size() == 0 || !isSmall(entry.size())) {
+      return false;
     }
+    ObjectName name = new ObjectName(volume.id(), entry.name());
+    Fetch own = new Fetch(Stamp.of(entry));
+    if (taken.contains(name) || !join(name, own).equals(own)) {
+      return false;
+    }
+    fetchesAhead.incrementAndGet();
+    own.earns = EARNED_BY_HIT;
     Thread.startVirtualThread(
         () -> {
           try {
-            OpenObject object = versions.current(volume, key, scope);
-            if (isReadableAs(stamp, object)) {
+            OpenObject object = given != null ? given : versions.current(volume, name.key(), scope);
+            if (isReadableAs(own.stamp, object)) {
               fetch(object, own, scope);
             }
           } catch (ReadException | IOException e) {
             // A program that opens the file asks again, and gets the error.
           } finally {
             own.ended.countDown();
-            fetchesAhead.release();
+            fetchesAhead.decrementAndGet();
           }
         });
+    return true;
   }
 
   private OpenObject fetch(OpenObject object, Fetch fetch, ReadScope scope)
@@ -310,6 +357,13 @@ final class SmallFiles {
     fetch.takenBytes += count;
     if (fetch.takenBytes >= object.size()) {
       remove(object.name());
+      creditBytes =
+          Math.min(maxKeptBytes, creditBytes + (long) (fetch.earns * cost(object.size())));
+      if (!taken.add(object.name())) {
+        taken.removeIf(other -> !other.equals(object.name())); // The kernel has not kept them.
+      } else if (taken.size() > MAX_TAKEN) {
+        taken.removeFirst();
+      }
     }
     return bytes;
   }

@@ -307,11 +307,11 @@ public final class InodeTable {
     return record != null && record.getLong(LOOKUPS) >= HANDLE;
   }
 
-  /** Returns the inode of a version; null unless it has handles. */
-  public synchronized Inode.@Nullable File findOpen(String volume, String key, Stamp stamp) {
+  /** Returns the inode of a version; null unless the kernel knows it. */
+  public synchronized Inode.@Nullable File find(String volume, String key, Stamp stamp) {
     int address = find(newRecord(volume, key, stamp));
     long id = address == 0 ? 0 : (long) records.get(address).getInt(SERIAL) << 32 | address;
-    return isOpen(id) && get(id) instanceof Inode.File file ? file : null;
+    return get(id) instanceof Inode.File file ? file : null;
   }
 
   /** Returns "/volume/key/" for files and directories alike; empty for an unknown id. */

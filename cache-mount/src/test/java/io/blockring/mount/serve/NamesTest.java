@@ -13,11 +13,15 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Counts the requests that names and small files cost. The clock stands still unless a test moves
@@ -190,6 +194,63 @@ class NamesTest {
         .hasSize(100)
         .filteredOn(f -> f.trafficClass() == TrafficClass.READ_AHEAD)
         .hasSize(97);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {320, 1_600})
+  void a_later_epoch_in_order_is_fetched_ahead_and_each_file_once(int files) throws Exception {
+    put(files);
+    kernel.list(ROOT);
+    readEpoch(files, i -> i);
+    // Two workers have four files each, and the second one is faster.
+    readEpoch(files, i -> i ^ 4);
+    assertThat(cluster.fetches)
+        .hasSize(files)
+        .filteredOn(f -> f.trafficClass() == TrafficClass.READ)
+        .hasSizeLessThan(files / 4);
+  }
+
+  @Test
+  void a_later_epoch_leaves_the_files_alone_that_nobody_has_opened() throws Exception {
+    put(9_000);
+    kernel.list(ROOT);
+    readEpoch(1_500, i -> 6 * i);
+    readEpoch(1_500, i -> 6 * i);
+    assertThat(cluster.fetches).hasSize(1_500);
+  }
+
+  @Test
+  void a_reader_of_labels_soon_stops_paying_for_the_images_between_them() throws Exception {
+    for (int i = 0; i < 1_600; i++) {
+      cluster.put(name(i), i % 4 == 3 ? 100_000 : 100, "e" + i);
+    }
+    kernel.list(ROOT);
+    for (int i = 0; i < 1_600; i++) {
+      kernel.read(kernel.open(find(name(i))).handle(), 0, 100_000);
+    }
+    for (int epoch = 0; epoch < 3; epoch++) {
+      readEpoch(1_200, i -> i + i / 3);
+    }
+    assertThat(cluster.fetches).filteredOn(f -> f.length() > 100).hasSizeLessThan(20);
+  }
+
+  @Test
+  void fetches_that_hang_in_a_later_epoch_leave_connections_to_the_readers() throws Exception {
+    put(1_600);
+    kernel.list(ROOT);
+    readEpoch(1_600, i -> i);
+    cluster.hangAhead = new CountDownLatch(1);
+    readEpoch(10, i -> 50 * i);
+    await(() -> cluster.fetches.size() > 10);
+    assertThat(cluster.fetches).hasSizeLessThanOrEqualTo(10 + 16);
+    cluster.hangAhead.countDown();
+  }
+
+  private void readEpoch(int files, IntUnaryOperator order) throws Exception {
+    cluster.fetches.clear();
+    for (int i = 0; i < files; i++) {
+      read(name(order.applyAsInt(i)), "e" + order.applyAsInt(i));
+    }
   }
 
   @Test
