@@ -1,4 +1,6 @@
-/** What all our programs need of their host: locks, durable files and the table of mounts. */
+/**
+ * What all our programs need of their host: locks, durable files, links and the table of mounts.
+ */
 @NullMarked
 package io.blockring.client.host;
 

@@ -331,18 +331,6 @@ public final class PeerClient implements AutoCloseable {
     }
   }
 
-  /** Reads a range from one peer, as {@link #read(Question, BlockRange, ByteSink, ReadScope)}. */
-  public Answer read(
-      PeerAddress peer,
-      BlockWire.Kind kind,
-      BlockRange range,
-      ByteSink sink,
-      ReadScope scope,
-      String ringFingerprint)
-      throws IOException {
-    return read(new Question(peer, kind, List.of(), ringFingerprint), range, sink, scope);
-  }
-
   /**
    * Reads a range from one peer. A kept connection that turns out to be closed is replaced once,
    * and bytes that fail their checksum are requested once more. Any other fault gives {@link
@@ -369,7 +357,8 @@ public final class PeerClient implements AutoCloseable {
   public Answer readHeld(PeerAddress peer, BlockKey key, int length, ByteSink sink, ReadScope scope)
       throws IOException {
     Version version = Version.unnamed(key.version(), key.index(), length);
-    return read(peer, BlockWire.Kind.PEEK, BlockRange.whole(version, key.index()), sink, scope, "");
+    Question peek = new Question(peer, BlockWire.Kind.PEEK, List.of(), "");
+    return read(peek, BlockRange.whole(version, key.index()), sink, scope);
   }
 
   Answer ask(Question question, BlockRange range, ByteSink sink, ReadScope scope)

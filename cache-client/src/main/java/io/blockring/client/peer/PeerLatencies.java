@@ -1,10 +1,10 @@
 package io.blockring.client.peer;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
@@ -238,28 +238,20 @@ final class PeerLatencies {
 
   /** Returns the median of some peers that were read from recently. */
   private Usual usualOfOthers(PeerAddress peer, long now) {
-    List<Double> firstBytes = new ArrayList<>();
-    List<Double> perBytes = new ArrayList<>();
-    latencies.forEach(
-        (other, latency) -> {
-          Usual usual = latency.own;
-          if (other.equals(peer)
-              || firstBytes.size() == MAX_OTHERS
-              || usual.firstByte() == 0
-              || now - latency.lastNanos > FORGOTTEN_NANOS) {
-            return;
-          }
-          firstBytes.add(usual.firstByte());
-          if (usual.perByte() > 0) {
-            perBytes.add(usual.perByte());
-          }
-        });
-    return new Usual(upperMedian(firstBytes), upperMedian(perBytes));
+    List<Usual> others =
+        latencies.entrySet().stream()
+            .filter(one -> !one.getKey().equals(peer))
+            .filter(one -> now - one.getValue().lastNanos <= FORGOTTEN_NANOS)
+            .map(one -> one.getValue().own)
+            .filter(usual -> usual.firstByte() != 0)
+            .limit(MAX_OTHERS)
+            .toList();
+    return new Usual(upperMedian(others, Usual::firstByte), upperMedian(others, Usual::perByte));
   }
 
   /** Takes the larger middle value, so that a peer that is like half of the others is not slow. */
-  private static double upperMedian(List<Double> values) {
-    values.sort(null);
+  private static double upperMedian(List<Usual> peers, Function<Usual, Double> time) {
+    List<Double> values = peers.stream().map(time).filter(one -> one > 0).sorted().toList();
     return values.isEmpty() ? 0 : values.get(values.size() / 2);
   }
 }

@@ -1,8 +1,8 @@
 package io.blockring.client.peer;
 
+import com.google.common.base.Utf8;
 import com.google.common.net.PercentEscaper;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
@@ -56,10 +56,9 @@ public final class WireText {
             "broken escape at character " + i + " of '" + text + "'");
       }
     }
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
-    } catch (CharacterCodingException e) {
-      throw new IllegalArgumentException("'" + text + "' is not UTF-8", e);
+    if (!Utf8.isWellFormed(bytes.array(), 0, bytes.position())) {
+      throw new IllegalArgumentException("'" + text + "' is not UTF-8");
     }
+    return new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);
   }
 }

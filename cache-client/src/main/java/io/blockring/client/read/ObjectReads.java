@@ -125,11 +125,6 @@ public record ObjectReads(
     target.position(target.limit());
   }
 
-  /** Notes a read that an event loop sends from the store, for the read-ahead. Never waits. */
-  public void noteHit(Version version, long offset, long length, ReadScope scope) {
-    readAhead.noteHit(version, offset, length, scope);
-  }
-
   private void deliver(
       BlockRange range, @Nullable Prefetch ahead, CountedSink sink, ReadScope scope)
       throws ReadException, IOException {

@@ -186,7 +186,7 @@ public final class ReadAhead {
   }
 
   /** Notes a read of at least one byte that needs no window of its own, because it is a hit. */
-  void noteHit(Version version, long offset, long length, ReadScope scope) {
+  public void noteHit(Version version, long offset, long length, ReadScope scope) {
     Deque<Run> runs = runsOf(version, offset, length);
     if (runs != null) {
       try (Read read = new Read(runs, version, offset, length, true, scope)) {

@@ -127,7 +127,11 @@ class PeerClientTest {
             new PeerClient(settings(250, 2), PeerCredentials.none(), (from, ring) -> {})) {
       Sinks.Collecting sink = new Sinks.Collecting(5_000, true);
       Answer answer =
-          fresh.read(peer.address(), Kind.READ, range, sink, WireReplies.scope(5_000), "");
+          fresh.read(
+              new PeerClient.Question(peer.address(), Kind.READ, List.of(), ""),
+              range,
+              sink,
+              WireReplies.scope(5_000));
       byte[] wanted = WireReplies.slice(CONTENT, range.offset(), range.length());
       assertThat(sink.bytes()).as(what).isEqualTo(Arrays.copyOf(wanted, sink.bytes().length));
       boolean isWhole = sink.bytes().length == wanted.length;
@@ -352,12 +356,10 @@ class PeerClientTest {
             })) {
       Answer answer =
           client.read(
-              peer.address(),
-              Kind.READ,
+              new PeerClient.Question(peer.address(), Kind.READ, List.of(), ""),
               WHOLE,
               new Sinks.Collecting(9, true),
-              WireReplies.scope(400),
-              "");
+              WireReplies.scope(400));
       assertThat(((Answer.Failed) answer).reason()).contains("the reader's deadline");
       assertThat(client.health().failures(peer.address())).isZero();
     }
@@ -372,12 +374,10 @@ class PeerClientTest {
     for (int i = 0; i < 4; i++) {
       Answer answer =
           client.read(
-              nobody,
-              Kind.READ,
+              new PeerClient.Question(nobody, Kind.READ, List.of(), ""),
               WHOLE,
               new Sinks.Collecting(9, true),
-              WireReplies.scope(10_000),
-              "");
+              WireReplies.scope(10_000));
       assertThat(((Answer.Failed) answer).reason())
           .contains(i < 3 ? "failed" : "left alone after 3 failures");
     }
@@ -389,12 +389,11 @@ class PeerClientTest {
   void a_name_that_cannot_be_looked_up_fails() throws Exception {
     Answer answer =
         client.read(
-            new PeerAddress("no-such-host.invalid", 7071),
-            Kind.READ,
+            new PeerClient.Question(
+                new PeerAddress("no-such-host.invalid", 7071), Kind.READ, List.of(), ""),
             WHOLE,
             new Sinks.Collecting(9, true),
-            WireReplies.scope(5_000),
-            "");
+            WireReplies.scope(5_000));
     assertThat(((Answer.Failed) answer).reason()).contains("no-such-host.invalid");
   }
 
@@ -486,12 +485,10 @@ class PeerClientTest {
     try (ScriptedPeer peer = ScriptedPeer.sending(reply)) {
       for (String ours : List.of("ours", "theirs")) {
         client.read(
-            peer.address(),
-            Kind.PEEK,
+            new PeerClient.Question(peer.address(), Kind.PEEK, List.of(), ours),
             WHOLE,
             new Sinks.Collecting(9, true),
-            WireReplies.scope(10_000),
-            ours);
+            WireReplies.scope(10_000));
       }
       assertThat(otherRings).containsExactly("theirs");
       assertThat(peer.requests.getFirst())
@@ -508,18 +505,20 @@ class PeerClientTest {
 
   private Answer read(ScriptedPeer peer, BlockRange range, Sinks.Collecting sink)
       throws IOException {
-    return client.read(peer.address(), Kind.READ, range, sink, WireReplies.scope(10_000), "");
+    return client.read(
+        new PeerClient.Question(peer.address(), Kind.READ, List.of(), ""),
+        range,
+        sink,
+        WireReplies.scope(10_000));
   }
 
   private static Answer readWith(PeerClient client, ScriptedPeer peer) {
     try {
       return client.read(
-          peer.address(),
-          Kind.READ,
+          new PeerClient.Question(peer.address(), Kind.READ, List.of(), ""),
           WHOLE,
           new Sinks.Collecting(1 << 20, true),
-          WireReplies.scope(10_000),
-          "");
+          WireReplies.scope(10_000));
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }

@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  * cell counts only if its checksum matches, so the writes may reach the disk in any order, or not
  * at all. Ranges start at a cell and end at a cell or at the end. Safe for many threads.
  */
-final class ChecksummedFile implements AutoCloseable {
+public final class ChecksummedFile implements AutoCloseable {
   private static final int CELL = Blocks.CELL_BYTES;
 
   private final Version version;
@@ -142,15 +142,21 @@ final class ChecksummedFile implements AutoCloseable {
   }
 
   static boolean readFully(FileChannel file, long offset, ByteBuffer target) throws IOException {
-    while (target.hasRemaining()) {
-      if (file.read(target, offset + target.position()) < 0) {
-        return false;
-      }
-    }
-    return true;
+    return !fill(file, offset + target.position(), target).hasRemaining();
   }
 
-  static void writeFully(FileChannel file, long offset, ByteBuffer source) throws IOException {
+  /** Reads as much as the file has, and moves the buffer's position. */
+  public static ByteBuffer fill(FileChannel file, long offset, ByteBuffer target)
+      throws IOException {
+    long start = offset - target.position();
+    while (target.hasRemaining() && file.read(target, start + target.position()) > 0) {
+      // The buffer's position advances.
+    }
+    return target;
+  }
+
+  public static void writeFully(FileChannel file, long offset, ByteBuffer source)
+      throws IOException {
     while (source.hasRemaining()) {
       file.write(source, offset + source.position());
     }

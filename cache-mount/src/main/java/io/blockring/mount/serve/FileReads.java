@@ -103,12 +103,10 @@ record FileReads(Namespace cluster, Windows windows) {
       if (window == null && isSequential) {
         window = windows.open(object, at, part, scope);
       }
+      Window held = window != null ? window : windows.alone(object, at, part, scope);
+      pieces.add(new Piece(held, at, part));
       if (window == null) {
-        window = windows.alone(object, at, part, scope);
-        pieces.add(new Piece(window, at, part));
-        window.fetch(cluster, scope);
-      } else {
-        pieces.add(new Piece(window, at, part));
+        held.fetch(cluster, scope);
       }
       at += part;
     }

@@ -1,5 +1,7 @@
 package io.blockring.mount.serve;
 
+import static com.google.common.collect.Comparators.min;
+
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.metadata.Folder;
@@ -89,7 +91,7 @@ final class Lookups {
     this.cluster = cluster;
     this.folders = folders;
     this.inodes = inodes;
-    this.longest = shorter(Objects.requireNonNullElse(settings.freshness(), LONGEST), LONGEST);
+    this.longest = min(Objects.requireNonNullElse(settings.freshness(), LONGEST), LONGEST);
     this.deadline = settings.deadline();
   }
 
@@ -271,7 +273,7 @@ final class Lookups {
    * hear of writes, so it keeps no name that a write can change.
    */
   Duration forKernel(Inode.Directory parent, Duration valid) {
-    return showsWrites(parent) || valid.isNegative() ? Duration.ZERO : shorter(valid, longest);
+    return showsWrites(parent) || valid.isNegative() ? Duration.ZERO : min(valid, longest);
   }
 
   boolean showsWrites(Inode.Directory directory) {
@@ -378,7 +380,7 @@ final class Lookups {
       String name, Folders.Found key, Folders.Found folder, Folders.Found link) {
     return exists(link)
         ? link(name, link)
-        : nothing(shorter(link.valid(), shorter(key.valid(), folder.valid())));
+        : nothing(min(link.valid(), min(key.valid(), folder.valid())));
   }
 
   private static Found link(String name, Folders.Found link) {
@@ -391,14 +393,10 @@ final class Lookups {
   }
 
   private static Found nothing(Duration valid) {
-    return new Found(null, shorter(valid, ABSENCE));
+    return new Found(null, min(valid, ABSENCE));
   }
 
   private static boolean exists(Folders.@Nullable Found found) {
     return found != null && found.entry() != null;
-  }
-
-  private static Duration shorter(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
   }
 }

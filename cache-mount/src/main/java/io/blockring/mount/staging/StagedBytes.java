@@ -1,6 +1,8 @@
 package io.blockring.mount.staging;
 
 import static io.blockring.client.names.Blocks.CELL_BYTES;
+import static io.blockring.mount.filecache.ChecksummedFile.fill;
+import static io.blockring.mount.filecache.ChecksummedFile.writeFully;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -102,8 +104,8 @@ final class StagedBytes implements Source {
         offset + bytes.remaining(),
         files -> {
           ByteBuffer sums = files.sumsAfter(offset, bytes);
-          put(files.data, offset, bytes.slice());
-          put(files.sums, place(offset), sums);
+          writeFully(files.data, offset, bytes.slice());
+          writeFully(files.sums, place(offset), sums);
           return sums;
         });
   }
@@ -120,7 +122,7 @@ final class StagedBytes implements Source {
           try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
             file.setLength(length);
           }
-          put(files.sums, place(length), last);
+          writeFully(files.sums, place(length), last);
           return files.sums.truncate(place(length + padding.limit()));
         });
   }
@@ -259,7 +261,7 @@ final class StagedBytes implements Source {
     }
 
     void announce(long from, long to) throws IOException {
-      put(sums, 0, ByteBuffer.allocate(HEADER_BYTES).putLong(from).putLong(to).flip());
+      writeFully(sums, 0, ByteBuffer.allocate(HEADER_BYTES).putLong(from).putLong(to).flip());
     }
 
     /** Sums the cells of a change that has not ended. */
@@ -272,7 +274,8 @@ final class StagedBytes implements Source {
       long from = Math.max(0, header.getLong());
       long to = Math.min(length, header.getLong());
       for (long at = from - from % CELL_BYTES; at < to; at += CELL_BYTES) {
-        put(sums, place(at), ByteBuffer.allocate(Integer.BYTES).putInt(0, sum(cellAt(at), 0)));
+        writeFully(
+            sums, place(at), ByteBuffer.allocate(Integer.BYTES).putInt(0, sum(cellAt(at), 0)));
       }
       sums.truncate(place(length + CELL_BYTES - 1));
       announce(0, 0);
@@ -294,21 +297,5 @@ final class StagedBytes implements Source {
 
   private static int sum(ByteBuffer cells, int index) {
     return Crcs.of(cells.slice(index, CELL_BYTES)) ^ OF_ZEROS;
-  }
-
-  /** Reads as much as the file has, and moves the buffer's position. */
-  private static ByteBuffer fill(FileChannel file, long offset, ByteBuffer target)
-      throws IOException {
-    long start = offset - target.position();
-    while (target.hasRemaining() && file.read(target, start + target.position()) > 0) {
-      // The buffer's position advances.
-    }
-    return target;
-  }
-
-  private static void put(FileChannel file, long offset, ByteBuffer bytes) throws IOException {
-    while (bytes.hasRemaining()) {
-      file.write(bytes, offset + bytes.position());
-    }
   }
 }

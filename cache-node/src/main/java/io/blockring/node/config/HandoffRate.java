@@ -1,9 +1,9 @@
 package io.blockring.node.config;
 
+import io.blockring.client.host.NetworkLink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,7 @@ public final class HandoffRate {
    */
   static long of(Amount rate, int disks, @Nullable Path link) {
     long limit = disks * DISK_BYTES_PER_SECOND;
-    long megabits = link == null ? 0 : megabits(link);
+    long megabits = link == null ? 0 : new NetworkLink(link).megabits();
     if (megabits > 0) {
       limit = Math.min(limit, megabits * BYTES_PER_MEGABIT);
     }
@@ -46,16 +46,6 @@ public final class HandoffRate {
       return link == null ? null : Path.of("/sys/class/net", link.getName());
     } catch (IOException e) {
       return null;
-    }
-  }
-
-  /** Returns 0 or less for a link of unknown speed. A container's virtual link invents its own. */
-  private static long megabits(Path link) {
-    boolean isReal = Files.exists(link.resolve("device")) || Files.exists(link.resolve("bonding"));
-    try {
-      return isReal ? Long.parseLong(Files.readString(link.resolve("speed")).strip()) : 0;
-    } catch (IOException | NumberFormatException e) {
-      return 0;
     }
   }
 }

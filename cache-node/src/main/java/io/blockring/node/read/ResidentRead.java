@@ -58,7 +58,7 @@ public final class ResidentRead {
   /** Call this once before each range is sent. Returns the tier to report. */
   public TierName begin() {
     if (position == start) {
-      reads.noteHit(version, start, end - start, scope);
+      reads.readAhead().noteHit(version, start, end - start, scope);
     }
     tier = blocks.tierOfResident(range.key());
     deepest = deepest.deeper(tier);

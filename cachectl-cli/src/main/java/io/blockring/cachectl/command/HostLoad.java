@@ -2,6 +2,7 @@ package io.blockring.cachectl.command;
 
 import static java.lang.Long.parseLong;
 
+import io.blockring.client.host.NetworkLink;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,7 @@ record HostLoad(Path root, Map<String, String[]> lines) {
       most = Math.max(most, bytes);
     }
     row.putAll(Map.of("link", link, "linkBytes", most));
-    long megabits = megabits(root.resolve("sys/class/net/" + link));
+    long megabits = new NetworkLink(root.resolve("sys/class/net/" + link)).megabits();
     if (megabits > 0) {
       row.put("linkPercent", 100 * 8 * most / (megabits * 1_000 * millis));
     }
@@ -49,15 +50,5 @@ record HostLoad(Path root, Map<String, String[]> lines) {
     return from != null && to != null
         ? IntStream.of(columns).mapToLong(at -> parseLong(to[at]) - parseLong(from[at])).sum()
         : 0;
-  }
-
-  /** Returns 0 for a virtual link, because the speed that it claims does not limit it. */
-  private static long megabits(Path link) {
-    boolean isReal = Files.exists(link.resolve("device")) || Files.exists(link.resolve("bonding"));
-    try {
-      return isReal ? parseLong(Files.readString(link.resolve("speed")).strip()) : 0;
-    } catch (IOException e) {
-      return 0;
-    }
   }
 }

@@ -84,9 +84,9 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
     boolean needsDisk = request.isSuspect || !(isSmall || isAtHand());
     isTransferring = true;
     if (needsDisk) {
-      transfer.startFromDisk();
+      transfer.sendFromDisk();
     } else {
-      transfer.start();
+      transfer.send();
     }
   }
 

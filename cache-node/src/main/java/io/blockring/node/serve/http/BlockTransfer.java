@@ -108,19 +108,10 @@ public final class BlockTransfer {
   }
 
   /**
-   * Begins with the page cache. If more than {@link #COPY_BYTES} are not verified here, the caller
+   * Sends from the page cache. If more than {@link #COPY_BYTES} are not verified here, the caller
    * must have found them there, or sendfile would wait for the disk.
    */
-  public void start() {
-    sendChunk();
-  }
-
-  /** Begins on a disk thread, which reads the whole range before its first byte leaves. */
-  public void startFromDisk() {
-    load();
-  }
-
-  private void sendChunk() {
+  public void send() {
     Object chunk = null;
     boolean goesOn = false;
     try {
@@ -133,7 +124,7 @@ public final class BlockTransfer {
       ReferenceCountUtil.release(chunk);
       end(false);
     } else if (chunk == null) {
-      load();
+      sendFromDisk();
     } else {
       int bytes =
           chunk instanceof ByteBuf copy
@@ -183,7 +174,10 @@ public final class BlockTransfer {
         && (block.isVerified(position, bytes) || !(isVerifiedHere || hasLoaded));
   }
 
-  private void load() {
+  /**
+   * Begins, or goes on, on a disk thread. That reads the whole rest before its first byte leaves.
+   */
+  public void sendFromDisk() {
     hasLoaded = true;
     CompletableFuture<Loaded> load = null;
     try {
@@ -203,7 +197,7 @@ public final class BlockTransfer {
     if (bytes == null) {
       end(false);
     } else {
-      sendChunk();
+      send();
     }
   }
 
@@ -217,7 +211,7 @@ public final class BlockTransfer {
       releaseLoaded();
     }
     if (isWritten && position < end) {
-      connection.nextTurn(this::sendChunk, this::end);
+      connection.nextTurn(this::send, this::end);
     } else {
       end(isWritten);
     }

@@ -233,16 +233,9 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Begins the text of a reply's head. */
   public static StringBuilder newHead(int status) {
-    return newHead(status, 512);
-  }
 
-  static StringBuilder newHead(int status, int capacity) {
     String phrase = HttpResponseStatus.valueOf(status).reasonPhrase();
-    return new StringBuilder(capacity)
-        .append("HTTP/1.1 ")
-        .append(status)
-        .append(' ')
-        .append(phrase);
+    return new StringBuilder(640).append("HTTP/1.1 ").append(status).append(' ').append(phrase);
   }
 
   /** Ends the previous line of a head, and starts a field. */

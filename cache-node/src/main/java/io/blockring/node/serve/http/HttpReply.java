@@ -316,7 +316,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
   /** Encodes the head. No other answer can begin afterwards. */
   private ByteBuf head() {
     isBegun = true;
-    StringBuilder head = HttpConnection.newHead(status, 640).append(FIXED_HEADERS);
+    StringBuilder head = HttpConnection.newHead(status).append(FIXED_HEADERS);
     head.append("\r\nDate: ").append(HttpDates.date(System.currentTimeMillis()));
     appendRequestId(head);
     head.append("\r\nx-blockring-trace: ").append(traceId);
@@ -494,7 +494,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
             end.accept(isWhole);
           }
         };
-    new BlockTransfer(connection, block, range, true, part).start();
+    new BlockTransfer(connection, block, range, true, part).send();
   }
 
   private void writeHeadIfFirst(TierName tier) {

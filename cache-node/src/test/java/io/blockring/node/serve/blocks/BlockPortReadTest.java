@@ -96,7 +96,12 @@ class BlockPortReadTest {
       ReadScope scope = new ReadScope("t", one, System.nanoTime() + 10_000_000_000L);
       BlockRange range = BlockRange.whole(LARGE, 0);
       Collected collected = new Collected(1 << 20);
-      assertThat(client.read(fixture.address(), Kind.PEEK, range, collected, scope, "ring-a"))
+      assertThat(
+              client.read(
+                  new PeerClient.Question(fixture.address(), Kind.PEEK, List.of(), "ring-a"),
+                  range,
+                  collected,
+                  scope))
           .isEqualTo(new Answer.Complete());
     }
     assertThat(fixture.port.connections())
@@ -136,7 +141,11 @@ class BlockPortReadTest {
         PeerClient.ofMember(
             "a", PeerSettings.of(Duration.ofMinutes(1)), shown, (peer, ring) -> {})) {
       ReadScope scope = ReadScope.forReader(60_000);
-      node.read(fixture.address(), Kind.READ, range, new Collected(1 << 20), scope, "");
+      node.read(
+          new PeerClient.Question(fixture.address(), Kind.READ, List.of(), ""),
+          range,
+          new Collected(1 << 20),
+          scope);
       read(Kind.READ, range, new Collected(1 << 20));
       PortFixture.eventually(
           "both sent", () -> fixture.port.counters().bytes.sum() == 2L * range.length());
@@ -156,7 +165,10 @@ class BlockPortReadTest {
         Collected collected = new Collected(1 << 20);
         assertThat(
                 client.read(
-                    nio.address(), Kind.READ, range, collected, ReadScope.forReader(60_000), ""))
+                    new PeerClient.Question(nio.address(), Kind.READ, List.of(), ""),
+                    range,
+                    collected,
+                    ReadScope.forReader(60_000)))
             .isEqualTo(new Answer.Complete());
         collected.expect(range, range.length(), TierName.PEER);
       }
@@ -323,12 +335,10 @@ class BlockPortReadTest {
     ReadScope scope =
         new ReadScope("trace.77", TrafficClass.WARM_UP, System.nanoTime() + 7_000_000_000L);
     client.read(
-        fixture.address(),
-        Kind.READ,
+        new PeerClient.Question(fixture.address(), Kind.READ, List.of(), "ring-b"),
         BlockRange.whole(LARGE, 0),
         new Collected(1 << 20),
-        scope,
-        "ring-b");
+        scope);
     ReadScope got = fixture.blocks.scopes.getFirst();
     assertThat(got.traceId()).isEqualTo("trace.77");
     assertThat(got.trafficClass()).isEqualTo(TrafficClass.WARM_UP);
@@ -435,12 +445,10 @@ class BlockPortReadTest {
         Collected collected = new Collected(64 * 1024);
         Answer answer =
             many.read(
-                fixture.address(),
-                Kind.READ,
+                new PeerClient.Question(fixture.address(), Kind.READ, List.of(), "ring-a"),
                 range,
                 collected,
-                ReadScope.forReader(60_000),
-                "ring-a");
+                ReadScope.forReader(60_000));
         assertThat(answer).isEqualTo(new Answer.Complete());
         collected.expectBytes(range, range.length());
       }
@@ -452,7 +460,8 @@ class BlockPortReadTest {
 
   private Answer read(Kind kind, BlockRange range, ByteSink sink) throws IOException {
     ReadScope scope = ReadScope.forReader(60_000).as(trafficClass);
-    return client.read(fixture.address(), kind, range, sink, scope, "ring-a");
+    return client.read(
+        new PeerClient.Question(fixture.address(), kind, List.of(), "ring-a"), range, sink, scope);
   }
 
   private CompletableFuture<Answer> readLater(BlockRange range, ByteSink sink) {

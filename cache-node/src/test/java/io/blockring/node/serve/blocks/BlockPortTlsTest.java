@@ -18,6 +18,7 @@ import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,12 +93,10 @@ class BlockPortTlsTest extends BlockPortReadTest {
 
   private Answer read(PeerClient client, Version version) throws IOException {
     return client.read(
-        fixture().address(),
-        BlockWire.Kind.PEEK,
+        new PeerClient.Question(fixture().address(), BlockWire.Kind.PEEK, List.of(), ""),
         BlockRange.whole(version, 0),
         new Nothing(),
-        ReadScope.forReader(5_000),
-        "");
+        ReadScope.forReader(5_000));
   }
 
   /** Must never be asked for room. */

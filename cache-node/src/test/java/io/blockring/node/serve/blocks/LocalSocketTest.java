@@ -203,7 +203,10 @@ class LocalSocketTest {
   private static Answer read(PeerClient client, PortFixture from, Kind kind) throws IOException {
     ByteSink sink = new ByteSink.IntoBuffer(ByteBuffer.allocateDirect(1 << 20));
     return client.read(
-        from.address(), kind, BlockRange.whole(FILE, 0), sink, ReadScope.forReader(60_000), "");
+        new PeerClient.Question(from.address(), kind, List.of(), ""),
+        BlockRange.whole(FILE, 0),
+        sink,
+        ReadScope.forReader(60_000));
   }
 
   private static PeerClient client(PeerCredentials shown) {

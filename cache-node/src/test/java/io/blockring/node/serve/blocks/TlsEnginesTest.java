@@ -44,6 +44,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
+import java.util.List;
 import java.util.Map;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -205,7 +206,10 @@ class TlsEnginesTest {
     ByteSink sink = new ByteSink.IntoBuffer(ByteBuffer.allocateDirect(1 << 20));
     try {
       return client.read(
-          node.address(), kind, BlockRange.whole(FILE, 0), sink, ReadScope.forReader(60_000), "");
+          new PeerClient.Question(node.address(), kind, List.of(), ""),
+          BlockRange.whole(FILE, 0),
+          sink,
+          ReadScope.forReader(60_000));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
