@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which blocks of a disk are read past the page cache. Such a read costs half the processor
- * time, but helps no other reader. See ADR 0060. Safe for many threads: a race costs one read.
+ * time, but helps no other reader. See ADR 0076. Safe for many threads: a race costs one read.
  */
 final class DirectReads {
   /** For fewer bytes, the pages cost less than opening the file for a direct read. */
@@ -20,11 +20,14 @@ final class DirectReads {
   /** After this many direct reads, a block is hot enough for the page cache. */
   private static final int MAX_READS = 2;
 
-  /**
-   * A block that the page cache has lost gets another try after this many reads. So the epochs over
-   * a data set that is larger than the memory stay cheap.
-   */
+  /** A block that is still not in the page cache gets another try after this many reads. */
   private static final int READS_PER_TRY = 8;
+
+  /** One of so many blocks is a sample: it tries the page cache one read before the others. */
+  private static final int BLOCKS_PER_SAMPLE = 16;
+
+  /** After the page cache has lost a sample, the other blocks skip their try for this long. */
+  private static final long SKIP_NANOS = Duration.ofSeconds(2).toNanos();
 
   /** Two reads of a block within this time may come from a crowd, such as the ranks of one job. */
   private static final long CROWD_NANOS = Duration.ofSeconds(2).toNanos();
@@ -40,6 +43,7 @@ final class DirectReads {
   private final AtomicReferenceArray<@Nullable Reads> recent = new AtomicReferenceArray<>(ENTRIES);
   private final LongSupplier nanoTime;
   private volatile long pausedUntilNanos;
+  private volatile long skipsUntilNanos;
 
   @GuardedBy("this")
   private int repeats;
@@ -50,6 +54,7 @@ final class DirectReads {
   DirectReads(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.pausedUntilNanos = nanoTime.getAsLong();
+    this.skipsUntilNanos = pausedUntilNanos;
   }
 
   /** Whether a read of this many bytes may be direct. Parts of a block are often read again. */
@@ -57,9 +62,7 @@ final class DirectReads {
     return bytes >= MIN_BYTES && bytes > place.length() / 2;
   }
 
-  /**
-   * Counts a read of a block that the page cache lacks, and returns whether it should be direct.
-   */
+  /** Counts a read of a block that the page cache lacks. Returns whether it should be direct. */
   boolean admit(long fingerprint, Place place) {
     long now = nanoTime.getAsLong();
     int index = Math.floorMod(place.isSmall() ? fingerprint : place.extent(), ENTRIES);
@@ -74,7 +77,13 @@ final class DirectReads {
     }
     boolean isPaused = now - pausedUntilNanos < 0;
     recent.set(index, isPaused ? null : new Reads(fingerprint, (count + 1) % READS_PER_TRY, now));
-    return !isPaused && count != MAX_READS;
+    boolean isSample = (index + 1) % BLOCKS_PER_SAMPLE == 0;
+    if (isSample && count == MAX_READS) {
+      skipsUntilNanos = now + SKIP_NANOS;
+    }
+    boolean isTry =
+        isSample ? count == MAX_READS - 1 : count == MAX_READS && now - skipsUntilNanos >= 0;
+    return !isPaused && !isTry;
   }
 
   private synchronized void noteRepeat(long now) {

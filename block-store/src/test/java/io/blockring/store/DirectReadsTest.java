@@ -3,9 +3,18 @@ package io.blockring.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DirectReadsTest {
+  private static final int BLOCKS = 1000;
+
   private long nanos;
   private final DirectReads reads = new DirectReads(() -> nanos);
 
@@ -27,9 +36,9 @@ class DirectReadsTest {
 
   @Test
   void a_crowd_shares_the_page_cache_for_a_minute() {
-    for (int block = 11; block <= 18; block++) {
+    for (int block = 21; block <= 28; block++) {
       assertThat(isDirectAfter(0, block)).isTrue();
-      assertThat(isDirectAfter(0, block)).isEqualTo(block < 18);
+      assertThat(isDirectAfter(0, block)).isEqualTo(block < 28);
     }
     assertThat(isDirectAfter(59, 2)).isFalse();
     assertThat(isDirectAfter(1, 3)).isTrue();
@@ -42,5 +51,44 @@ class DirectReadsTest {
       assertThat(reads.admit(7, small)).isEqualTo(read % 8 != 2);
     }
     assertThat(isDirectAfter(0, 2)).isTrue();
+  }
+
+  @Test
+  void epochs_that_the_page_cache_loses_put_few_blocks_into_it() {
+    for (int epoch = 1; epoch <= 20; epoch++) {
+      Set<Integer> pageCache = new HashSet<>();
+      readEpoch(pageCache, epoch);
+      assertThat(pageCache).as("epoch %d", epoch).hasSizeLessThan(BLOCKS / 8);
+    }
+  }
+
+  @Test
+  void epochs_that_the_page_cache_keeps_are_in_it_after_the_third() {
+    Set<Integer> pageCache = new HashSet<>();
+    for (int epoch = 1; epoch <= 3; epoch++) {
+      readEpoch(pageCache, epoch);
+    }
+    assertThat(pageCache).hasSize(BLOCKS);
+  }
+
+  @Test
+  void blocks_that_skipped_their_try_get_another_when_memory_is_free() {
+    Set<Integer> pageCache = new HashSet<>();
+    for (int epoch = 1; epoch <= 11; epoch++) {
+      readEpoch(epoch <= 3 ? new HashSet<>() : pageCache, epoch);
+    }
+    assertThat(pageCache).hasSize(BLOCKS);
+  }
+
+  private void readEpoch(Set<Integer> pageCache, int seed) {
+    List<Integer> blocks = new ArrayList<>(IntStream.range(0, BLOCKS).boxed().toList());
+    Collections.shuffle(blocks, new Random(seed));
+    nanos += Duration.ofSeconds(5).toNanos();
+    for (int block : blocks) {
+      nanos += Duration.ofMillis(10).toNanos();
+      if (!pageCache.contains(block) && !isDirectAfter(0, block)) {
+        pageCache.add(block);
+      }
+    }
   }
 }
