@@ -45,8 +45,7 @@ record DlioRows(Bench bench) {
       "--buffer-size 1024 --attr-cache 1h --entry-cache 1h --dir-entry-cache 1h --open-cache 1h";
 
   /**
-   * With small samples, Blockring and JuiceFS differ less than three epochs of either do. So these
-   * run more.
+   * Blockring and its closest peer differ less than three epochs of either do. So these run more.
    */
   private static final int MORE_EPOCHS = 4;
 
@@ -74,15 +73,15 @@ record DlioRows(Bench bench) {
   }
 
   void largeSamples() throws Exception {
-    train("large", LARGE, 0);
+    train("large", LARGE, "s3fs");
   }
 
   void smallSamples() throws Exception {
-    train("small", SMALL, MORE_EPOCHS);
+    train("small", SMALL, "JuiceFS");
   }
 
   /** NumPy compares each sample with the CRC-32 in its file, so a wrong byte fails the run. */
-  private void train(String name, String workload, int moreEpochs) throws Exception {
+  private void train(String name, String workload, String closestPeer) throws Exception {
     try (Installation fleet = bench.fleet();
         Dlio dlio = Dlio.start(fleet);
         AutoCloseable _ = bench.bucket()::forgetFiles) {
@@ -127,8 +126,10 @@ record DlioRows(Bench bench) {
                 round -> place.runs.add(dlio.run(epoch + round))));
       }
       List<Rounds> costs = bench.measure(1, sides, () -> letCompilersWork(server, compiled, bytes));
-      for (int more = 0; bench.profiler() == null && more < moreEpochs; more++) {
-        for (Side side : sides.subList(0, ours.size() + 1)) {
+      List<Side> close = new ArrayList<>(sides.subList(0, ours.size()));
+      close.add(sides.get(places.stream().map(Place::name).toList().indexOf(closestPeer)));
+      for (int more = 0; bench.profiler() == null && more < MORE_EPOCHS; more++) {
+        for (Side side : close) {
           int round = bench.rounds(1) + more;
           Cost.of(side, () -> side.work().run(round));
         }
