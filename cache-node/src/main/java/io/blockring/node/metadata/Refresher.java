@@ -147,7 +147,7 @@ final class Refresher implements AutoCloseable {
   private final EvidenceClock clock;
   private final MetadataCounters counters;
   private final PeriodicTask task = PeriodicTask.onVirtualThread("refresher", TICK, this::step);
-  private final BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT);
+  final BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT);
 
   /** The budgets, by the names and rates of their volumes. */
   private final Map<String, TokenBucket> budgets = new HashMap<>();
@@ -291,11 +291,6 @@ final class Refresher implements AutoCloseable {
       }
     }
     forgetOld();
-  }
-
-  /** Returns when the checks that have begun have ended. */
-  void awaitChecks() throws InterruptedException {
-    threads.join();
   }
 
   private synchronized boolean isExpired(Use use) {

@@ -463,7 +463,7 @@ final class TestedCaches implements AutoCloseable {
   void refresh() throws InterruptedException {
     for (Node node : nodes) {
       node.cache.refresher.step();
-      node.cache.refresher.awaitChecks();
+      node.cache.refresher.threads.join();
     }
   }
 

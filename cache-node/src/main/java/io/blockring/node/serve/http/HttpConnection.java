@@ -233,7 +233,6 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Begins the text of a reply's head. */
   public static StringBuilder newHead(int status) {
-
     String phrase = HttpResponseStatus.valueOf(status).reasonPhrase();
     return new StringBuilder(640).append("HTTP/1.1 ").append(status).append(' ').append(phrase);
   }

@@ -30,7 +30,7 @@ class ConsolePagesTest {
             "127.0.0.1",
             0,
             null,
-            new AdminAccess(ApiKeys::none, HostNames.PRIVATE_ONLY),
+            new AdminAccess(ApiKeys::none, new HostNames(List.of())),
             List.of(),
             () -> "",
             _ -> {});

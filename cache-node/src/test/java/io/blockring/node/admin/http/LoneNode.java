@@ -210,7 +210,7 @@ final class LoneNode implements AutoCloseable {
         "127.0.0.1",
         port,
         null,
-        new AdminAccess(ApiKeys::none, HostNames.PRIVATE_ONLY),
+        new AdminAccess(ApiKeys::none, new HostNames(List.of())),
         all,
         () -> "reads_total 42\n",
         _ -> {});

@@ -71,7 +71,7 @@ class OpenApiTest {
                 key("writer", RoleName.WRITER),
                 key("operator", RoleName.OPERATOR),
                 key(READER_WITH_PATHS, RoleName.READER, "/models")));
-    AdminAccess access = new AdminAccess(() -> keys, HostNames.PRIVATE_ONLY);
+    AdminAccess access = new AdminAccess(() -> keys, new HostNames(List.of()));
     node = new LoneNode(folder);
     server =
         new AdminServer(

@@ -3,12 +3,14 @@ package io.blockring.node.serve.http;
 import io.blockring.node.config.LimitSettings;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
+import java.util.List;
 
 /** The settings of ports in tests. */
 public final class TestSettings {
-  public static final PortSettings BLOCKS = PortSettings.ofBlocks(2, 4096, HostNames.PRIVATE_ONLY);
+  public static final PortSettings BLOCKS =
+      PortSettings.ofBlocks(2, 4096, new HostNames(List.of()));
   public static final PortSettings OBJECTS =
-      PortSettings.ofObjects(2, LimitSettings.BASE_S3_CONNECTIONS, HostNames.PRIVATE_ONLY);
+      PortSettings.ofObjects(2, LimitSettings.BASE_S3_CONNECTIONS, new HostNames(List.of()));
 
   private TestSettings() {}
 
@@ -30,7 +32,7 @@ public final class TestSettings {
         OBJECTS.headTimeout(),
         stall,
         sendBytes,
-        HostNames.PRIVATE_ONLY,
+        new HostNames(List.of()),
         OBJECTS.isEpoll(),
         OBJECTS.allocator());
   }
