@@ -54,7 +54,7 @@ final class BlockExchange {
     this.sink = CountedSink.of(sink);
     this.deliveredBefore = this.sink.delivered();
     this.scope = scope;
-    this.connections = client.connectionsTo(peer, scope);
+    this.connections = client.connectionsTo(question, scope);
   }
 
   /**
@@ -63,6 +63,12 @@ final class BlockExchange {
    * @throws IOException only what the sink throws
    */
   Answer run() throws IOException {
+    if (question.kind() != BlockWire.Kind.PEEK && client.isStalled(peer, scope)) {
+      Answer stored = peekForRest(peer);
+      if (!(stored instanceof Answer.Absent)) {
+        return stored;
+      }
+    }
     Answer answer = connections.enter(scope);
     if (answer != null) {
       return answer;
@@ -76,7 +82,7 @@ final class BlockExchange {
         }
       }
     } finally {
-      connections.leave();
+      connections.leave(answer instanceof Answer.Complete);
     }
     // "Absent" promises that nothing was committed, so after some bytes it becomes a failure.
     return answer instanceof Answer.Absent(String reason) && delivered() > 0
@@ -103,7 +109,7 @@ final class BlockExchange {
     } catch (PeerFault fault) {
       return List.of(0);
     } finally {
-      connections.leave();
+      connections.leave(false);
     }
   }
 

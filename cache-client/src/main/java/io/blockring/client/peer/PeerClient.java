@@ -96,6 +96,9 @@ public final class PeerClient implements AutoCloseable {
    */
   private final ConcurrentMap<PeerAddress, PeerConnections> forOthers = new ConcurrentHashMap<>();
 
+  /** While the readers' connections all wait for a bucket, stored blocks come over these. */
+  private final ConcurrentMap<PeerAddress, PeerConnections> forPeeks = new ConcurrentHashMap<>();
+
   /** Writes take no connection from reads. Their callers bound them. */
   private final ConcurrentMap<PeerAddress, PeerConnections> forWrites = new ConcurrentHashMap<>();
 
@@ -473,7 +476,15 @@ public final class PeerClient implements AutoCloseable {
     return null;
   }
 
-  PeerConnections connectionsTo(PeerAddress peer, ReadScope scope) {
+  boolean isStalled(PeerAddress peer, ReadScope scope) {
+    return scope.trafficClass().isForReader() && connectionsTo(peer, forReaders).isStalled();
+  }
+
+  PeerConnections connectionsTo(Question question, ReadScope scope) {
+    PeerAddress peer = question.peer();
+    if (question.kind() == BlockWire.Kind.PEEK && isStalled(peer, scope)) {
+      return connectionsTo(peer, forPeeks);
+    }
     return connectionsTo(peer, scope.trafficClass().isForReader() ? forReaders : forOthers);
   }
 

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerConnections {
 
+  private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   final PeerClient client;
   final PeerAddress peer;
   final PeerSettings settings;
@@ -25,6 +27,7 @@ final class PeerConnections {
   final Deque<PeerConnection> idle = new ConcurrentLinkedDeque<>();
 
   private volatile long heardNanos = System.nanoTime();
+  private volatile long progressNanos;
 
   PeerConnections(PeerClient client, PeerAddress peer) {
     this.client = client;
@@ -39,6 +42,9 @@ final class PeerConnections {
    * @return why there is none, or null if the caller has it and must call {@link #leave}
    */
   @Nullable Answer enter(ReadScope scope) {
+    if (inUse() == 0) {
+      progressNanos = System.nanoTime();
+    }
     long timeout =
         Math.min(settings.queueing().toNanos(), scope.deadlineNanos() - System.nanoTime());
     try {
@@ -60,7 +66,15 @@ final class PeerConnections {
     return settings.connectionsPerPeer() - permits.availablePermits();
   }
 
-  void leave() {
+  /** Whether all connections are in use, and none has brought its range for a while. */
+  boolean isStalled() {
+    return permits.availablePermits() == 0 && System.nanoTime() - progressNanos > STALL_NANOS;
+  }
+
+  void leave(boolean isComplete) {
+    if (isComplete) {
+      progressNanos = System.nanoTime();
+    }
     permits.release();
   }
 

@@ -408,6 +408,10 @@ class PeerClientTest {
             new ScriptedPeer(
                 (request, socket) -> {
                   asked.countDown();
+                  if (request >= 2) { // On a slow machine, the third reader peeks first.
+                    socket.getOutputStream().write(WireReplies.refusal(WHOLE, 404, "absent", ""));
+                    return true;
+                  }
                   awaits(release);
                   socket.getOutputStream().write(reply);
                   return true;
@@ -425,6 +429,36 @@ class PeerClientTest {
         assertThat(reader.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Complete());
       }
       assertThat(patient.counters().shed.sum()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void reads_a_stored_block_while_all_connections_wait_for_the_bucket() throws Exception {
+    CountDownLatch asked = new CountDownLatch(1);
+    CountDownLatch bucket = new CountDownLatch(1);
+    byte[] absent = WireReplies.refusal(WHOLE, 404, "absent", "");
+    byte[] stored = WireReplies.resident(WHOLE, CONTENT);
+    try (PeerClient patient =
+            new PeerClient(settings(10_000, 1), PeerCredentials.none(), (from, ring) -> {});
+        ScriptedPeer peer =
+            new ScriptedPeer(
+                (request, socket) -> {
+                  if (request == 0) {
+                    asked.countDown();
+                    awaits(bucket);
+                  }
+                  socket.getOutputStream().write(request == 1 ? absent : stored);
+                  return true;
+                })) {
+      Thread.startVirtualThread(() -> readWith(patient, peer));
+      assertThat(asked.await(60, TimeUnit.SECONDS)).isTrue();
+      while (peer.requests.size() < 2) {
+        assertThat(readWith(patient, peer)).as("a missing block").isInstanceOf(Answer.Busy.class);
+      }
+      assertThat(readWith(patient, peer)).isEqualTo(new Answer.Complete());
+      assertThat(peer.requests.subList(1, 3)).allMatch(head -> head.contains(": peek\r\n"));
+    } finally {
+      bucket.countDown();
     }
   }
 
