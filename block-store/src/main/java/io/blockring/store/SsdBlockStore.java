@@ -231,12 +231,7 @@ public final class SsdBlockStore implements BlockStore {
 
   @Override
   public boolean isWritable() {
-    for (Disk disk : disks) {
-      if (disk.health.isWritable()) {
-        return true;
-      }
-    }
-    return false;
+    return disks.stream().anyMatch(disk -> disk.health.isWritable());
   }
 
   @Override

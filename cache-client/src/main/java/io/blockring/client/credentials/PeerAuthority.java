@@ -35,18 +35,23 @@ public final class PeerAuthority extends X509ExtendedTrustManager {
     return new PeerAuthority(WatchedFiles.open(List.of(file), () -> read(file)));
   }
 
+  /** Returns the JDK's own checks for exactly these authorities. */
+  public static X509ExtendedTrustManager trusting(Iterable<X509Certificate> authorities)
+      throws GeneralSecurityException, IOException {
+    KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+    store.load(null, null);
+    for (X509Certificate authority : authorities) {
+      store.setCertificateEntry("ca-" + store.size(), authority);
+    }
+    TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+    factory.init(store);
+    return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+  }
+
   /** Returns the JDK's own checks for this authority, which look at host names and not at roles. */
   public static X509TrustManager read(Path file) throws IOException {
     try {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      int number = 0;
-      for (X509Certificate authority : PemFile.certificates(file)) {
-        store.setCertificateEntry("ca-" + number++, authority);
-      }
-      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init(store);
-      return (X509TrustManager) factory.getTrustManagers()[0];
+      return trusting(List.of(PemFile.certificates(file)));
     } catch (GeneralSecurityException e) {
       throw new IOException(file + " cannot be used: " + e.getMessage(), e);
     }

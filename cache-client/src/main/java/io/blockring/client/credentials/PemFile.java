@@ -20,27 +20,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Reads certificates and private keys from PEM files. Its messages never show a key. */
-final class PemFile {
+public final class PemFile {
   private static final Pattern PKCS8 =
       Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]*)-----END PRIVATE KEY-----");
   private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
 
   private PemFile() {}
 
-  /** All certificates of a file, at least one. */
-  static X509Certificate[] certificates(Path file) throws IOException {
-    byte[] text = SecretFile.readPublic(file).getBytes(StandardCharsets.UTF_8);
-    try {
-      X509Certificate[] all =
-          CertificateFactory.getInstance("X.509")
-              .generateCertificates(new ByteArrayInputStream(text))
-              .stream()
-              .map(X509Certificate.class::cast)
-              .toArray(X509Certificate[]::new);
-      if (all.length == 0) {
+  /** Returns all certificates of a file of up to 1 MiB, at least one. An error names the file. */
+  public static X509Certificate[] certificates(Path file) throws IOException {
+    try (var in = new ByteArrayInputStream(SecretFile.readBytes(file, false))) {
+      var all = CertificateFactory.getInstance("X.509").generateCertificates(in);
+      if (all.isEmpty()) {
         throw new IOException(file + " has no certificate in PEM form");
       }
-      return all;
+      return all.toArray(X509Certificate[]::new);
     } catch (CertificateException e) {
       throw new IOException(file + " has no certificate in PEM form: " + e.getMessage(), e);
     }

@@ -26,7 +26,7 @@ public final class SecretFile {
    * @throws IOException naming the file and what to change; never what is in it
    */
   public static String read(Path file) throws IOException {
-    return read(file, true);
+    return new String(readBytes(file, true), StandardCharsets.UTF_8);
   }
 
   /**
@@ -56,15 +56,21 @@ public final class SecretFile {
 
   /** The text of a file that anyone may read. */
   public static String readPublic(Path file) throws IOException {
-    return read(file, false);
+    return new String(readBytes(file, false), StandardCharsets.UTF_8);
   }
 
-  private static String read(Path file, boolean isSecret) throws IOException {
+  static byte[] readBytes(Path file, boolean isSecret) throws IOException {
     try {
       if (isSecret) {
         requirePrivate(file);
       }
-      return bounded(file);
+      try (var in = Files.newInputStream(file)) {
+        byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+        if (bytes.length > MAX_BYTES) {
+          throw new IOException(file + " is longer than " + MAX_BYTES + " bytes");
+        }
+        return bytes;
+      }
     } catch (NoSuchFileException e) {
       throw new IOException(file + " does not exist", e);
     } catch (AccessDeniedException e) {
@@ -81,16 +87,6 @@ public final class SecretFile {
       throw new IOException(
           "%s has permissions %s, but holds secrets: chmod 600 (or 640) it"
               .formatted(file, PosixFilePermissions.toString(given)));
-    }
-  }
-
-  private static String bounded(Path file) throws IOException {
-    try (var in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-      if (bytes.length > MAX_BYTES) {
-        throw new IOException(file + " is longer than " + MAX_BYTES + " bytes");
-      }
-      return new String(bytes, StandardCharsets.UTF_8);
     }
   }
 }

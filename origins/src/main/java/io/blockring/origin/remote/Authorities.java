@@ -1,17 +1,15 @@
 package io.blockring.origin.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.io.BufferedInputStream;
+import io.blockring.client.credentials.PeerAuthority;
+import io.blockring.client.credentials.PemFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.HashSet;
@@ -54,18 +52,6 @@ final class Authorities extends X509ExtendedTrustManager {
    */
   Authorities(List<Path> files) {
     this.files = files;
-  }
-
-  /** Returns the certificates of a PEM file, of which there is at least one. */
-  static List<Certificate> read(Path file) throws IOException, CertificateException {
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-      List<Certificate> found =
-          List.copyOf(CertificateFactory.getInstance("X.509").generateCertificates(in));
-      if (found.isEmpty()) {
-        throw new CertificateException("it is empty");
-      }
-      return found;
-    }
   }
 
   @Override
@@ -129,16 +115,14 @@ final class Authorities extends X509ExtendedTrustManager {
       return trust;
     }
     try {
-      Set<Certificate> all = new HashSet<>(List.of(manager(null).getAcceptedIssuers()));
+      var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      factory.init((KeyStore) null);
+      var ofJava = (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+      Set<X509Certificate> all = new HashSet<>(List.of(ofJava.getAcceptedIssuers()));
       Stream<Path> system = SYSTEM_BUNDLES.stream().map(Path::of).filter(Files::exists).limit(1);
       Stream.concat(system, files.stream()).distinct().forEach(file -> add(file, all));
-      KeyStore store = KeyStore.getInstance("PKCS12");
-      store.load(null, null);
-      for (Certificate one : all) {
-        store.setCertificateEntry("authority-" + store.size(), one);
-      }
       readAtNanos = System.nanoTime();
-      trust = manager(store);
+      trust = PeerAuthority.trusting(all);
       return trust;
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalStateException("Java's certificate authorities cannot be read", e);
@@ -146,10 +130,10 @@ final class Authorities extends X509ExtendedTrustManager {
   }
 
   /** A variable may be left over from another program, so a bad file is only a warning. */
-  private static void add(Path path, Set<Certificate> all) {
+  private static void add(Path path, Set<X509Certificate> all) {
     try {
       if (!Files.isDirectory(path)) {
-        all.addAll(read(path));
+        all.addAll(List.of(PemFile.certificates(path)));
         return;
       }
       try (Stream<Path> folder = Files.list(path)) {
@@ -158,17 +142,9 @@ final class Authorities extends X509ExtendedTrustManager {
             .filter(file -> file.toString().matches(".*/\\p{XDigit}{8}\\.\\d+"))
             .forEach(file -> add(file, all));
       }
-    } catch (IOException | CertificateException e) {
+    } catch (IOException e) {
       log.warn("{} is not a readable PEM file of certificates, so it is not used", path);
     }
-  }
-
-  private static X509ExtendedTrustManager manager(@Nullable KeyStore store)
-      throws GeneralSecurityException {
-    TrustManagerFactory factory =
-        TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    factory.init(store);
-    return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
   }
 
   /** A server's certificate does not lead to a trusted authority. */

@@ -1,6 +1,7 @@
 package io.blockring.origin.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.credentials.PemFile;
 import io.blockring.origin.OriginSettings;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslContext;
@@ -12,7 +13,6 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -77,9 +77,9 @@ public class HostNetwork {
     String caFile = settings.options().text("caFile");
     try {
       if (!caFile.isEmpty()) {
-        Authorities.read(Path.of(caFile));
+        PemFile.certificates(Path.of(caFile));
       }
-    } catch (IOException | CertificateException e) {
+    } catch (IOException e) {
       throw new IllegalArgumentException(
           "caFile: " + caFile + " is not a readable PEM file of certificates", e);
     }
