@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * known.
  */
 final class BlockWrite implements BlockStore.Reservation {
-  private static final int MAX_QUEUED_TEMPORARY = 8;
+  private static final int SPILL_QUEUE_LENGTH = 8;
 
   private final Disk disk;
   private final BlockKey key;
@@ -96,14 +96,13 @@ final class BlockWrite implements BlockStore.Reservation {
     }
   }
 
-  /**
-   * A save does not wait for the disk, so the page cache takes its burst. A long one is flushed.
-   */
+  /** Saves and copies do not wait for the disk, so the page cache takes their bursts. */
   private boolean spills() {
-    if (!isTemporary || disk.writers.queued() < MAX_QUEUED_TEMPORARY) {
+    if (!(isTemporary || isCopy) || disk.writers.queued() < SPILL_QUEUE_LENGTH) {
       return false;
     }
-    isTemporary = disk.commits.spilled(length) <= disk.settings.maxDirtyBytes();
+    // A long burst of saves is flushed.
+    isTemporary = isTemporary && disk.commits.spilled(length) <= disk.settings.maxDirtyBytes();
     return true;
   }
 

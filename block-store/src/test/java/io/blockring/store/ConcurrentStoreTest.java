@@ -23,6 +23,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -100,6 +101,42 @@ class ConcurrentStoreTest {
       assertThat(statistics.disks().get(0).queuedTasks()).isEqualTo(2 * QUEUE_BOUND);
       assertThat(statistics.disks().get(0).shedTasks()).isEqualTo(4);
       assertThat(statistics.activeLeases()).isZero();
+    }
+  }
+
+  @Test
+  void a_burst_of_copies_spills_into_the_page_cache_and_outlasts_a_restart() throws Exception {
+    StoreSettings settings = TestBlocks.settings(TestBlocks.disk(directory, 64));
+    int length = TestBlocks.EXTENT_BYTES;
+    List<BlockKey> keys = IntStream.range(0, 16).mapToObj(TestBlocks::key).toList();
+    CountDownLatch mayGoOn = new CountDownLatch(1);
+    try (Disk disk =
+        Disk.open(
+            settings.disks().get(0),
+            settings,
+            new StoreCounters(),
+            "disk-test",
+            System::nanoTime)) {
+      keepBusy(settings.writeThreads(), task -> disk.writers.tryRun(task, () -> {}), mayGoOn);
+      List<Future<Boolean>> writes = new ArrayList<>();
+      for (BlockKey key : keys) {
+        Reservation room =
+            Objects.requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, length, true));
+        writes.add(room.commit(TestBlocks.bytes(key, length), new CellChecksums(length), true));
+      }
+      mayGoOn.countDown();
+      // Only a write through the page cache leaves its cells verified.
+      List<Boolean> areSpilled = new ArrayList<>();
+      for (BlockKey key : keys) {
+        assertThat(writes.removeFirst().get()).isTrue();
+        try (BlockLease lease = Objects.requireNonNull(disk.lease(key, FingerprintMap.of(key)))) {
+          areSpilled.add(lease.isVerified(0, length));
+        }
+      }
+      assertThat(areSpilled).contains(true).endsWith(false);
+    }
+    try (SsdBlockStore store = SsdBlockStore.open(settings)) {
+      assertThat(keys).allMatch(store::contains);
     }
   }
 

@@ -43,7 +43,7 @@ final class Fill {
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger followers = new AtomicInteger();
 
-  /** The reader of a hinted block may have all of it before the filling thread runs again. */
+  /** The reader of a hinted block or a copy may be done before the filling thread runs again. */
   private final AtomicInteger everFollowed = new AtomicInteger();
 
   private final CompletableFuture<FillEnd> end = new CompletableFuture<>();
@@ -126,8 +126,8 @@ final class Fill {
   boolean needsNoPageCache() {
     return budget.isQuiet()
         && (trafficClass() == TrafficClass.WARM_UP
-            || (fillers.isEmpty()
-                && (followers.get() == 1 || (hint != null && everFollowed.get() == 1))));
+            || followers.get() == 1
+            || ((hint != null || !fillers.isEmpty()) && everFollowed.get() == 1));
   }
 
   BlockStore.@Nullable Reservation reservation() {

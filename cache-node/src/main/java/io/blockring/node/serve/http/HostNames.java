@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param names further names of this node; a name that starts with a dot stands for all below it
  */
 public record HostNames(List<String> names) {
-
   private static final List<String> PRIVATE_DOMAINS =
       List.of(".localhost", ".internal", ".svc", ".cluster.local");
 

@@ -36,6 +36,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 class FillsTest {
@@ -459,6 +461,24 @@ class FillsTest {
     assertThat(asking.inFlight()).isOne();
     store.disk.complete(true);
     await(() -> budget.bytesInFlight() == 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false, 1", "1, true, 1", "2, false, 0", "2, true, 0"})
+  void a_local_copy_takes_the_page_cache_only_for_a_crowd(int readers, boolean haveLeft, int direct)
+      throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    Fills asking = fillsThatAskAnother(gate);
+    BlockRange block = BlockRange.whole(version, 0);
+    for (int reader = 0; reader < readers; reader++) {
+      Filling filling = asking.fill(block, scope, Kind.READ);
+      if (haveLeft) {
+        filling.close();
+      }
+    }
+    gate.countDown();
+    await(() -> store.contains(block.key()));
+    assertThat(store.directCommits).hasValue(direct);
   }
 
   @Test
