@@ -64,6 +64,9 @@ public final class SecretFile {
       if (isSecret) {
         requirePrivate(file);
       }
+      if (Files.isDirectory(file)) {
+        throw new IOException(file + " is a folder, not a file");
+      }
       try (var in = Files.newInputStream(file)) {
         byte[] bytes = in.readNBytes(MAX_BYTES + 1);
         if (bytes.length > MAX_BYTES) {

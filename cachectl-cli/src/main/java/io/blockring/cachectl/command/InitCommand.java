@@ -8,10 +8,10 @@ import io.blockring.cachectl.init.ChartFiles;
 import io.blockring.cachectl.init.InitDirectory;
 import io.blockring.cachectl.init.Installation;
 import io.blockring.cachectl.init.SystemdFiles;
+import io.blockring.client.credentials.PemFile;
 import io.blockring.client.credentials.SecretFile;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -213,18 +213,15 @@ final class InitCommand extends Subcommand {
   }
 
   private String readAuthority() throws CommandFailure {
-    String pem;
+    if (caFile.isEmpty()) {
+      return "";
+    }
     try {
-      pem = caFile.isEmpty() ? "" : Files.readString(Path.of(caFile));
+      PemFile.certificates(Path.of(caFile));
+      return SecretFile.readPublic(Path.of(caFile));
     } catch (IOException e) {
-      pem = "";
+      throw new CommandFailure(ExitCode.CONFIG, "--bucket-ca: " + e.getMessage());
     }
-    if (!caFile.isEmpty() && !pem.contains("BEGIN CERTIFICATE")) {
-      throw new CommandFailure(
-          ExitCode.CONFIG,
-          "--bucket-ca: " + caFile + " is not a readable PEM file of certificates");
-    }
-    return pem;
   }
 
   private void write(InitDirectory directory, Instant expiry)

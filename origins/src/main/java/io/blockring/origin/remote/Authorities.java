@@ -143,7 +143,7 @@ final class Authorities extends X509ExtendedTrustManager {
             .forEach(file -> add(file, all));
       }
     } catch (IOException e) {
-      log.warn("{} is not a readable PEM file of certificates, so it is not used", path);
+      log.warn("The certificates of {} are not used: {}", path, e.getMessage());
     }
   }
 

@@ -80,8 +80,7 @@ public class HostNetwork {
         PemFile.certificates(Path.of(caFile));
       }
     } catch (IOException e) {
-      throw new IllegalArgumentException(
-          "caFile: " + caFile + " is not a readable PEM file of certificates", e);
+      throw new IllegalArgumentException("caFile: " + e.getMessage(), e);
     }
     var network = new HostNetwork(System.getenv(), List.of(caFile, vendorsCaFile), settings);
     if (!settings.endpoint().startsWith("http:")) {

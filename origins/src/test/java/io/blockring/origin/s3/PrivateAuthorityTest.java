@@ -66,7 +66,12 @@ class PrivateAuthorityTest {
           .isInstanceOf(OriginException.class)
           .hasMessageContaining("localhost");
       assertThatThrownBy(() -> size(settings.withOption("caFile", keys)))
-          .hasMessage("caFile: " + keys + " is not a readable PEM file of certificates");
+          .hasMessageStartingWith("caFile: " + keys + " has no certificate in PEM form");
+      Files.write(keys, new byte[(1 << 20) + 1]);
+      assertThatThrownBy(() -> size(settings.withOption("caFile", keys)))
+          .hasMessage("caFile: " + keys + " is longer than 1048576 bytes");
+      assertThatThrownBy(() -> size(settings.withOption("caFile", "/")))
+          .hasMessage("caFile: / is a folder, not a file");
     } finally {
       server.stop(0);
     }
