@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.command.Cachectl;
+import io.blockring.client.credentials.PemFile;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.node.config.AllowedOrigins;
 import io.blockring.node.config.DeclaredVolume;
@@ -193,5 +194,17 @@ class InitTest {
     assertThat(init("--bucket s3://acme")).isEqualTo(69);
     assertThat(work).isEmptyDirectory();
     assertThat(init("--bucket s3://acme --no-check")).isZero();
+  }
+
+  @Test
+  void a_buckets_authority_in_binary_form_is_refused(@TempDir Path other) throws Exception {
+    assertThat(init("--bucket s3://acme --members a")).isZero();
+    Path pem = file("a", "ca.pem");
+    Path der = Files.write(other.resolve("ca.der"), PemFile.certificates(pem)[0].getEncoded());
+
+    assertThat(init("--bucket s3://acme --members a,b --bucket-ca " + der)).isEqualTo(78);
+    assertThat(printed.toString(UTF_8)).contains(der + " has no certificate in PEM form");
+    assertThat(init("--bucket s3://acme --members a,b --bucket-ca " + pem)).isZero();
+    assertThat(file("b", "bucket-ca.pem")).hasSameTextualContentAs(pem);
   }
 }

@@ -218,7 +218,11 @@ final class InitCommand extends Subcommand {
     }
     try {
       PemFile.certificates(Path.of(caFile));
-      return SecretFile.readPublic(Path.of(caFile));
+      String pem = SecretFile.readPublic(Path.of(caFile));
+      if (!pem.contains("BEGIN CERTIFICATE")) {
+        throw new IOException(caFile + " has no certificate in PEM form");
+      }
+      return pem;
     } catch (IOException e) {
       throw new CommandFailure(ExitCode.CONFIG, "--bucket-ca: " + e.getMessage());
     }
