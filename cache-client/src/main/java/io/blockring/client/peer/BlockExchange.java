@@ -54,7 +54,7 @@ final class BlockExchange {
     this.sink = CountedSink.of(sink);
     this.deliveredBefore = this.sink.delivered();
     this.scope = scope;
-    this.connections = client.connectionsTo(question, scope);
+    this.connections = client.connectionsTo(peer, question.kind() == BlockWire.Kind.PEEK, scope);
   }
 
   /**
@@ -92,11 +92,12 @@ final class BlockExchange {
 
   /** Asks without fetching bytes. Returns the statuses of the blocks, or one 0 when none came. */
   List<Integer> head(List<BlockRange> further) {
-    if (connections.enter(scope) != null) {
+    PeerConnections pool = client.connectionsTo(peer, true, scope);
+    if (pool.enter(scope) != null) {
       return List.of(0);
     }
     try {
-      PeerConnection connection = connections.take(scope);
+      PeerConnection connection = pool.take(scope);
       connection.begin(scope);
       boolean mayBeKept = false;
       try {
@@ -109,7 +110,7 @@ final class BlockExchange {
     } catch (PeerFault fault) {
       return List.of(0);
     } finally {
-      connections.leave(false);
+      pool.leave(false);
     }
   }
 

@@ -480,9 +480,8 @@ public final class PeerClient implements AutoCloseable {
     return scope.trafficClass().isForReader() && connectionsTo(peer, forReaders).isStalled();
   }
 
-  PeerConnections connectionsTo(Question question, ReadScope scope) {
-    PeerAddress peer = question.peer();
-    if (question.kind() == BlockWire.Kind.PEEK && isStalled(peer, scope)) {
+  PeerConnections connectionsTo(PeerAddress peer, boolean needsNoBucket, ReadScope scope) {
+    if (needsNoBucket && isStalled(peer, scope)) {
       return connectionsTo(peer, forPeeks);
     }
     return connectionsTo(peer, scope.trafficClass().isForReader() ? forReaders : forOthers);

@@ -457,6 +457,10 @@ class PeerClientTest {
       }
       assertThat(readWith(patient, peer)).isEqualTo(new Answer.Complete());
       assertThat(peer.requests.subList(1, 3)).allMatch(head -> head.contains(": peek\r\n"));
+      var owner =
+          new Routes.Member("m", peer.address().host(), peer.address().port(), 0, false, true);
+      patient.hintAll(List.of(WHOLE), block -> List.of(owner), WireReplies.scope(10_000));
+      assertThat(peer.requests).as("a hint gets through too").last().asString().startsWith("HEAD");
     } finally {
       bucket.countDown();
     }

@@ -103,11 +103,14 @@ record FileReads(Namespace cluster, Windows windows) {
       if (window == null && isSequential) {
         window = windows.open(object, at, part, scope);
       }
-      Window held = window != null ? window : windows.alone(object, at, part, scope);
-      pieces.add(new Piece(held, at, part));
-      if (window == null) {
-        held.fetch(cluster, scope);
+      if (window == null) { // A read that waits for a buffer must not hold another.
+        pieces.forEach(piece -> piece.window().release());
+        pieces.clear();
+        pieces.add(new Piece(windows.alone(object, offset, count, scope), offset, count));
+        pieces.getFirst().window().fetch(cluster, scope);
+        return;
       }
+      pieces.add(new Piece(window, at, part));
       at += part;
     }
   }

@@ -2,10 +2,12 @@ package io.blockring.mount.serve;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -31,12 +33,17 @@ final class Windows {
   /** Read-ahead evicts no younger window, or many streams would evict each other's next bytes. */
   private static final Duration ABANDONED_AFTER = Duration.ofMillis(500);
 
+  /** When no buffer has come free for this long, all may wait for a bucket that hangs. */
+  private static final long STALL_MILLIS = 500;
+
   private static final int MAX_TAKEN = 1024;
 
   private record Place(Digest version, long index) {}
 
   private final Namespace cluster;
   private final ByteBudget budget;
+  private final ByteBudget reserve = new ByteBudget(4L * BYTES, BYTES, FuseDevice::newAnswerBuffer);
+  private volatile long lentNanos = System.nanoTime();
 
   // The map holds each of its windows.
   @GuardedBy("this")
@@ -71,10 +78,13 @@ final class Windows {
 
   /**
    * Starts to fetch a shared window from the offset to the next window boundary, and holds it for
-   * the caller.
+   * the caller. Returns null when no buffer comes free soon.
    */
-  Window open(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
-    ByteBudget.Loan loan = borrow(scope);
+  @Nullable Window open(OpenObject object, long offset, int count, ReadScope scope) {
+    ByteBudget.Loan loan = borrowSoon();
+    if (loan == null) {
+      return null;
+    }
     Window window;
     synchronized (this) {
       Window other = find(object, offset, count);
@@ -123,7 +133,23 @@ final class Windows {
 
   /** Returns a window of exactly this range, for the caller alone. The caller fetches it. */
   Window alone(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
-    return new Window(object, offset, count, borrow(scope));
+    ByteBudget.Loan loan = borrowSoon();
+    if (loan == null) { // The reserve serves only reads that need no bucket.
+      boolean isCached =
+          isCached(object, offset, scope) && isCached(object, offset + count - 1, scope);
+      loan = (isCached ? reserve : budget).borrow(Permits.Holder.SELF, scope.remainingMillis());
+    }
+    if (loan == null) {
+      throw new ErrnoException(
+          Errno.EIO,
+          "all " + budget.totalBytes() + " bytes of buffers were in use until the deadline");
+    }
+    return new Window(object, offset, count, loan);
+  }
+
+  private boolean isCached(OpenObject object, long offset, ReadScope scope) {
+    BlockRange range = BlockRange.first(Objects.requireNonNull(object.version()), offset, 1);
+    return cluster.hint(range, scope) == ReadAhead.Hint.NEEDLESS;
   }
 
   /** Drops a window whose bytes nobody needs any more. */
@@ -179,18 +205,17 @@ final class Windows {
             });
   }
 
-  private ByteBudget.Loan borrow(ReadScope scope) throws ErrnoException {
+  private ByteBudget.@Nullable Loan borrowSoon() {
     ByteBudget.Loan loan = budget.borrow(Permits.Holder.SELF, 0);
     while (loan == null && dropEldest(Duration.ZERO)) {
       loan = budget.borrow(Permits.Holder.SELF, 0);
     }
     if (loan == null) {
-      loan = budget.borrow(Permits.Holder.SELF, scope.remainingMillis());
+      long stalledMillis = (System.nanoTime() - lentNanos) / 1_000_000;
+      loan = budget.borrow(Permits.Holder.SELF, Math.max(0, STALL_MILLIS - stalledMillis));
     }
-    if (loan == null) {
-      throw new ErrnoException(
-          Errno.EIO,
-          "all " + budget.totalBytes() + " bytes of buffers were in use until the deadline");
+    if (loan != null) {
+      lentNanos = System.nanoTime();
     }
     return loan;
   }

@@ -106,6 +106,9 @@ final class FakeCluster implements Namespace, Folders {
   /** The same for prefetching alone. */
   volatile CountDownLatch hangAhead = new CountDownLatch(0);
 
+  /** The owners have these keys, so their reads ignore {@link #hang}. */
+  final Set<String> cached = ConcurrentHashMap.newKeySet();
+
   volatile Duration freshness = Duration.ZERO;
 
   void put(String key, long size, String etag) {
@@ -158,7 +161,9 @@ final class FakeCluster implements Namespace, Folders {
       throws ReadException, IOException {
     fetches.add(new Fetch(offset, length, scope.trafficClass()));
     answer();
-    await(hang, scope);
+    if (!cached.contains(object.name().key())) {
+      await(hang, scope);
+    }
     if (scope.trafficClass() == TrafficClass.READ_AHEAD) {
       await(hangAhead, scope);
     }
@@ -191,7 +196,7 @@ final class FakeCluster implements Namespace, Folders {
   @Override
   public Hint hint(BlockRange block, ReadScope scope) {
     hinted.add(block.blockIndex());
-    return Hint.TAKEN;
+    return cached.contains(block.version().name().key()) ? Hint.NEEDLESS : Hint.TAKEN;
   }
 
   private static void await(CountDownLatch hang, ReadScope scope) throws ReadException {

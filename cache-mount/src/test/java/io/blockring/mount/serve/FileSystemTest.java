@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -158,6 +159,36 @@ class FileSystemTest {
     assertThat(cluster.hinted).contains(stuck + 32).allMatch(block -> block <= stuck + 32);
     assertThat(cluster.fetches)
         .allMatch(fetch -> fetch.offset() <= (stuck + 8L) * FakeCluster.BLOCK);
+  }
+
+  @Test
+  void a_cached_file_is_read_while_cold_reads_hold_every_buffer() throws Exception {
+    restart(Duration.ofMinutes(10), _ -> false);
+    cluster.put("f", 3L * FakeCluster.BLOCK, "1");
+    cluster.put("cold", 10_000L * FakeCluster.BLOCK, "2");
+    cluster.cached.add("f");
+    long handle = openFile("cold");
+    cluster.hang = new CountDownLatch(1);
+    // Each read spans two windows, and there are only 16 buffers.
+    List<FuseRequest.Read> cold =
+        LongStream.rangeClosed(1, 48)
+            .mapToObj(
+                i ->
+                    new FuseRequest.Read(
+                        kernel.header(0), handle, i * 200 * FakeCluster.BLOCK - 50, 100))
+            .toList();
+    cold.forEach(kernel::send);
+    ReadScope timeout = ReadScope.forReader(60_000);
+    while (cluster.fetches.size() < 16 && !timeout.isExpired()) {
+      Thread.sleep(5);
+    }
+
+    stream(0, 3);
+
+    cluster.hang.countDown();
+    for (FuseRequest.Read read : cold) {
+      assertBytes(kernel.await(read).bytes(), "2", read.offset(), 100);
+    }
   }
 
   private void stream(long firstBlock, long endBlock) throws Exception {
