@@ -249,11 +249,8 @@ public final class PeerClient implements AutoCloseable {
     hedges.charge();
     int bytes = Math.min(range.length(), PROBE_BYTES);
     BlockRange part = new BlockRange(range.version(), range.blockIndex(), range.offset(), bytes);
-    ReadScope scope =
-        new ReadScope(
-            ReadScope.newTraceId(),
-            TrafficClass.READ, // The probe must be served as readers are.
-            System.nanoTime() + settings.silence().multipliedBy(2).toNanos());
+    // The probe must be served as readers are.
+    ReadScope scope = ReadScope.of(TrafficClass.READ, settings.silence().multipliedBy(2));
     Question peek = new Question(peer, BlockWire.Kind.PEEK, List.of(), "");
     Thread.ofVirtual()
         .name("probe-" + peer)

@@ -5,7 +5,6 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -112,12 +111,9 @@ final class Runs {
     strayVisits = 0;
     long fitting = Math.max(LONGEST_STEP, MAX_AHEAD_BYTES / Math.max(1, visited.entry().size()));
     expect(run, run.lastVisited + Math.min(Math.min(maxAhead, fitting), 2 * run.length));
-    List<ListPage.Entry> ahead = new ArrayList<>();
-    for (Place place : run.places) {
-      if (place.index() > Math.max(run.lastVisited, run.lastFetched)) {
-        ahead.add(place.entry());
-      }
-    }
+    long last = Math.max(run.lastVisited, run.lastFetched);
+    List<ListPage.Entry> ahead =
+        run.places.stream().filter(place -> place.index() > last).map(Place::entry).toList();
     run.lastFetched = run.lastKnown;
     return ahead;
   }

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * returned when the last reference is released.
  */
 final class Fill {
+  final BlockRange block;
+  final ArrivingBlock arriving;
+  final List<Tier> fillers;
   final CellChecksums checksums;
 
   /** Completes when somebody joins who has not begun this fill, or nobody is awaited any more. */
@@ -37,8 +40,6 @@ final class Fill {
   volatile Permits.@Nullable Permit hint;
 
   private final ByteBudget budget;
-  private final BlockRange block;
-  private final ArrivingBlock arriving;
   private final Duration lag;
   private final AtomicInteger references = new AtomicInteger(1);
   private final AtomicInteger followers = new AtomicInteger();
@@ -46,11 +47,12 @@ final class Fill {
   /** The reader of a hinted block or a copy may be done before the filling thread runs again. */
   private final AtomicInteger everFollowed = new AtomicInteger();
 
-  private final CompletableFuture<FillEnd> end = new CompletableFuture<>();
+  /** Completes when the transfer and the write to the store have both ended, well or not. */
+  final CompletableFuture<FillEnd> end = new CompletableFuture<>();
+
   private final AtomicReference<TrafficClass> trafficClass;
-  private final List<Tier> fillers;
   private volatile ByteBudget.@Nullable Loan loan;
-  private volatile BlockStore.@Nullable Reservation reservation;
+  volatile BlockStore.@Nullable Reservation reservation;
 
   /** Whether another fill of this node brought bytes in. That one counts and keeps the block. */
   volatile boolean isDuplicate;
@@ -60,7 +62,7 @@ final class Fill {
    *
    * @param first the byte that arrives first
    * @param begunFor the traffic class of the first reader
-   * @param fillers the members that are asked to bring it in first
+   * @param fillers the members that are asked to bring it in first; the fill may wait for them
    * @param lag how far behind the end of the fill a follower may read from its buffer
    */
   Fill(
@@ -79,14 +81,6 @@ final class Fill {
     this.lag = lag;
   }
 
-  BlockRange block() {
-    return block;
-  }
-
-  ArrivingBlock arriving() {
-    return arriving;
-  }
-
   /** Returns the most important traffic class among those who wait for this fill. */
   TrafficClass trafficClass() {
     return trafficClass.get();
@@ -97,19 +91,9 @@ final class Fill {
     trafficClass.accumulateAndGet(other, TrafficClass::before);
   }
 
-  /** Returns the members that are asked first. A fill that has some may wait for them. */
-  List<Tier> fillers() {
-    return fillers;
-  }
-
   /** Returns the deepest tier that this node itself asked. A filler counts its own sources. */
   TierName ownTier() {
     return fillers.isEmpty() ? arriving.tier() : TierName.PEER;
-  }
-
-  /** Completes when the transfer and the write to the store have both ended, well or not. */
-  CompletableFuture<FillEnd> end() {
-    return end;
   }
 
   /** Gives the fill its buffer, and its room on disk if the store has any. */
@@ -128,10 +112,6 @@ final class Fill {
         && (trafficClass() == TrafficClass.WARM_UP
             || followers.get() == 1
             || ((hint != null || !fillers.isEmpty()) && everFollowed.get() == 1));
-  }
-
-  BlockStore.@Nullable Reservation reservation() {
-    return reservation;
   }
 
   /**

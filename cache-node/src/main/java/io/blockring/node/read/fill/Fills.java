@@ -229,7 +229,7 @@ public final class Fills {
     if (turn == null) {
       // The blocks of a slow reader must not keep another file's hints out.
       awaitingReaders.stream()
-          .filter(fill -> !fill.block().version().equals(wanted.version()))
+          .filter(fill -> !fill.block.version().equals(wanted.version()))
           .forEach(fill -> fill.joined.complete(false));
       return Hint.REFUSED;
     }
@@ -428,7 +428,7 @@ public final class Fills {
   }
 
   private ConcurrentMap<BlockKey, Fill> mapOf(Fill fill) {
-    return fill.fillers().isEmpty() ? running : relayed;
+    return fill.fillers.isEmpty() ? running : relayed;
   }
 
   private Fill.@Nullable View join(BlockKey key, Kind kind, ReadScope scope) {
@@ -470,7 +470,7 @@ public final class Fills {
     Answer answer = new Answer.Failed("the thread that filled the block broke");
     try {
       // A local copy and a prefetch come with their buffer and their room.
-      if (fill.reservation() == null && !begin(fill, scope)) {
+      if (fill.reservation == null && !begin(fill, scope)) {
         counters.shed.increment();
         answer =
             new Answer.Busy("no buffer free within " + limits.bufferWait(), limits.bufferWait());
@@ -482,7 +482,7 @@ public final class Fills {
       throw new IllegalStateException("an arriving block never refuses bytes", e);
     } finally {
       count(fill, answer, scope);
-      fill.arriving().finish(answer);
+      fill.arriving.finish(answer);
       try {
         notifyListeners(fill, answer);
       } finally {
@@ -515,7 +515,7 @@ public final class Fills {
     long wait = limits.bufferWait().toMillis();
     // Members that fill for one another must not take all buffers and wait for each other's.
     ByteBudget.Loan loan =
-        fill.fillers().isEmpty()
+        fill.fillers.isEmpty()
             ? budget.borrow(scope.holder(), wait)
             : budget.borrowSpare(scope.holder(), wait);
     if (loan != null) {
@@ -526,9 +526,9 @@ public final class Fills {
 
   /** Reserves room before the first byte is requested, so that no fill waits for room later. */
   private BlockStore.@Nullable Reservation reserve(Fill fill) {
-    BlockRange block = fill.block();
+    BlockRange block = fill.block;
     VolumeId volume = block.version().name().volume();
-    return !fill.fillers().isEmpty() && store.keepsCopies() && !tiers.isOwner(block)
+    return !fill.fillers.isEmpty() && store.keepsCopies() && !tiers.isOwner(block)
         ? store.reserveCopy(block.key(), volume, block.placementHash(), block.length())
         : store.reserve(block.key(), volume, block.placementHash(), block.length());
   }
@@ -536,16 +536,16 @@ public final class Fills {
   private void notifyListeners(Fill fill, Answer answer) {
     if (answer instanceof Answer.Complete && !fill.isDuplicate) {
       countDetour(fill);
-      listeners.forEach(listener -> listener.accept(fill.block()));
+      listeners.forEach(listener -> listener.accept(fill.block));
     }
   }
 
   /** This runs before the block is stored, so a block in the store was there all along. */
   private void countDetour(Fill fill) {
     if (fill.ownTier().compareTo(TierName.ORIGIN) >= 0) {
-      if (store.contains(fill.block().key())) {
+      if (store.contains(fill.block.key())) {
         counters.besideDisk.increment();
-      } else if (!tiers.isFirst(fill.block())) {
+      } else if (!tiers.isFirst(fill.block)) {
         counters.besideOwner.increment();
       }
     }
@@ -553,13 +553,13 @@ public final class Fills {
 
   /** Reads the block from the first wanted byte to its end, and then its front. */
   private Answer bring(Fill fill, @Nullable BlockSource open, ReadScope scope) throws IOException {
-    BlockRange block = fill.block();
-    int first = fill.arriving().first();
+    BlockRange block = fill.block;
+    int first = fill.arriving.first();
     if (open != null) {
-      Answer answer = open.read(block, fill.arriving(), scope);
+      Answer answer = open.read(block, fill.arriving, scope);
       // A body that breaks off does not end the fill: the tiers bring the rest.
       return answer instanceof Answer.OriginTrouble
-          ? look(block.after(fill.arriving().arrived()), fill, scope)
+          ? look(block.after(fill.arriving.arrived()), fill, scope)
           : answer;
     }
     if (first == 0) {
@@ -572,12 +572,12 @@ public final class Fills {
   }
 
   private Answer look(BlockRange part, Fill fill, ReadScope scope) throws IOException {
-    if (fill.fillers().isEmpty()) {
-      return ReadPath.read(tiers.own(part), part, fill.arriving(), scope);
+    if (fill.fillers.isEmpty()) {
+      return ReadPath.read(tiers.own(part), part, fill.arriving, scope);
     }
-    List<Tier> path = new ArrayList<>(fill.fillers());
+    List<Tier> path = new ArrayList<>(fill.fillers);
     path.add(new Tier("own fill", (rest, sink, _) -> copyFromRunning(fill, rest, sink, scope)));
-    return ReadPath.read(path, part, fill.arriving(), scope);
+    return ReadPath.read(path, part, fill.arriving, scope);
   }
 
   /**
@@ -600,7 +600,7 @@ public final class Fills {
 
   private void count(Fill fill, Answer answer, ReadScope scope) {
     if (!fill.isDuplicate) {
-      counters.fetched().add(fill.ownTier(), scope.trafficClass(), fill.arriving().arrived());
+      counters.fetched().add(fill.ownTier(), scope.trafficClass(), fill.arriving.arrived());
     }
     switch (answer) {
       case Answer.Complete _ -> counters.completed.increment();
@@ -615,11 +615,11 @@ public final class Fills {
    * fetches it again.
    */
   private void keep(Fill fill, Answer answer) {
-    BlockStore.Reservation reservation = fill.reservation();
+    BlockStore.Reservation reservation = fill.reservation;
     boolean isWorthKeeping =
         answer instanceof Answer.Complete
             && !fill.isDuplicate
-            && fill.arriving().tier() != TierName.SSD;
+            && fill.arriving.tier() != TierName.SSD;
     if (reservation == null || !isWorthKeeping) {
       if (reservation != null) {
         reservation.close();
@@ -631,9 +631,7 @@ public final class Fills {
     }
     reservation
         .commit(
-            fill.arriving().bytes(0, fill.block().length()),
-            fill.checksums,
-            fill.needsNoPageCache())
+            fill.arriving.bytes(0, fill.block.length()), fill.checksums, fill.needsNoPageCache())
         .whenComplete(
             (isKept, error) -> {
               if (error != null || !isKept) {
@@ -641,8 +639,8 @@ public final class Fills {
               } else {
                 // Only now is the source known, and the ring may have changed meanwhile.
                 store.setCopy(
-                    fill.block().key(),
-                    fill.ownTier() == TierName.PEER && !tiers.isOwner(fill.block()));
+                    fill.block.key(),
+                    fill.ownTier() == TierName.PEER && !tiers.isOwner(fill.block));
               }
               reservation.close();
               end(fill, answer);
@@ -650,13 +648,13 @@ public final class Fills {
   }
 
   private void end(Fill fill, Answer answer) {
-    BlockKey key = fill.block().key();
+    BlockKey key = fill.block.key();
     mapOf(fill).remove(key, fill);
     boolean isResident = store.contains(key);
-    fill.end().complete(new FillEnd(answer, isResident));
+    fill.end.complete(new FillEnd(answer, isResident));
     fill.release();
     if (fill.hint != null) {
-      endHint(key, fill.hint, isResident ? fill.arriving().tier() : null);
+      endHint(key, fill.hint, isResident ? fill.arriving.tier() : null);
     }
   }
 
