@@ -46,7 +46,7 @@ final class Daemon {
   private static final int LAST_LOGS_SECONDS = 8;
   private static final Duration REPORT_PAUSE = Duration.ofSeconds(1);
   private static final int PROCESSORS = HostShare.current().processors();
-  private static final int BACKGROUND_READS = HostShare.scale(64, PROCESSORS);
+  private static final int BACKGROUND_READS = HostShare.scale(512, PROCESSORS);
   private static final int LOOPS = Math.min(PROCESSORS, HostShare.scale(4, PROCESSORS));
   private static final int CHANNELS = 2 * LOOPS;
 

@@ -176,6 +176,19 @@ class MountIT {
     assertThat(checked.status()).as(checked.output()).isZero();
   }
 
+  /** Above this threshold the kernel reads page by page. Each reader that hangs has four reads. */
+  @Test
+  void the_kernel_reads_ahead_while_ninety_readers_hang() throws Exception {
+    String script =
+        "mount -t fusectl control $0 || exit 72; cat $0/$(mountpoint -d $1 | cut -d: -f2)/congestion_threshold; umount -l $0";
+
+    Ended threshold =
+        MountedDirectory.run("sh", "-c", script, "" + directory("control"), "" + mounted.path(""));
+
+    assumeTrue(threshold.status() != 72, "this machine does not show its FUSE connections");
+    assertThat(Integer.parseInt(threshold.output().strip())).isGreaterThan(90 * 4);
+  }
+
   @Test
   void a_csi_volume_outlives_the_plugin_and_the_whole_mount() throws Exception {
     try (Kubelet kubelet = new Kubelet(directory("k1"))) {

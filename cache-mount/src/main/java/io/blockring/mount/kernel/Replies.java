@@ -26,7 +26,7 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
    *
    * @param flags the features that both sides support
    * @param largestRead bytes of one read request
-   * @param background the kernel reads no further ahead at three quarters of so many reads
+   * @param background at three quarters of so many waiting reads, the kernel reads page by page
    */
   static ByteBuffer init(
       FuseRequest.Init asked, long flags, int largestRead, int readAhead, int background) {
@@ -35,7 +35,7 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
         .putInt(Math.min(Protocol.MINOR, asked.minor()))
         .putInt(readAhead)
         .putInt((int) flags)
-        .putShort((short) (background * 6)) // Reads that hang must leave room for others.
+        .putShort((short) background)
         .putShort((short) (background * 3 / 4))
         .putInt((flags & Protocol.BIG_WRITES) == 0 ? CACHE_PAGE : Protocol.MAX_WRITE_BYTES)
         .putInt(1) // time granularity in ns

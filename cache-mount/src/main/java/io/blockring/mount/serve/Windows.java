@@ -134,10 +134,13 @@ final class Windows {
   /** Returns a window of exactly this range, for the caller alone. The caller fetches it. */
   Window alone(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
     ByteBudget.Loan loan = borrowSoon();
-    if (loan == null) { // The reserve serves only reads that need no bucket.
-      boolean isCached =
-          isCached(object, offset, scope) && isCached(object, offset + count - 1, scope);
-      loan = (isCached ? reserve : budget).borrow(Permits.Holder.SELF, scope.remainingMillis());
+    // The reserve serves only reads that need no bucket. An owner may die, so a stall asks again.
+    while (loan == null && !scope.isExpired() && !Thread.currentThread().isInterrupted()) {
+      long left = scope.remainingMillis();
+      loan =
+          isCached(object, offset, scope) && isCached(object, offset + count - 1, scope)
+              ? reserve.borrow(Permits.Holder.SELF, left)
+              : borrow(millisUntilStall() > 0 ? left : Math.min(left, 4 * STALL_MILLIS));
     }
     if (loan == null) {
       throw new ErrnoException(
@@ -206,18 +209,23 @@ final class Windows {
   }
 
   private ByteBudget.@Nullable Loan borrowSoon() {
-    ByteBudget.Loan loan = budget.borrow(Permits.Holder.SELF, 0);
+    ByteBudget.Loan loan = borrow(0);
     while (loan == null && dropEldest(Duration.ZERO)) {
-      loan = budget.borrow(Permits.Holder.SELF, 0);
+      loan = borrow(0);
     }
-    if (loan == null) {
-      long stalledMillis = (System.nanoTime() - lentNanos) / 1_000_000;
-      loan = budget.borrow(Permits.Holder.SELF, Math.max(0, STALL_MILLIS - stalledMillis));
-    }
+    return loan != null ? loan : borrow(millisUntilStall());
+  }
+
+  private ByteBudget.@Nullable Loan borrow(long waitMillis) {
+    ByteBudget.Loan loan = budget.borrow(Permits.Holder.SELF, waitMillis);
     if (loan != null) {
       lentNanos = System.nanoTime();
     }
     return loan;
+  }
+
+  private long millisUntilStall() {
+    return Math.max(0, STALL_MILLIS - (System.nanoTime() - lentNanos) / 1_000_000);
   }
 
   /**

@@ -100,7 +100,7 @@ class ProtocolTest {
     assertThat(answer.getInt(12))
         .isEqualTo((int) (Protocol.MAX_PAGES | Protocol.ASYNC_READ | Protocol.INIT_EXT));
     assertThat(answer.getInt(32)).as("passthrough was not offered").isZero();
-    assertThat(answer.getShort(16)).isEqualTo((short) 384);
+    assertThat(answer.getShort(16)).isEqualTo((short) 64);
     assertThat(answer.getShort(18)).isEqualTo((short) 48);
     assertThat(answer.getInt(20)).isEqualTo(4096);
     assertThat(answer.getShort(28)).isEqualTo((short) 256);

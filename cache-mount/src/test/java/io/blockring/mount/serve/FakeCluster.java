@@ -109,6 +109,9 @@ final class FakeCluster implements Namespace, Folders {
   /** The owners have these keys, so their reads ignore {@link #hang}. */
   final Set<String> cached = ConcurrentHashMap.newKeySet();
 
+  /** So many hints of cached keys go to an owner that has died. */
+  final AtomicInteger lostHints = new AtomicInteger();
+
   volatile Duration freshness = Duration.ZERO;
 
   void put(String key, long size, String etag) {
@@ -196,7 +199,9 @@ final class FakeCluster implements Namespace, Folders {
   @Override
   public Hint hint(BlockRange block, ReadScope scope) {
     hinted.add(block.blockIndex());
-    return cached.contains(block.version().name().key()) ? Hint.NEEDLESS : Hint.TAKEN;
+    return cached.contains(block.version().name().key()) && lostHints.getAndDecrement() <= 0
+        ? Hint.NEEDLESS
+        : Hint.TAKEN;
   }
 
   private static void await(CountDownLatch hang, ReadScope scope) throws ReadException {

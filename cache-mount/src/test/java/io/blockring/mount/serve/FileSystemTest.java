@@ -184,6 +184,11 @@ class FileSystemTest {
     }
 
     stream(0, 3);
+    long cached = openFile("f");
+    cluster.lostHints.set(2);
+    var late = new FuseRequest.Read(kernel.header(0), cached, FakeCluster.BLOCK + 5, 100);
+    kernel.send(late);
+    assertBytes(kernel.await(late).bytes(), "1", late.offset(), 100);
 
     cluster.hang.countDown();
     for (FuseRequest.Read read : cold) {
