@@ -5,6 +5,7 @@ import static io.blockring.benchmarks.installed.BareWork.SMALL_BYTES;
 
 import io.blockring.benchmarks.Goal;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,6 +32,12 @@ record ColdSmallRow(Bench bench) {
 
   private static final int PASSING_THREADS = 128;
 
+  /**
+   * A node lists a folder up to three times after its last reader, 24 seconds apart. The passing
+   * files have 25 times the folders of a round, so their listings must not count for one.
+   */
+  private static final Duration LAST_LISTINGS = Duration.ofSeconds(75);
+
   void run() throws Exception {
     Rounds juicefs = throughMount();
     warmUp(juicefs);
@@ -49,6 +56,7 @@ record ColdSmallRow(Bench bench) {
       Server.Mount mount = lone.first().mount("");
       Server.Mount juicefs = new OtherMounts(bench.bucket(), lone).juicefsWith(sizes);
       bench.reader().readAll(mount.directory(), passing, SMALL_BYTES, PASSING_THREADS);
+      Thread.sleep(LAST_LISTINGS);
       List<Rounds> both =
           compare(reading(mount, node, keys), reading(juicefs, List.of(), keys), 1.5);
       Goal.atLeast(
