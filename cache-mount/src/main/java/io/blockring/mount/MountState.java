@@ -39,20 +39,17 @@ record MountState(Path directory) {
    * @param fixedOptions see {@link MountOptions#fixed}
    */
   static MountState create(Path parent, String fixedOptions) throws IOException {
-    MountState state =
-        new MountState(
-            Files.createTempDirectory(Files.createDirectories(parent), "blockring-mount-"));
+    Files.createDirectories(parent);
+    MountState state = new MountState(Files.createTempDirectory(parent, "blockring-mount-"));
     state.write("options", fixedOptions);
     return state;
   }
 
   /** Finds a supervisor with a state in this directory; null when this process sees none. */
   static @Nullable Holder findHolder(Path parent) throws IOException {
+    Files.createDirectories(parent);
     try (Stream<Path> files =
-        Files.find(
-            Files.createDirectories(parent),
-            2,
-            (file, _) -> file.toString().matches(".*/holder\\.\\d+"))) {
+        Files.find(parent, 2, (file, _) -> file.toString().matches(".*/holder\\.\\d+"))) {
       for (Path file : files.toList()) {
         String process = file.toString().replaceFirst(".*\\.", "");
         Path lock = Path.of("/proc", process, "fd/4");

@@ -49,12 +49,9 @@ final class UmountCommand implements Callable<Integer> {
     } else {
       unmount(target);
     }
-    System.out.println(
-        "%s is no longer mounted at %s%s"
-            .formatted(
-                source.substring(Mounted.SOURCE_PREFIX.length()),
-                target,
-                state == MountPoint.State.STALE ? " (its process had died)" : ""));
+    String path = source.substring(Mounted.SOURCE_PREFIX.length());
+    String remark = state == MountPoint.State.STALE ? " (its process had died)" : "";
+    System.out.println(path + " is no longer mounted at " + target + remark);
     if (!unsaved.isEmpty()) {
       System.err.println(
           "These files are not saved yet. This host keeps them until they are.\n" + unsaved);

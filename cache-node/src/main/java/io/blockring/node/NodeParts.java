@@ -199,7 +199,8 @@ final class NodeParts {
     liveVolumes = closing(liveVolumes(factory));
     hashes =
         new HashChecks(namespace, volumes, metadata.notes, clusterState, cluster::view, control);
-    owners = new OwnerClient(cluster, control, namespace, metadata.listings, volumes, hashes);
+    owners =
+        new OwnerClient(cluster, control, namespace, metadata.listings, volumes, hashes, 1, null);
     warmSets = new StoredWarmSets(cluster, clusterState);
     closing(new WarmSetFreshness(warmSets, pathFreshness, System::currentTimeMillis).follow());
     warmups = closing(new Warmups(cluster, control, warmSets, owners));

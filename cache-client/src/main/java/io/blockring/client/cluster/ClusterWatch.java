@@ -289,11 +289,9 @@ public final class ClusterWatch implements Routes, AutoCloseable {
 
   /** Builds the ring, which takes some tenths of a second by default. */
   private static Ring ring(Topology topology) {
+    var ring = topology.getRing();
     return Ring.of(
-            new RingParameters(
-                topology.getRing().getSlotBits(),
-                topology.getRing().getEpsilonPpm(),
-                topology.getRing().getSeed()),
+            new RingParameters(ring.getSlotBits(), ring.getEpsilonPpm(), ring.getSeed()),
             topology.getMembersList().stream()
                 .map(member -> new RingMember(member.getId(), member.getWeight(), member.getZone()))
                 .toList())

@@ -68,16 +68,6 @@ public record OwnerClient(
   /** The owner of a block that has none. Asking it fails, so a warm-up retries and then reports. */
   private static final String NOBODY = "nobody";
 
-  public OwnerClient(
-      Cluster cluster,
-      MemberClient control,
-      Namespace namespace,
-      Listings listings,
-      VolumeTable volumes,
-      HashChecks hashes) {
-    this(cluster, control, namespace, listings, volumes, hashes, 1, null);
-  }
-
   @Override
   public OwnerClient withReplicas(int wanted) {
     return new OwnerClient(

@@ -113,7 +113,9 @@ class OwnerClientTest {
             metadata.listings,
             volumes,
             new HashChecks(
-                NAMESPACE, volumes, metadata.notes, state, members.a::view, members.control));
+                NAMESPACE, volumes, metadata.notes, state, members.a::view, members.control),
+            1,
+            null);
   }
 
   @AfterEach

@@ -139,7 +139,9 @@ final class LoneNode implements AutoCloseable {
             metadata.listings,
             volumes,
             new HashChecks(
-                namespace, volumes, metadata.notes, clusterState, cluster::view, control));
+                namespace, volumes, metadata.notes, clusterState, cluster::view, control),
+            1,
+            null);
     imports = new Imports(metadata.listings, volumes, cluster, clusterState);
     SecretFile.create(folder.resolve("events.secret"), EVENT_SECRET);
     EventsHandler events =
