@@ -43,7 +43,7 @@ public final class Mount {
    */
   public static void main(String[] arguments) {
     System.setProperty("logback.configurationFile", "mount-logback.xml");
-    System.exit(commandLine().execute(withNewNames(arguments)));
+    System.exit(commandLine(arguments).execute(withNewNames(arguments)));
   }
 
   /** A supervisor is never upgraded, and may pass the names of version 0.2 to each new daemon. */
@@ -53,14 +53,13 @@ public final class Mount {
         .toArray(String[]::new);
   }
 
-  /** Builds the command line. The reference page is generated from it too. */
-  static CommandLine commandLine() {
-    CommandLine line =
-        new CommandLine(new Mount())
-            .addSubcommand(new MountCommand())
-            .addSubcommand(new UmountCommand())
-            .addSubcommand(new JournalCommand())
-            .addSubcommand(new CsiCommand());
+  /** Builds the command line. A mount starts sooner without the other commands. */
+  static CommandLine commandLine(String... arguments) {
+    CommandLine line = new CommandLine(new Mount()).addSubcommand(new MountCommand());
+    if (List.of(arguments).indexOf("mount") != 0) {
+      Stream.of(new UmountCommand(), new JournalCommand(), new CsiCommand())
+          .forEach(line::addSubcommand);
+    }
     // A supervisor runs its daemons in /, and names the directory where the user has mounted.
     Path base = Path.of(System.getenv().getOrDefault("CACHECTL_WORKING_DIRECTORY", ""));
     return withUnits(line)

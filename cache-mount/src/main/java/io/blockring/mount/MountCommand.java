@@ -1,6 +1,7 @@
 package io.blockring.mount;
 
 import io.blockring.mount.kernel.MountPoint;
+import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,6 +72,7 @@ final class MountCommand implements Callable<Integer> {
       supervisor.runInForeground();
     } else {
       supervisor.startInBackground(options.log);
+      ThisProcess.exitAtOnce();
     }
   }
 

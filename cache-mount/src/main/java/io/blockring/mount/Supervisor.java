@@ -3,6 +3,7 @@ package io.blockring.mount;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.client.host.Mounted;
+import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.ThisProcess;
 import java.io.BufferedReader;
@@ -106,6 +107,7 @@ record Supervisor(List<String> options, MountPoint target, MountState state) {
     // After Ctrl-C the supervisor must not go on and mount.
     Thread cancel = new Thread(process.toHandle()::destroy, "cancel");
     Runtime.getRuntime().addShutdownHook(cancel);
+    FuseDevice.prepare(); // The exit needs it.
     BufferedReader lines = process.inputReader(UTF_8);
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
       if (line.equals(READY)) {

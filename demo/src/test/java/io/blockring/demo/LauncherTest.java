@@ -113,6 +113,22 @@ class LauncherTest {
         .containsEntry("InitialHeapSize", "" + (128L << 20));
   }
 
+  @Test
+  void only_a_process_that_serves_files_has_the_second_compiler() throws IOException {
+    write("cache-mount.jar", "");
+    write("mount-command.aot", "");
+    String launcher = home + "/bin/cachectl";
+    String firstOnly = "-XX:TieredStopAtLevel=1";
+
+    assertThat(Programs.run("sh", launcher, "mount", "/", "/mnt"))
+        .contains(firstOnly, "mount-command.aot");
+    for (String option : List.of("--state=/run/a", "--no-restart", "@arguments")) {
+      assertThat(Programs.run("sh", launcher, "mount", option, "/", "/mnt"))
+          .doesNotContain(firstOnly);
+    }
+    assertThat(Programs.run("sh", launcher, "csi")).doesNotContain(firstOnly);
+  }
+
   /** Returns what a real JVM makes of the launcher's flags. */
   private Map<String, String> flags(String command, String options) throws IOException {
     List<String> java = new ArrayList<>(List.of(Programs.ofJdk("java"), "-XX:+PrintFlagsFinal"));

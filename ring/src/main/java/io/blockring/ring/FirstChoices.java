@@ -67,7 +67,10 @@ final class FirstChoices {
   }
 
   private char scanForWinner(int slot) {
-    long winner = new RaceOrder(race, slot, -1).nextLong();
+    long winner = Race.NEVER;
+    for (int racer = 0; racer < race.size(); racer++) {
+      winner = Math.min(winner, race.arrival(racer, slot));
+    }
     latestTime = Math.max(latestTime, Race.timeOf(winner));
     return (char) Race.racerOf(winner);
   }

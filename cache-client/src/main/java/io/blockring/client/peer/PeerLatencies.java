@@ -160,8 +160,7 @@ final class PeerLatencies {
    */
   PeerLatencies(PeerHealth health, Duration silence, LongSupplier nanoTime) {
     this.health = health;
-    this.inTimeNanos =
-        Math.max(ALWAYS_IN_TIME.toNanos(), silence.dividedBy(IN_TIME_OF_SILENCE).toNanos());
+    this.inTimeNanos = Math.max(ALWAYS_IN_TIME.toNanos(), silence.toNanos() / IN_TIME_OF_SILENCE);
     this.nanoTime = nanoTime;
   }
 

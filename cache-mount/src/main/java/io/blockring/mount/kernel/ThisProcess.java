@@ -35,4 +35,9 @@ public final class ThisProcess {
   public static void replaceWith(List<String> command) throws SystemCallException {
     Libc.call("execv " + command.getFirst(), command.getFirst(), command);
   }
+
+  /** Ends with status 0. While a child lives, the JVM's own exit waits 300 ms for its reaper. */
+  public static void exitAtOnce() throws IOException {
+    Libc.call("_exit", 0);
+  }
 }
