@@ -75,7 +75,7 @@ record Supervisor(List<String> options, MountPoint target, MountState state) {
     }
     String source = target.source().substring(Mounted.SOURCE_PREFIX.length());
     System.out.printf(
-        "%s is mounted at %s (process %d, log %s)%n", source, target, process.pid(), log);
+        "%s is mounted at %s (process %s, log %s)%n", source, target, process.pid(), log);
   }
 
   /**
