@@ -73,8 +73,10 @@ record AistoreRow(Bench bench) {
         // A node may keep copies of what its own server reads, so the warm reads use another one.
         Server other = fleet.servers().getLast();
         lines.add(measure("cold", both, shape, fleet.first()));
-        lines.add(measure("warm, a server's first read", both, shape, other));
+        Line first = measure("warm, a server's first read", both, shape, other);
+        lines.add(first);
         lines.add(measure("warm, its second read", both, shape, other));
+        probe(other, shape, passes, first);
       }
     }
     print(lines);
@@ -92,11 +94,11 @@ record AistoreRow(Bench bench) {
     }
   }
 
-  private Line measure(String state, List<Cache> both, Shape shape, Server server)
+  private Line measure(String state, List<Cache> caches, Shape shape, Server server)
       throws IOException, InterruptedException {
     String name = shape.name + " objects, " + state;
     List<Side> sides = new ArrayList<>();
-    for (Cache cache : both) {
+    for (Cache cache : caches) {
       sides.add(
           new Side(
               name + ", " + cache.name,
@@ -106,6 +108,24 @@ record AistoreRow(Bench bench) {
     }
     List<Rounds> rounds = bench.measure(1, sides);
     return new Line(name, shape.bytes, !state.equals("cold"), rounds.getFirst(), rounds.getLast());
+  }
+
+  /** Measures the bare work of a server's first read. */
+  private void probe(Server server, Shape shape, long passes, Line first)
+      throws IOException, InterruptedException {
+    Process process = BareObjects.start(server);
+    Cache probe =
+        new Cache("the probe", List.of(process), (_, key) -> BareObjects.get(key, shape.bytes));
+    for (int pass = 0; pass < passes; pass++) {
+      probe.read(server, shape, 0, "/dev/null");
+    }
+    Rounds bare = measure("warm", List.of(probe), shape, server).ours;
+    System.out.printf(
+        Locale.ROOT,
+        "%s, the probe's speed / AIStore = %.2f%n",
+        first.name,
+        bare.speed() / first.theirs.speed());
+    process.destroyForcibly().waitFor();
   }
 
   private static void print(List<Line> lines) {

@@ -1,20 +1,11 @@
 package io.blockring.benchmarks.installed;
 
-import io.blockring.client.peer.TlsChannel;
-import io.blockring.demo.Programs;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.FuseDevice;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.kernel.Replies;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
-import java.io.EOFException;
-import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -41,7 +32,6 @@ import java.util.zip.CRC32C;
  */
 public final class BareSamples {
   private static final int THREADS = 4;
-  private static final int NODES = 3;
 
   /** A file, or a folder with the ids of its names. */
   private record Inode(Attributes attributes, FileChannel bytes, Map<String, Integer> names) {}
@@ -53,12 +43,7 @@ public final class BareSamples {
 
   /** Mounts a folder's files on a server with TLS. */
   static Server.Mount mount(Server server, Path source) throws IOException, InterruptedException {
-    List<String> java =
-        Programs.java(Probe.FLAGS, BareSamples.class.getName(), "" + source, "DIRECTORY");
-    // The class path may be relative, and a server's programs start at its root.
-    return server.mount(
-        "probe",
-        "env -C '%s' '%s'".formatted(Path.of("").toAbsolutePath(), String.join("' '", java)));
+    return server.mount("probe", Probe.command(BareSamples.class, "" + source, "DIRECTORY"));
   }
 
   /** Arguments: the folder with the files, and the directory to mount. */
@@ -101,7 +86,7 @@ public final class BareSamples {
 
   private void serveKernel(FuseDevice device) throws IOException {
     ByteChannel own = ownNode();
-    ByteChannel other = otherNode();
+    ByteChannel other = BareTls.connect(this::serveMount);
     ByteBuffer bytes = FuseDevice.newAnswerBuffer(2 * BareMount.READ_BYTES);
     CRC32C crc = new CRC32C();
     for (FuseRequest asked = device.receive(); asked != null; asked = device.receive()) {
@@ -109,10 +94,11 @@ public final class BareSamples {
       long id = asked.header().inode();
       switch (asked) {
         case FuseRequest.Read read -> {
-          ByteChannel node = (id + read.offset() / BareWork.BLOCK_BYTES) % NODES == 0 ? own : other;
+          ByteChannel node =
+              (id + read.offset() / BareWork.BLOCK_BYTES) % BareWork.NODES == 0 ? own : other;
           node.write(bytes.clear().putLong(id).putLong(read.offset()).putLong(read.size()).flip());
           int count = (int) Math.min(read.size(), inode(id).attributes.size() - read.offset());
-          crc.update(receive(node, bytes, count));
+          crc.update(BareTls.receive(node, bytes, count));
           device.reply(unique, 0, bytes.flip());
         }
         case FuseRequest.Open _ -> device.reply(unique, 0, Replies.opened(unique, 0));
@@ -157,60 +143,14 @@ public final class BareSamples {
     }
   }
 
-  private ByteChannel otherNode() throws IOException {
-    try (var listener =
-        ServerSocketChannel.open()
-            .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
-      TlsChannel mount =
-          encrypted(
-              SocketChannel.open(listener.getLocalAddress()),
-              SslContextBuilder.forClient()
-                  .endpointIdentificationAlgorithm(null)
-                  .trustManager(etc("ca.pem")));
-      TlsChannel node =
-          encrypted(
-              listener.accept(), SslContextBuilder.forServer(etc("node.pem"), etc("node-key.pem")));
-      BareWork.start(
-          _ -> {
-            node.handshake();
-            serveMount(node);
-          });
-      mount.handshake();
-      return mount;
-    }
-  }
-
-  private static File etc(String name) {
-    return new File("/etc/blockring", name);
-  }
-
-  private static TlsChannel encrypted(SocketChannel socket, SslContextBuilder tls)
-      throws IOException {
-    return new TlsChannel(
-        socket.setOption(StandardSocketOptions.TCP_NODELAY, true),
-        tls.sslProvider(SslProvider.OPENSSL).build().newEngine(ByteBufAllocator.DEFAULT));
-  }
-
   private void serveMount(ByteChannel mount) throws IOException {
     ByteBuffer bytes = FuseDevice.newAnswerBuffer(2 * BareMount.READ_BYTES);
     while (true) {
-      FileChannel file = inode(receive(mount, bytes, 3 * Long.BYTES).getLong()).bytes;
+      FileChannel file = inode(BareTls.receive(mount, bytes, 3 * Long.BYTES).getLong()).bytes;
       long offset = bytes.getLong();
       int count = (int) bytes.getLong();
       file.read(bytes.clear().limit(count), offset);
-      for (bytes.flip(); bytes.hasRemaining(); ) {
-        mount.write(bytes);
-      }
+      BareTls.send(mount, bytes.flip());
     }
-  }
-
-  private static ByteBuffer receive(ByteChannel from, ByteBuffer bytes, int count)
-      throws IOException {
-    for (bytes.clear().limit(count); bytes.hasRemaining(); ) {
-      if (from.read(bytes) < 0) {
-        throw new EOFException("the other end has left");
-      }
-    }
-    return bytes.flip();
   }
 }

@@ -16,6 +16,7 @@ import java.net.StandardSocketOptions;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.ByteChannel;
 import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -24,6 +25,7 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -44,6 +46,7 @@ import java.util.zip.CRC32C;
 public final class BareWork {
   static final String READY = "ready";
   static final String MOUNT_SUFFIX = "-mount";
+  static final int NODES = 3;
   static final int SMALL_BYTES = 110_000;
 
   /** In one round of {@code small}. */
@@ -62,6 +65,13 @@ public final class BareWork {
 
   private final List<BareConnection> connections = new ArrayList<>();
   private final List<ByteBuffer> buffers = new ArrayList<>();
+
+  /** The connections of one stream of a save: to the node that takes a part, and to an owner. */
+  private record Peers(ByteChannel relay, ByteChannel owner) {}
+
+  /** It is empty for a lone node. */
+  private final List<Peers> peers = new ArrayList<>();
+
   private final int[] checksums = new int[(int) (GIB / CELL_BYTES)];
   private final ExecutorService disk =
       Executors.newFixedThreadPool(2, Thread.ofPlatform().daemon().factory());
@@ -79,18 +89,15 @@ public final class BareWork {
             .build();
     for (int stream = 0; stream < FILL_STREAMS; stream++) {
       connections.add(new BareConnection(loop, tls, bucket));
-      buffers.add(
-          Arena.global()
-              .allocate(stream < SAVE_STREAMS ? PART_BYTES : BLOCK_BYTES, CELL_BYTES)
-              .asByteBuffer());
+      buffers.add(aligned(stream < SAVE_STREAMS ? PART_BYTES : BLOCK_BYTES));
     }
   }
 
   /**
    * Arguments: the bucket's authority, the URL of an object, the beginning of the parts' URLs, and
    * a file. Each line of the input is {@code fill}, {@code save}, {@code mount}, {@code
-   * mount-writable}, {@code small}, or {@code pass-small}, which lets the compilers work before the
-   * first {@code small}.
+   * mount-writable}, {@code add-peers}, {@code small}, or {@code pass-small}, which lets the
+   * compilers work before the first {@code small}.
    */
   public static void main(String[] arguments) throws Exception {
     URI object = URI.create(arguments[1]);
@@ -111,6 +118,7 @@ public final class BareWork {
           case "mount" -> work.mount(object, Path.of(arguments[3] + MOUNT_SUFFIX));
           case "mount-writable" ->
               work.mountWritable(arguments[2], Path.of(arguments[3] + MOUNT_SUFFIX));
+          case "add-peers" -> work.addPeers();
           case "save" -> work.save(arguments[2]);
           default -> throw new IllegalArgumentException("there is no work '" + line + "'");
         }
@@ -130,7 +138,7 @@ public final class BareWork {
    */
   private void fill(URI object, int streams, long ranges, int bytes)
       throws IOException, InterruptedException {
-    int padded = Math.ceilDiv(bytes, CELL_BYTES) * CELL_BYTES;
+    int padded = padded(bytes);
     AtomicLong next = new AtomicLong();
     Together.run(
         Thread.ofVirtual(),
@@ -162,8 +170,9 @@ public final class BareWork {
   }
 
   /**
-   * Mounts a directory for files of 1 GiB. Each part is read once, and leaves that buffer for the
-   * bucket and for new room on the disk. A save waits for the disk only when all buffers do.
+   * Mounts a directory for files of at most 1 GiB. Each part is read once, and leaves that buffer
+   * for the bucket and for new room on the disk. A save waits for the disk only when all buffers
+   * do.
    */
   private void mountWritable(String parts, Path directory) throws IOException {
     BlockingQueue<Integer> idle =
@@ -172,7 +181,7 @@ public final class BareWork {
         Executors.newFixedThreadPool(MOUNT_STREAMS, Thread.ofPlatform().daemon().factory());
     AtomicLong rooms = new AtomicLong();
     BareSave.Parts sender =
-        (staged, offset) -> {
+        (staged, offset, length) -> {
           long room = rooms.getAndAdd(PART_BYTES);
           if (offset == 0) {
             file.write(
@@ -182,19 +191,30 @@ public final class BareWork {
               () -> {
                 int stream = idle.take();
                 ByteBuffer part = buffers.get(stream);
-                expect(PART_BYTES, staged.read(part.clear(), offset));
-                ByteBuffer bytes = part.flip().duplicate();
-                Future<Integer> stored = disk.submit(() -> store(bytes, room));
+                expect(length, staged.read(part.clear().limit(length), offset));
+                ByteBuffer bytes = part.flip().duplicate().limit(padded(length));
+                long number = room / PART_BYTES;
+                if (!peers.isEmpty() && number % NODES != 0) {
+                  push(peers.get(stream).relay, bytes.duplicate(), room);
+                }
+                boolean isOwn = peers.isEmpty() || number % 2 == 0;
+                Future<Integer> stored =
+                    disk.submit(
+                        () ->
+                            isOwn
+                                ? store(bytes, room)
+                                : push(peers.get(stream).owner, bytes, room));
                 connections.get(stream).put(URI.create(parts + offset), part);
                 start(
                     _ -> {
-                      expect(PART_BYTES, stored.get());
+                      expect(padded(length), stored.get());
                       idle.add(stream);
                     });
                 return stream;
               });
         };
-    BareSave mount = new BareSave(FuseDevice.open(), Path.of(directory + ".staged"), sender);
+    BareSave mount =
+        new BareSave(FuseDevice.open(), Path.of(directory + ".staged"), sender, new HashSet<>());
     BareMount.mount(mount.device(), Files.createDirectory(directory), true);
     start(
         _ -> {
@@ -202,6 +222,52 @@ public final class BareWork {
             // The next file follows.
           }
         });
+  }
+
+  /**
+   * Spreads the saves over three nodes. Two thirds of the parts cross TLS to the owner of their
+   * first block. Two thirds of their other three blocks, which is half of all bytes, cross it to
+   * their own owners.
+   */
+  private void addPeers() throws IOException {
+    for (int stream = 0; stream < SAVE_STREAMS; stream++) {
+      peers.add(
+          new Peers(
+              BareTls.connect(from -> take(from, false)),
+              BareTls.connect(from -> take(from, true))));
+    }
+  }
+
+  private static int push(ByteChannel peer, ByteBuffer bytes, long room) throws IOException {
+    BareTls.send(
+        peer,
+        ByteBuffer.allocateDirect(2 * Long.BYTES)
+            .putLong(room)
+            .putLong(room + bytes.limit())
+            .flip());
+    BareTls.send(peer, bytes);
+    return bytes.limit();
+  }
+
+  private void take(ByteChannel sender, boolean isOwner) throws IOException {
+    ByteBuffer block = aligned(BLOCK_BYTES);
+    while (true) {
+      long room = BareTls.receive(sender, block, 2 * Long.BYTES).getLong();
+      for (long end = block.getLong(); room < end; ) {
+        BareTls.receive(sender, block, (int) Math.min(BLOCK_BYTES, end - room));
+        room += isOwner ? store(block, room) : block.limit();
+      }
+    }
+  }
+
+  /** Returns a buffer for direct I/O. */
+  static ByteBuffer aligned(int bytes) {
+    return Arena.global().allocate(bytes, CELL_BYTES).asByteBuffer();
+  }
+
+  /** Rounds up to whole cells. */
+  static int padded(int bytes) {
+    return Math.ceilDiv(bytes, CELL_BYTES) * CELL_BYTES;
   }
 
   /** A failure ends the probe, so that its reader does not hang. */
@@ -283,7 +349,7 @@ public final class BareWork {
         });
   }
 
-  private static void expect(int bytes, int moved) throws IOException {
+  static void expect(int bytes, int moved) throws IOException {
     if (moved != bytes) {
       throw new IOException("the probe moved " + moved + " bytes of " + bytes);
     }

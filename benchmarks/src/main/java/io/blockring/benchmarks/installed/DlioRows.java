@@ -179,7 +179,9 @@ record DlioRows(Bench bench) {
 
   void checkpoints() throws Exception {
     try (Installation fleet = bench.fleet();
-        Dlio dlio = Dlio.start(fleet)) {
+        Dlio dlio = Dlio.start(fleet);
+        Probe probe = Probe.startInside(bench, fleet.first())) {
+      probe.run("add-peers");
       List<Process> nodes = SaveRows.startWritable(fleet);
       OtherMounts others = new OtherMounts(bench.bucket(), fleet);
       List<Place> places =
@@ -187,7 +189,12 @@ record DlioRows(Bench bench) {
               new Place("Blockring", fleet.first().mountWritable(), "ours", nodes),
               new Place("JuiceFS", others.writableJuicefs(JUICEFS), "theirs", List.of()),
               new Place("s3fs", others.s3fs(S3FS), "theirs", List.of()),
-              new Place(fleet.folder().resolve("local")));
+              new Place(fleet.folder().resolve("local")),
+              new Place(
+                  "the probe",
+                  probe.mountWritable().directory(),
+                  List.of(probe.process()),
+                  new ArrayList<>()));
       String save = CHECKPOINTS + "checkpoint.checkpoint_folder=";
       String seconds = "Finished saving checkpoint .* in";
       Path sample = fleet.folder().resolve("sample");

@@ -5,12 +5,13 @@ import static io.blockring.benchmarks.installed.Bench.GIB;
 import io.blockring.demo.Programs;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** A process that runs {@link BareWork}, and the file that it fills. Closing removes both. */
 record Probe(Process process, Path file) implements AutoCloseable {
-  static final List<String> FLAGS =
+  private static final List<String> FLAGS =
       List.of("--enable-native-access=ALL-UNNAMED", "-Dlogback.configurationFile=demo-logback.xml");
 
   /** Starts a probe that reaches the bucket over loopback, as a lone node does. */
@@ -21,6 +22,22 @@ record Probe(Process process, Path file) implements AutoCloseable {
   /** Starts a probe that pays for a server's link and the bridge, as that server's node does. */
   static Probe start(Bench bench, Server server) throws IOException {
     return start(bench, server.inNetwork());
+  }
+
+  /** Starts a probe that has a server's certificate, and whose mount the server's programs see. */
+  static Probe startInside(Bench bench, Server server) throws IOException {
+    List<String> before = new ArrayList<>(server.inNetwork());
+    before.addAll(List.of("-m", "env", "-C", "" + Path.of("").toAbsolutePath()));
+    return start(bench, before);
+  }
+
+  /** Returns the shell command that runs another probe on a server. */
+  static String command(Class<?> main, String... arguments) {
+    // The class path may be relative, and a server's programs start at its root.
+    return "env -C '%s' '%s'"
+        .formatted(
+            Path.of("").toAbsolutePath(),
+            String.join("' '", Programs.java(FLAGS, main.getName(), arguments)));
   }
 
   private static Probe start(Bench bench, List<String> before) throws IOException {
