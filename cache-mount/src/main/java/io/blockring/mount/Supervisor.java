@@ -74,6 +74,7 @@ record Supervisor(List<String> options, MountPoint target, MountState state) {
       throw new MountFailure(isOwnStatus ? code : MountFailure.INTERNAL, reason(log, before));
     }
     String source = target.source().substring(Mounted.SOURCE_PREFIX.length());
+    // With %d, the command would load the locale's data first.
     System.out.printf(
         "%s is mounted at %s (process %s, log %s)%n", source, target, process.pid(), log);
   }

@@ -33,6 +33,14 @@ record AistoreRow(Bench bench) {
   }
 
   private record Cache(String name, List<Process> programs, Curl curl) {
+    Side side(String work, Server server, Shape shape) {
+      return new Side(
+          work + ", " + name,
+          programs,
+          shape.count * shape.bytes,
+          round -> read(server, shape, round, "/dev/null"));
+    }
+
     void read(Server server, Shape shape, int round, String target) throws IOException {
       String printed =
           server.run(
@@ -97,15 +105,7 @@ record AistoreRow(Bench bench) {
   private Line measure(String state, List<Cache> caches, Shape shape, Server server)
       throws IOException, InterruptedException {
     String name = shape.name + " objects, " + state;
-    List<Side> sides = new ArrayList<>();
-    for (Cache cache : caches) {
-      sides.add(
-          new Side(
-              name + ", " + cache.name,
-              cache.programs,
-              shape.count * shape.bytes,
-              round -> cache.read(server, shape, round, "/dev/null")));
-    }
+    List<Side> sides = caches.stream().map(cache -> cache.side(name, server, shape)).toList();
     List<Rounds> rounds = bench.measure(1, sides);
     return new Line(name, shape.bytes, !state.equals("cold"), rounds.getFirst(), rounds.getLast());
   }
@@ -119,7 +119,8 @@ record AistoreRow(Bench bench) {
     for (int pass = 0; pass < passes; pass++) {
       probe.read(server, shape, 0, "/dev/null");
     }
-    Rounds bare = measure("warm", List.of(probe), shape, server).ours;
+    Side side = probe.side(shape.name + " objects, warm", server, shape);
+    Rounds bare = bench.measure(1, List.of(side)).getFirst();
     System.out.printf(
         Locale.ROOT,
         "%s, the probe's speed / AIStore = %.2f%n",

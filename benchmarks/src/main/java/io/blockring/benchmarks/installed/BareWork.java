@@ -313,9 +313,7 @@ public final class BareWork {
                         if (i > 0) {
                           sent.get(i - 1).await();
                         }
-                        while (block.hasRemaining()) {
-                          socket.write(block);
-                        }
+                        BareTls.send(socket, block);
                         sent.get(i).countDown();
                         expect(BLOCK_BYTES, stored.get());
                       }

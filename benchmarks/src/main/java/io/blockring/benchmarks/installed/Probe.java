@@ -27,26 +27,27 @@ record Probe(Process process, Path file) implements AutoCloseable {
   /** Starts a probe that has a server's certificate, and whose mount the server's programs see. */
   static Probe startInside(Bench bench, Server server) throws IOException {
     List<String> before = new ArrayList<>(server.inNetwork());
-    before.addAll(List.of("-m", "env", "-C", "" + Path.of("").toAbsolutePath()));
+    before.add("-m");
     return start(bench, before);
   }
 
   /** Returns the shell command that runs another probe on a server. */
   static String command(Class<?> main, String... arguments) {
+    return "'" + String.join("' '", java(main, arguments)) + "'";
+  }
+
+  private static List<String> java(Class<?> main, String... arguments) {
     // The class path may be relative, and a server's programs start at its root.
-    return "env -C '%s' '%s'"
-        .formatted(
-            Path.of("").toAbsolutePath(),
-            String.join("' '", Programs.java(FLAGS, main.getName(), arguments)));
+    List<String> command = new ArrayList<>(List.of("env", "-C", "" + Path.of("").toAbsolutePath()));
+    command.addAll(Programs.java(FLAGS, main.getName(), arguments));
+    return command;
   }
 
   private static Probe start(Bench bench, List<String> before) throws IOException {
     DistantBucket bucket = bench.bucket();
     String url = bucket.endpoint() + "/" + DistantBucket.NAME + "/" + bucket.put("probe", GIB);
     Path file = bench.work().resolve("probe");
-    List<String> java =
-        Programs.java(
-            FLAGS, BareWork.class.getName(), "" + bucket.ca(), url, url + "-part-", "" + file);
+    List<String> java = java(BareWork.class, "" + bucket.ca(), url, url + "-part-", "" + file);
     Process process =
         new ProcessBuilder(Stream.concat(before.stream(), java.stream()).toList())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
