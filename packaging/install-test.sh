@@ -193,6 +193,23 @@ check_clients() {
     cache-node/src/test/clients/recipes "$CLIENTS" --installed http://192.0.2.1:9000 acme $SECRET || fail "a client's recipe"
 }
 
+# The page's three steps each call four servers. One run breaks off in the middle of each step.
+check_rotation() {
+  local commands
+  commands=$(block "sh key" docs/operate/security.md)
+  on desk "cp blockring-config/saver.token old.token; echo ${commands@Q} >rotate"
+  for calls in 2 6 10; do
+    check desk "a key's rotation stops after $calls calls of ssh" "
+      ssh() { echo >>~/calls; [ \$(wc -l <~/calls) -le $calls ] && command ssh \"\$@\"; }
+      : >calls; cd blockring-config; ! . ../rotate"
+    for name in gpu-0{1,4}; do check "alice@$name" "can still ask her node" 'cachectl nodes >/dev/null'; done
+  done
+  check desk "after one more run, each node takes only the new key" '
+    cd blockring-config; . ../rotate
+    status() { curl -sS -o /dev/null -w "%{http_code}" --cacert ca.pem --oauth2-bearer $(cat $2) https://$1:7073/api/v1/status; }
+    for name in gpu-0{1..4}; do [ "$(status $name saver.token) $(status $name ../old.token)" = "200 401" ]; done'
+}
+
 check_death() {
   local proxy
   proxy=$(block haproxy docs/operate/upgrade.md)
@@ -269,6 +286,7 @@ test_several() {
   check gpu-04 "the second bucket is mounted" 'cmp unet.bin /mnt/data/unet.bin'
   check_jobs
   check_clients
+  check_rotation
   check_death
   check desk "metrics.token gets metrics" '
     curl -fsS --cacert blockring-config/ca.pem --oauth2-bearer $(cat blockring-config/metrics.token) https://gpu-02:7073/metrics | grep -c ^blockring_'
