@@ -4,25 +4,57 @@ import math
 import re
 import sys
 
-LATER_EPOCH = "DLIO, a later epoch of {} samples, time of Blockring{} / JuiceFS"
-# Each bar has a label and the name of its "goal:" line. A name without "speed" is that of a time.
+RESULTS = sys.stdin.read()
+
+
+def find(pattern):
+    match = re.search(pattern, RESULTS, re.MULTILINE) or sys.exit(f"chart.py: nothing in the results matches {pattern}")
+    return match[1]
+
+
+def goal(name):
+    return float(find(rf"^goal: {re.escape(name)} = ([\d.]+)"))
+
+
+def cell(table, row, column):
+    """A table is named by the start of its header. Column 0 follows the row's name."""
+    cells = find(rf"^\| {table}.*\n(?:\|.*\n)*?\| {row} \|(.*)").split("|")
+    return float(cells[column].replace(",", ""))
+
+
+def first_epoch(size):
+    return cell(f"{size} samples", "JuiceFS", 0) / cell(f"{size} samples", "Blockring", 0)
+
+
+def later_epoch(size, side="Blockring"):
+    return 1 / goal(f"DLIO, a later epoch of {size} samples, time of {side} / JuiceFS")
+
+
+def beside_aistore(row):
+    column = 0 if row.startswith("large") else 1  # MB/s or objects/s, whichever has more digits
+    return cell("at the S3 port", row, column) / cell("at the S3 port", row, column + 3)
+
+
+# Each bar has a label, and our speed divided by the peer's.
 GROUPS = {
     "One server, beside JuiceFS": {
-        "a warm large file": "local, speed / JuiceFS",
-        "a cold large file (or s3fs, if that is faster)": "cold stream, speed / the best other",
-        "cold files of 110 KB": "cold-small, blockring, speed / JuiceFS",
-        "saving 1 GiB": "save, speed / JuiceFS",
-        "saving files of 10 KB": "cp -r, speed / JuiceFS",
+        "a warm large file": goal("local, speed / JuiceFS"),
+        "a cold large file (or s3fs, if that is faster)": goal("cold stream, speed / the best other"),
+        "cold files of 110 KB": goal("cold-small, blockring, speed / JuiceFS"),
+        "saving 1 GiB": goal("save, speed / JuiceFS"),
+        "saving files of 10 KB": goal("cp -r, speed / JuiceFS"),
     },
     "DLIO: three servers with TLS, beside JuiceFS on one": {
-        "a later epoch of large samples": LATER_EPOCH.format("large", ""),
-        "the same with the mount's file cache": LATER_EPOCH.format("large", " with a file cache"),
-        "a later epoch of small samples": LATER_EPOCH.format("small", ""),
-        "a checkpoint": "DLIO, a later checkpoint, time of Blockring / JuiceFS",
+        "the first epoch of large samples": first_epoch("large"),
+        "a later epoch of large samples": later_epoch("large"),
+        "the same with the mount's file cache": later_epoch("large", "Blockring with a file cache"),
+        "a later epoch of small samples": later_epoch("small"),
+        "a checkpoint": 1 / goal("DLIO, a later checkpoint, time of Blockring / JuiceFS"),
     },
     "The S3 port: three servers, beside three of AIStore": {
-        "warm objects of 64 MiB": "large objects, warm, a server's first read, speed / AIStore",
-        "warm objects of 110 KB": "small objects, warm, a server's first read, speed / AIStore",
+        f"{label}, {state}": beside_aistore(f"{size} objects, {state}")
+        for size, label in (("large", "64 MiB"), ("small", "110 KB"))
+        for state in ("cold", "warm, a server's first read", "warm, its second read")
     },
 }
 WIDTH, LINE, AXIS, REACH = 800, 24, 550, 180
@@ -41,13 +73,9 @@ def bar(y, speed, doubling):
 
 
 def main():
-    figures = dict(re.findall(r"^goal: (.+) = ([\d.]+) \(", sys.stdin.read(), re.MULTILINE))
-    goals = [goal for bars in GROUPS.values() for goal in bars.values()]
-    if missing := [goal for goal in goals if goal not in figures]:
-        sys.exit(f"chart.py: the results lack the goals {missing}")
-    speeds = {goal: float(figures[goal]) ** (1 if "speed" in goal else -1) for goal in goals}
-    doubling = REACH / max(1, *(abs(math.log2(speed)) for speed in speeds.values()))
-    height = (len(goals) + 2) * LINE + len(GROUPS) * (LINE + 8)
+    speeds = [speed for bars in GROUPS.values() for speed in bars.values()]
+    doubling = REACH / max(1, *(abs(math.log2(speed)) for speed in speeds))
+    height = (len(speeds) + 2) * LINE + len(GROUPS) * (LINE + 8)
     print(f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="14">')
     print(f'<rect width="{WIDTH}" height="{height}" fill="white"/>')
     y = LINE
@@ -56,10 +84,10 @@ def main():
     for title, bars in GROUPS.items():
         y += LINE + 8
         text(12, y, title, 'font-weight="bold"')
-        for label, goal in bars.items():
+        for label, speed in bars.items():
             y += LINE
             text(24, y, label)
-            bar(y, speeds[goal], doubling)
+            bar(y, speed, doubling)
     print(f'<path d="M{AXIS} 8V{height - 8}" stroke="#555"/></svg>')
 
 
