@@ -33,7 +33,6 @@ import picocli.CommandLine.Parameters;
 final class JournalCommand implements Callable<Integer> {
   private static final int NOT_EMPTY = 75;
   private static final int MAX_BYTES = 64 << 10;
-  private static final String ATTRIBUTE = Journal.ATTRIBUTE.substring("user.".length());
 
   private enum Output {
     table,
@@ -64,8 +63,7 @@ final class JournalCommand implements Callable<Integer> {
     if ((isRetry && isDiscard) || (!id.isEmpty() && !isRetry && !isDiscard)) {
       throw MountFailure.wrong("name either --retry or --discard; --id needs one of them");
     }
-    var attributes = Files.getFileAttributeView(directory, UserDefinedFileAttributeView.class);
-    List<Journal.Entry> entries = entries(attributes, ATTRIBUTE);
+    List<Journal.Entry> entries = entries(directory, Journal.ATTRIBUTE);
     if (isRetry || isDiscard) {
       if (!id.isEmpty() && entries.stream().noneMatch(entry -> entry.id().equals(id))) {
         throw new MountFailure(
@@ -78,8 +76,8 @@ final class JournalCommand implements Callable<Integer> {
               : List.of(id);
       try {
         for (String one : ids) { // The caller's own files come first.
-          attributes.write(
-              ATTRIBUTE, StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + one));
+          var command = StandardCharsets.UTF_8.encode((isRetry ? "retry " : "discard ") + one);
+          Files.setAttribute(directory, Journal.ATTRIBUTE.replace("user.", "user:"), command);
         }
       } catch (FileSystemException e) {
         String reason = String.valueOf(e.getReason());
@@ -93,7 +91,7 @@ final class JournalCommand implements Callable<Integer> {
                     : ""));
       }
       List<Journal.Entry> before = entries;
-      entries = entries(attributes, ATTRIBUTE);
+      entries = entries(directory, Journal.ATTRIBUTE);
       if (isDiscard) {
         printDiscarded(before, entries);
       }
@@ -113,23 +111,19 @@ final class JournalCommand implements Callable<Integer> {
 
   /** Returns the table of a mount's unsaved files; empty if it has none, or is not writable. */
   static String unsaved(Path mount) {
-    JournalCommand command = new JournalCommand();
     try {
-      List<Journal.Entry> entries =
-          command.entries(
-              Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class),
-              Journal.UNSAVED.substring("user.".length()));
-      return entries.isEmpty() ? "" : command.table(entries);
+      List<Journal.Entry> entries = entries(mount, Journal.UNSAVED);
+      return entries.isEmpty() ? "" : new JournalCommand().table(entries);
     } catch (MountFailure e) {
       return "";
     }
   }
 
-  private List<Journal.Entry> entries(UserDefinedFileAttributeView attributes, String name)
-      throws MountFailure {
+  private static List<Journal.Entry> entries(Path directory, String name) throws MountFailure {
     ByteBuffer lines = ByteBuffer.allocate(MAX_BYTES);
     try {
-      attributes.read(name, lines);
+      Files.getFileAttributeView(directory, UserDefinedFileAttributeView.class)
+          .read(name.substring("user.".length()), lines);
     } catch (IOException e) {
       throw new MountFailure(
           MountFailure.NOT_FOUND, directory + " is no directory of a writable mount", e);

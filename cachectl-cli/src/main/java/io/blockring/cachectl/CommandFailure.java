@@ -1,5 +1,8 @@
 package io.blockring.cachectl;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /**
  * A command that cannot do what was asked. The message is shown to the user without any other
  * context.
@@ -30,5 +33,19 @@ public final class CommandFailure extends Exception {
   /** Whether the same request may succeed later. */
   public boolean isTransient() {
     return exitCode == ExitCode.UNAVAILABLE || exitCode == ExitCode.BUSY;
+  }
+
+  /** A function that may fail. */
+  public interface Mapper<T, R> {
+    R apply(T item) throws CommandFailure;
+  }
+
+  /** Maps the items in their order, until one fails. A stream could not pass the failure on. */
+  public static <T, R> List<R> map(Iterable<T> items, Mapper<T, R> mapper) throws CommandFailure {
+    List<R> results = new ArrayList<>();
+    for (T item : items) {
+      results.add(mapper.apply(item));
+    }
+    return results;
   }
 }

@@ -25,11 +25,8 @@ final class EscapingStream extends PrintStream {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       boolean breaksOrTurnsLine = c >= 0x2028 && c <= 0x202e;
-      if (breaksOrTurnsLine || (Character.isISOControl(c) && c != '\n' && c != '\t')) {
-        shown.append("\\u%04x".formatted((int) c));
-      } else {
-        shown.append(c);
-      }
+      boolean isControl = Character.isISOControl(c) && c != '\n' && c != '\t';
+      shown.append(breaksOrTurnsLine || isControl ? "\\u%04x".formatted((int) c) : c);
     }
     super.print(shown.toString());
   }

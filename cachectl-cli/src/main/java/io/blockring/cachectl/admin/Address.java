@@ -1,7 +1,6 @@
 package io.blockring.cachectl.admin;
 
 import io.blockring.cachectl.CommandFailure;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,11 +36,7 @@ public record Address(String host, int port, boolean isTls) {
 
   /** Parses addresses with commas between them. */
   public static List<Address> parseAll(String text) throws CommandFailure {
-    List<Address> all = new ArrayList<>();
-    for (String one : text.split(",")) {
-      all.add(parse(one));
-    }
-    return all;
+    return CommandFailure.map(List.of(text.split(",")), Address::parse);
   }
 
   /** Returns host and port as a Host header has them. */

@@ -167,19 +167,11 @@ public record Json(Map<String, @Nullable Object> fields, String source) {
 
   /** Returns one text field of each object. */
   public static List<String> textsOf(List<Json> objects, String name) throws CommandFailure {
-    List<String> texts = new ArrayList<>();
-    for (Json object : objects) {
-      texts.add(object.text(name));
-    }
-    return texts;
+    return CommandFailure.map(objects, object -> object.text(name));
   }
 
   private <T> List<T> items(String name, Class<T> type) throws CommandFailure {
-    List<T> items = new ArrayList<>();
-    for (Object item : required(name, List.class)) {
-      items.add(as(name, item, type));
-    }
-    return items;
+    return CommandFailure.map((List<?>) required(name, List.class), item -> as(name, item, type));
   }
 
   /** Returns the names of all fields, in the order in which they came. */

@@ -4,7 +4,6 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -187,11 +186,8 @@ final class Candidates {
   }
 
   private static List<String> warmups(Invocation invocation) throws CommandFailure {
-    List<String> names = new ArrayList<>();
-    for (Json warmup : invocation.client().ask(Request.get("warmups")).objects("warmups")) {
-      names.add(warmup.object("set").text("name"));
-    }
-    return names;
+    List<Json> warmups = invocation.client().ask(Request.get("warmups")).objects("warmups");
+    return CommandFailure.map(warmups, warmup -> warmup.object("set").text("name"));
   }
 
   private static List<String> paths(Invocation invocation, String begun) throws CommandFailure {

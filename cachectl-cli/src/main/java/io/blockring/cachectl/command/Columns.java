@@ -5,21 +5,15 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.screen.Human;
 import io.blockring.cachectl.screen.Table;
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /** The columns of a table of JSON objects. Titles are unique, and written as for {@link Table}. */
 final class Columns {
-  /** What one column shows of an object. */
-  interface Cell {
-    Object of(Json object) throws CommandFailure;
-  }
+  private final Map<String, CommandFailure.Mapper<Json, Object>> cells = new LinkedHashMap<>();
 
-  private final Map<String, Cell> cells = new LinkedHashMap<>();
-
-  Columns add(String title, Cell cell) {
+  Columns add(String title, CommandFailure.Mapper<Json, Object> cell) {
     cells.put(title, cell);
     return this;
   }
@@ -45,10 +39,7 @@ final class Columns {
   Table table(List<Json> objects) throws CommandFailure {
     Table table = new Table(cells.keySet().toArray(String[]::new));
     for (Json object : objects) {
-      List<String> row = new ArrayList<>();
-      for (Cell cell : cells.values()) {
-        row.add(cell.of(object).toString());
-      }
+      List<String> row = CommandFailure.map(cells.values(), cell -> cell.apply(object).toString());
       table.add(row.toArray(String[]::new));
     }
     return table;

@@ -12,7 +12,6 @@ import io.blockring.client.host.Mounted;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -184,11 +183,7 @@ public final class Invocation {
   }
 
   List<String> paths(List<String> names) throws CommandFailure {
-    List<String> paths = new ArrayList<>();
-    for (String name : names) {
-      paths.add(path(name));
-    }
-    return paths;
+    return CommandFailure.map(names, this::path);
   }
 
   /** Returns {@code --timeout}; null when it was not given. */

@@ -4,7 +4,6 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -37,11 +36,8 @@ final class KubernetesNodeCommand extends Subcommand {
   }
 
   private static List<String> facts(Json node) throws CommandFailure {
-    List<String> facts = new ArrayList<>();
     Json labels = node.object("metadata").object("labels");
-    for (String key : labels.names()) {
-      facts.add("label " + key + "=" + labels.text(key));
-    }
+    var facts = CommandFailure.map(labels.names(), key -> "label " + key + "=" + labels.text(key));
     if (node.object("spec").has("taints")) {
       for (Json taint : node.object("spec").objects("taints")) {
         facts.add("taint " + taint.text("key"));
