@@ -221,6 +221,28 @@ class MountWritesIT {
     assertThat(folder).isEmptyDirectory();
   }
 
+  @Test
+  @Tag("long")
+  void bench_leaves_staging_room_to_jobs_and_reads_no_file_of_another_run() throws Exception {
+    Path disk = Files.createDirectory(home.resolve("tight-staging"));
+    assertThat(
+            MountedDirectory.run(
+                    "mount", "-t", "tmpfs", "-o", "size=24m,mode=700", "tight", "" + disk)
+                .status())
+        .isZero();
+    try (MountedDirectory tight = mount("tight")) {
+      Path folder = Files.createDirectory(tight.path("tight"));
+      Files.write(folder.resolve(".cachectl-bench-other"), new byte[110_000]);
+
+      CachectlRun run = CachectlRun.at(stage.node(1), "bench", "" + folder, "--time=200ms");
+
+      run.assertSuccess();
+      assertThat(run.out()).contains("the staging disk has little room", "no warm small file");
+    } finally {
+      MountedDirectory.run("umount", "-l", "" + disk);
+    }
+  }
+
   private static long deliveredBytes() throws CommandFailure {
     String status = CachectlRun.at(stage.node(1), "status", "-o", "json").out();
     return Json.parse(status).object("clusterStats").number("deliveredBytes");
@@ -664,6 +686,12 @@ class MountWritesIT {
                 () -> Files.move(all.path("models/team/allowed"), all.path("models/other")))
             .isInstanceOf(AccessDeniedException.class);
         assertThatThrownBy(() -> Files.delete(all.path("plain/allowed")))
+            .hasMessageContaining("Read-only file system");
+        // This is how bench learns whether to save.
+        assertThat((byte[]) Files.getAttribute(all.path("models/team"), "user:blockring.room"))
+            .asString()
+            .matches("[1-9]\\d+");
+        assertThatThrownBy(() -> Files.getAttribute(all.path("plain"), "user:blockring.room"))
             .hasMessageContaining("Read-only file system");
         assertThatThrownBy(() -> Files.createDirectory(all.path("volume")))
             .hasMessageContaining("Read-only file system");

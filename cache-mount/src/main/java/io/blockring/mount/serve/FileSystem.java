@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Safe for many threads.
  */
 public final class FileSystem {
+  private static final String ROOM = "user.blockring.room";
   final Replies replies;
   private final Options settings;
   private final InodeTable inodes;
@@ -102,7 +103,8 @@ public final class FileSystem {
   /** Whether the request can be answered without asking the cluster. */
   boolean isQuick(FuseRequest request) {
     return switch (request) {
-      case FuseRequest.GetXattr asked -> !BackingFiles.ATTRIBUTE.equals(asked.name());
+      case FuseRequest.GetXattr asked ->
+          !BackingFiles.ATTRIBUTE.equals(asked.name()) && !ROOM.equals(asked.name());
       case FuseRequest.Release _ -> !isAboutStagedFile(request);
       case FuseRequest.Locking _ -> true;
       case FuseRequest.Change _,
@@ -222,7 +224,7 @@ public final class FileSystem {
       }
       case FuseRequest.GetXattr _, FuseRequest.ReadLink _, FuseRequest.ReadDirectory _
           when !pending.mayBlock -> {}
-      case FuseRequest.GetXattr asked -> pending.answer(xattr(asked));
+      case FuseRequest.GetXattr asked -> pending.answer(xattr(asked, pending));
       case FuseRequest.ReadLink asked -> pending.answer(links.read(inode(asked), scope()));
       case FuseRequest.OpenDirectory asked -> pending.answer(Replies.opened(asked.header().id()));
       case FuseRequest.ReadDirectory asked -> directories.read(directory(id), asked, pending);
@@ -423,7 +425,8 @@ public final class FileSystem {
     }
   }
 
-  private ByteBuffer xattr(FuseRequest.GetXattr asked) throws ErrnoException {
+  private ByteBuffer xattr(FuseRequest.GetXattr asked, PendingRequest pending)
+      throws ErrnoException {
     if (backing == null && writes == null) {
       throw new ErrnoException(Errno.ENOSYS, "the kernel need not ask again");
     }
@@ -434,6 +437,11 @@ public final class FileSystem {
       ByteBuffer entries =
           writes.journal(asked.header().userId(), folder, Journal.UNSAVED.equals(asked.name()));
       return xattr(asked, entries, entries.limit());
+    }
+    if (writes != null && ROOM.equals(asked.name()) && inode(asked) instanceof Inode.Directory in) {
+      String key = NameChanges.key(in, ROOM);
+      long room = writes.room(pending, lookups.volume(in.volume()), key);
+      return xattr(asked, StandardCharsets.US_ASCII.encode("" + room), /* announcedBytes= */ 19);
     }
     if (backing == null
         || !BackingFiles.ATTRIBUTE.equals(asked.name())

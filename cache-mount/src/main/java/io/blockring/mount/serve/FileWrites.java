@@ -295,6 +295,12 @@ final class FileWrites {
     pending.answer(pending.replies().attributes(file.attributes(), Duration.ZERO));
   }
 
+  /** Returns how many bytes a user could stage. Fails as the creation of the key would. */
+  long room(PendingRequest pending, VolumeInfo volume, String key) throws ErrnoException {
+    writing.bucket().check(pending.user(), volume, key);
+    return files.directory.room(pending.user().getUid());
+  }
+
   /** Returns the journal's entries below a directory, one in a line, as many as fit. */
   ByteBuffer journal(int user, String folder, boolean isWithOpenFiles) {
     ByteBuffer lines = ByteBuffer.allocate(MAX_ATTRIBUTE_BYTES);

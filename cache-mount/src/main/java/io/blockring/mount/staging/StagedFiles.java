@@ -57,7 +57,7 @@ public final class StagedFiles {
    */
   private static final Pattern TEMPORARY = Pattern.compile("(.*/)?\\.tmp[^/]*", Pattern.DOTALL);
 
-  final StagingDirectory directory;
+  public final StagingDirectory directory;
   private final Namespace cluster;
   private final Bucket bucket;
   final Duration timeout;

@@ -243,6 +243,13 @@ public final class StagingDirectory implements AutoCloseable {
     }
   }
 
+  /** Returns about how many more bytes {@link #requireRoom} would allow. */
+  public long room(int user) throws ErrnoException {
+    long free = onDisk(() -> path.toFile().getUsableSpace()) - FLOOR_BYTES;
+    long share = (free * Shares.TIMES_FREE - shares.of(user).bytes()) / (Shares.TIMES_FREE + 1);
+    return Math.max(0, share);
+  }
+
   /** Refuses bytes that would fill the disk, or exceed their user's share of it. */
   void requireRoom(int user, long bytes) throws ErrnoException {
     long free = onDisk(() -> path.toFile().getUsableSpace());

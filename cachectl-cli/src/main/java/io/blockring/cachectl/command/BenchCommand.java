@@ -13,9 +13,9 @@ import io.blockring.client.host.Mounted;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -47,6 +47,7 @@ final class BenchCommand extends Subcommand {
   private static final int CPUS = Runtime.getRuntime().availableProcessors();
   private static final int MIB = 1 << 20;
   private static final long PIECE_BYTES = 64 * MIB;
+  private static final String PREFIX = ".cachectl-bench-";
   private static final String FULL = "a node would have to evict blocks";
 
   @Parameters(paramLabel = "PATH", description = "A directory in a mount of this host.")
@@ -75,18 +76,19 @@ final class BenchCommand extends Subcommand {
     }
     path = invocation.path(folder.toRealPath() + "/");
     String version = invocation.client().ask(Request.get("status")).text("version");
-    Path own = folder.resolve(".cachectl-bench-" + UUID.randomUUID());
+    Path own = folder.resolve(PREFIX + UUID.randomUUID());
     CompletableFuture<Boolean> cleaned = new CompletableFuture<>();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> interrupt(cleaned)));
     try {
-      // Each stream gets some pieces of the saved file to read.
-      Piece file = new Piece(own, 0, Math.min(room(), Math.max(16, streams) * PIECE_BYTES));
-      boolean isWritable = Files.isWritable(folder);
-      List<Piece> saved = isWritable && file.bytes() >= 16 * MIB ? List.of(file) : List.of();
-      measure("save", Work.SAVE, saved, 1, isWritable ? FULL : "this user cannot write there");
+      long staging = Files.isWritable(folder) ? attribute(folder, "room") : -1;
+      // Each stream gets some pieces of the saved file to read. Jobs need staging room too.
+      long bytes = Math.min(Math.min(room(), staging / 3), Math.max(16, streams) * PIECE_BYTES);
+      List<Piece> saved = bytes >= 16 * MIB ? List.of(new Piece(own, 0, bytes)) : List.of();
+      String lack = bytes < staging / 3 ? FULL : "the staging disk has little room";
+      measure("save", Work.SAVE, saved, 1, staging < 0 ? "this user cannot write there" : lack);
       evict(own);
-      List<Piece> large = readCold("large", folder, 16 * MIB, Long.MAX_VALUE, streams);
-      List<Piece> small = readCold("small", folder, 1, MIB - 1, 4 * streams);
+      List<Piece> large = readCold("large", own, 16 * MIB, Long.MAX_VALUE, streams);
+      List<Piece> small = readCold("small", own, 1, MIB - 1, 4 * streams);
       measure("warm, one stream", Work.WARM, large, 1, "it has no warm large file to read");
       measure("warm, large", Work.WARM, large, streams, "it has no warm large file to read");
       measure("warm, small", Work.WARM, small, 4 * streams, "it has no warm small file to read");
@@ -140,17 +142,18 @@ final class BenchCommand extends Subcommand {
   }
 
   /** Measures files of which no byte is cached, and returns all pieces that are warm afterwards. */
-  private List<Piece> readCold(String kind, Path folder, long least, long most, int count)
+  private List<Piece> readCold(String kind, Path own, long least, long most, int count)
       throws Exception {
     List<Piece> cold = new ArrayList<>();
     List<Piece> warm = new ArrayList<>();
     String lack = "a short search found no such file";
     long room = room();
     for (Json stat : stats(least, most)) {
-      Path file = Path.of(folder.toString(), stat.text("path").substring(path.length()));
+      Path file = Path.of("" + own.getParent(), stat.text("path").substring(path.length()));
       long size = stat.number("sizeBytes");
       long cached = stat.number("residentBytes");
-      boolean isUsable = (cached == 0 || cached == size) && Files.isReadable(file);
+      boolean isOfOtherRun = file.toString().contains(PREFIX) && !file.equals(own);
+      boolean isUsable = (cached == 0 || cached == size) && !isOfOtherRun && Files.isReadable(file);
       for (long at = 0; at < size && isUsable; at += PIECE_BYTES) {
         Piece piece = new Piece(file, at, Math.min(PIECE_BYTES, size - at));
         room -= cached == 0 ? piece.bytes() : 0;
@@ -161,7 +164,7 @@ final class BenchCommand extends Subcommand {
       lack = room < 0 ? FULL : "the files that it can read are cached, wholly or in part";
     }
     List<Piece> probed = warm.isEmpty() ? cold : warm; // An open may fetch the first block.
-    if (!probed.isEmpty() && hasFileCache(probed.getLast().file())) {
+    if (!probed.isEmpty() && attribute(probed.getLast().file(), "local") >= 0) {
       return measure("cold, " + kind, Work.COLD, List.of(), 0, "the mount has a file cache");
     }
     warm.addAll(measure("cold, " + kind, Work.COLD, cold, count, lack));
@@ -183,12 +186,13 @@ final class BenchCommand extends Subcommand {
     }
   }
 
-  private static boolean hasFileCache(Path file) {
-    var attributes = Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
+  /** Returns a number that the mount tells in an extended attribute, or else -1. */
+  private static long attribute(Path file, String name) {
     try {
-      return attributes.size("blockring.local") > 0;
+      byte[] digits = (byte[]) Files.getAttribute(file, "user:blockring." + name);
+      return Long.parseLong(new String(digits, StandardCharsets.US_ASCII));
     } catch (IOException e) {
-      return false;
+      return -1;
     }
   }
 

@@ -84,7 +84,8 @@ final class PathNames {
       for (Mounted mount : mounts) {
         if (local.startsWith(mount.target())) {
           Path below = Path.of(mount.target()).relativize(local);
-          shown = mount.path().resolve(below) + (name.endsWith("/") ? "/" : "");
+          shown = mount.path().resolve(below).toString();
+          shown += name.endsWith("/") && !shown.equals("/") ? "/" : "";
         }
       }
       return shown;

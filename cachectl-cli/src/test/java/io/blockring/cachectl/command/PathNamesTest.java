@@ -24,6 +24,7 @@ class PathNamesTest {
       21 20 0:51 / /mnt/my\\040models rw shared:1 - fuse.blockring blockring:/models rw
       22 20 0:52 /models/team /pod rw - fuse.blockring blockring:/ rw
       23 20 0:53 / /data rw - fuse.blockring blockring:/models rw
+      24 20 0:54 / /all rw - fuse.blockring blockring:/ rw
       """;
 
   @TempDir Path home;
@@ -41,6 +42,7 @@ class PathNamesTest {
     "az://account/data/x/, /data/x/",
     "/mnt/my models/sd/, /models/sd/",
     "/mnt/my models, /models",
+    "/all/, /",
     "/pod/x, /models/team/x",
     "/data/x, /data/x"
   })
