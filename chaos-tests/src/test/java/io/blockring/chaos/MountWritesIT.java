@@ -111,6 +111,15 @@ class MountWritesIT {
     return MountedDirectory.mount(path, directory, stage.node(1), writable(name, more));
   }
 
+  /** Mounts a small disk as the staging directory of a mount. The caller unmounts it. */
+  private static Path stagingDisk(String name, int mebibytes) throws Exception {
+    Path disk = Files.createDirectory(home.resolve(name + "-staging"));
+    String options = "mode=700,size=" + mebibytes + "m";
+    var run = MountedDirectory.run("mount", "-t", "tmpfs", "-o", options, name, "" + disk);
+    assertThat(run.status()).isZero();
+    return disk;
+  }
+
   private static String[] writable(String name, String... more) {
     String staging = "--staging-dir=" + home.resolve(name + "-staging");
     return Stream.concat(
@@ -224,12 +233,7 @@ class MountWritesIT {
   @Test
   @Tag("long")
   void bench_leaves_staging_room_to_jobs_and_reads_no_file_of_another_run() throws Exception {
-    Path disk = Files.createDirectory(home.resolve("tight-staging"));
-    assertThat(
-            MountedDirectory.run(
-                    "mount", "-t", "tmpfs", "-o", "size=24m,mode=700", "tight", "" + disk)
-                .status())
-        .isZero();
+    Path disk = stagingDisk("tight", 24);
     try (MountedDirectory tight = mount("tight")) {
       Path folder = Files.createDirectory(tight.path("tight"));
       Files.write(folder.resolve(".cachectl-bench-other"), new byte[110_000]);
@@ -310,12 +314,7 @@ class MountWritesIT {
   @Test
   @Tag("long")
   void many_writers_of_one_user_have_one_share() throws Exception {
-    Path disk = Files.createDirectories(home.resolve("ranks-staging"));
-    assertThat(
-            MountedDirectory.run(
-                    "mount", "-t", "tmpfs", "-o", "size=96m,mode=700", "ranks", "" + disk)
-                .status())
-        .isZero();
+    Path disk = stagingDisk("ranks", 96);
     try (MountedDirectory ranks = mount("ranks")) {
       check(
           "many_writers_of_one_user_have_one_share",
@@ -623,12 +622,7 @@ class MountWritesIT {
   @Test
   @Tag("long")
   void a_full_staging_disk_gives_enospc_and_leaves_the_old_object() throws Exception {
-    Path disk = Files.createDirectories(home.resolve("small-staging"));
-    assertThat(
-            MountedDirectory.run(
-                    "mount", "-t", "tmpfs", "-o", "size=24m,mode=700", "small", "" + disk)
-                .status())
-        .isZero();
+    Path disk = stagingDisk("small", 24);
     try (MountedDirectory small = mount("small");
         InputStream bytes = LARGE.open()) {
       Files.createDirectory(small.path("disk"));
