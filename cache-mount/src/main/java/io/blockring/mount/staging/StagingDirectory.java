@@ -243,7 +243,7 @@ public final class StagingDirectory implements AutoCloseable {
     }
   }
 
-  /** Returns about how many more bytes {@link #requireRoom} would allow. */
+  /** Returns how many bytes are left of a user's share of the disk. */
   public long room(int user) throws ErrnoException {
     long free = onDisk(() -> path.toFile().getUsableSpace()) - FLOOR_BYTES;
     long share = (free * Shares.TIMES_FREE - shares.of(user).bytes()) / (Shares.TIMES_FREE + 1);
@@ -252,14 +252,13 @@ public final class StagingDirectory implements AutoCloseable {
 
   /** Refuses bytes that would fill the disk, or exceed their user's share of it. */
   void requireRoom(int user, long bytes) throws ErrnoException {
-    long free = onDisk(() -> path.toFile().getUsableSpace());
-    long held = shares.of(user).bytes();
-    long kept = FLOOR_BYTES + (held + bytes) / Shares.TIMES_FREE;
-    if (free - bytes < kept) {
+    long room = room(user);
+    if (bytes >= room) {
+      long held = shares.of(user).bytes();
       throw new ErrnoException(
           Errno.ENOSPC,
-          "--staging-dir %s has %d bytes free. User %s holds %d, needs %d more, and must leave %d for others"
-              .formatted(path, free, Integer.toUnsignedString(user), held, bytes, kept));
+          "--staging-dir %s is too full. User %s holds %d bytes, needs %d more, and has room for %d"
+              .formatted(path, Integer.toUnsignedString(user), held, bytes, room));
     }
   }
 

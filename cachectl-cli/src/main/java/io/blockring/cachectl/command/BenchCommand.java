@@ -72,7 +72,8 @@ final class BenchCommand extends Subcommand {
     }
     Path folder = isMounted(Path.of(path)) ? Path.of(path) : Path.of("/mnt", invocation.path(path));
     if (!isMounted(folder)) {
-      throw new CommandFailure(ExitCode.NOT_FOUND, path + " is no directory in a mount here");
+      throw new CommandFailure(
+          ExitCode.NOT_FOUND, path + " is no directory in a mount that this user can reach");
     }
     path = invocation.path(folder.toRealPath() + "/");
     String version = invocation.client().ask(Request.get("status")).text("version");
@@ -85,7 +86,8 @@ final class BenchCommand extends Subcommand {
       long bytes = Math.min(Math.min(room(), staging / 3), Math.max(16, streams) * PIECE_BYTES);
       List<Piece> saved = bytes >= 16 * MIB ? List.of(new Piece(own, 0, bytes)) : List.of();
       String lack = bytes < staging / 3 ? FULL : "the staging disk has little room";
-      measure("save", Work.SAVE, saved, 1, staging < 0 ? "this user cannot write there" : lack);
+      String refusal = "this user cannot write there, or the mount did not tell its staging room";
+      measure("save", Work.SAVE, saved, 1, staging < 0 ? refusal : lack);
       evict(own);
       List<Piece> large = readCold("large", own, 16 * MIB, Long.MAX_VALUE, streams);
       List<Piece> small = readCold("small", own, 1, MIB - 1, 4 * streams);
