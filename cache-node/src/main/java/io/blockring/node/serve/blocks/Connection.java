@@ -63,7 +63,7 @@ final class Connection extends HttpConnection {
   private @Nullable ByteBuf lent;
 
   private boolean isMarked;
-  private boolean takesWholePieces;
+  private boolean hasLargeSendBuffer;
 
   Connection(BlockPort port, DuplexChannel channel) {
     super(port, channel);
@@ -210,13 +210,11 @@ final class Connection extends HttpConnection {
     }
   }
 
-  /**
-   * Lets the socket take a whole piece in one call, or ends that. Stored blocks leave through a
-   * small buffer, so that the {@link SendQueue} notices a slow reader.
-   */
-  void takeWholePieces(boolean isWanted) {
-    if (isWanted != takesWholePieces && channel().isActive()) {
-      takesWholePieces = isWanted;
+  /** Read-ahead gets a large send buffer, except in a crowd, where a slow reader must show. */
+  void sizeSendBuffer(TrafficClass trafficClass, boolean isInCrowd) {
+    boolean isWanted = trafficClass == TrafficClass.READ_AHEAD && !isInCrowd;
+    if (isWanted != hasLargeSendBuffer && channel().isActive()) {
+      hasLargeSendBuffer = isWanted;
       HttpPort.boundUnsent(
           channel(),
           isWanted ? 2 * BlockTransfer.LARGE_CHUNK_BYTES : port.settings.sendBufferBytes());

@@ -11,7 +11,6 @@ import io.blockring.client.peer.Trouble;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.http.HttpConnection;
 import io.blockring.node.serve.http.RefusedException;
@@ -139,7 +138,6 @@ final class PortExchange implements HttpConnection.Exchange {
       }
     } else {
       TierName tier = isRead() ? port.service.tierOfResident(resolved.key()) : TierName.SSD;
-      connection.takeWholePieces(false);
       reply = new ResidentReply(this, resolved, lease, tier);
       reply.start();
     }
@@ -199,7 +197,7 @@ final class PortExchange implements HttpConnection.Exchange {
     if (filling == null) {
       refuse(new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here"));
     } else {
-      connection.takeWholePieces(request.scope.trafficClass() == TrafficClass.READ_AHEAD);
+      connection.sizeSendBuffer(request.scope.trafficClass(), false);
       reply = new FillingReply(this, asked, filling);
       reply.start();
     }

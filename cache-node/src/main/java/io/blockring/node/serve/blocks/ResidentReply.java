@@ -39,6 +39,7 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
       exchange.isHeadSent = true;
       connection.endWith(head(tier, BlockWire.RESIDENT, 0, 0));
     } else if (needsTurn()) {
+      connection.sizeSendBuffer(request.scope.trafficClass(), port.counters().queued.sum() > 0);
       // The disk is read afterwards, so that a crowd in the queue holds no buffers.
       ticket = port.queue.new Ticket(connection, request.scope.holder(), this::transfer);
       ticket.enter(request.scope);

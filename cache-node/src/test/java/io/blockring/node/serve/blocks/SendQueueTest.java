@@ -1,6 +1,7 @@
 package io.blockring.node.serve.blocks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.flow.Permits;
@@ -13,7 +14,9 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.serve.http.BlockTransfer;
+import io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -151,6 +154,36 @@ class SendQueueTest {
     assertThat(queue.chunkBytes(later)).isEqualTo(BlockTransfer.LARGE_CHUNK_BYTES);
     queued.increment();
     assertThat(queue.chunkBytes(later)).isEqualTo(BlockTransfer.SMALL_CHUNK_BYTES);
+  }
+
+  @Test
+  void read_ahead_gets_a_large_send_buffer_except_in_a_crowd() throws Exception {
+    try (Socket socket = new Socket()) {
+      socket.setSendBufferSize(1 << 20);
+      assumeTrue(socket.getSendBufferSize() >= 1 << 20, "net.core.wmem_max is below 1 MiB");
+    }
+    String[] ahead = {
+      "x-blockring-class: " + TrafficClass.READ_AHEAD.label(), BlockWire.DEADLINE + ": 600000"
+    };
+    PortFixture quiet = port(Duration.ofHours(1));
+    quiet.blocks.store(FILE, 0);
+    RawReader reader = ask(quiet, ahead);
+    assertThat(reader.reply(false).body()).isEqualTo(FakeBlocks.content(FILE, 0));
+    assertThat(largeSendBuffers(quiet)).isOne();
+    reader.send(PortFixture.request(FILE, 0)).reply(false);
+    assertThat(largeSendBuffers(quiet)).isZero();
+
+    PortFixture owner = crowded(Duration.ofHours(1));
+    enqueue(owner, 1);
+    ask(owner, ahead);
+    awaitQueued(owner, 2);
+    assertThat(largeSendBuffers(owner)).isZero();
+  }
+
+  private static long largeSendBuffers(PortFixture owner) {
+    return owner.port.connections().stream()
+        .filter(open -> open.channel().config().getOption(ChannelOption.SO_SNDBUF) >= 1 << 20)
+        .count();
   }
 
   @Test
