@@ -3,18 +3,20 @@ package io.blockring.client.metadata;
 import io.blockring.wire.v1.PageChanges;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Merges evidence into pages, name by name: see {@link Fact#merge}. It adds up what has changed
- * over all its merges. It belongs to one thread.
+ * over all its merges. It belongs to one thread, but any may read {@link #emptiedFolders}.
  */
 public final class PageMerge {
   private final PageChanges.Builder changes = PageChanges.newBuilder();
-  private final List<Page> emptied = new ArrayList<>();
+  private final Collection<Page> emptied = new ConcurrentLinkedQueue<>();
 
   /** Consecutive ranges that have the same listing. */
   private record Run(String after, Span listed, List<Fact> facts) {}
@@ -23,8 +25,8 @@ public final class PageMerge {
     return changes.build();
   }
 
-  /** Returns the empty listings of the folders that were known to exist, and are absent now. */
-  public List<Page> emptiedFolders() {
+  /** Returns the empty listings of the folders that are absent, but may still have names. */
+  public Collection<Page> emptiedFolders() {
     return emptied;
   }
 
@@ -79,7 +81,7 @@ public final class PageMerge {
               ? Objects.requireNonNull(before == null ? heard : before)
               : Fact.merge(before, heard);
       if (heard != null) {
-        count(old.folder(), before, now);
+        count(old.folder(), before, heard, now);
       }
       boolean isImplied =
           now.entry() == null && now.isSettled() && now.span().sent() <= run.listed().sent();
@@ -93,21 +95,23 @@ public final class PageMerge {
     return facts.isEmpty() ? Folder.END : facts.getFirst().name();
   }
 
-  private void count(Folder folder, @Nullable Fact before, Fact now) {
+  private void count(Folder folder, @Nullable Fact before, Fact heard, Fact now) {
     boolean isKnown = before != null && before.hasValue();
     boolean wasThere = before != null && before.entry() != null;
     boolean isOther = before == null || !now.agreesWith(before);
     if (isKnown && (isOther || (before != null && before.isSettled() && !now.isSettled()))) {
       changes.setContradicted(changes.getContradicted() + 1);
     }
-    if (!isOther || !now.hasValue()) {
-      return;
-    }
     if (folder.isChild(now.name())) {
-      if (wasThere && now.isSettled()) {
+      // A doubt or a late answer may have left names in a folder that was never known here.
+      boolean mayHaveNames =
+          wasThere || heard.entry() != null || (before != null && !before.isSettled());
+      if (mayHaveNames && now.entry() == null && now.isSettled()) {
         Folder gone = new Folder(folder.volume(), now.name());
         emptied.add(Page.of(gone, "", Folder.END, now.span(), List.of()));
       }
+    } else if (!isOther || !now.hasValue()) {
+      return;
     } else if (now.entry() == null) {
       changes.setDeleted(changes.getDeleted() + (wasThere ? 1 : 0));
     } else if (wasThere) {

@@ -52,7 +52,7 @@ final class Evidence {
 
   /**
    * Returns the pages of a listing without a delimiter: one for each folder that it has passed
-   * through. A listing from the start also shows that the folders above its prefix exist.
+   * through. It also shows that the folders above its prefix exist.
    */
   static List<Page> ofTree(
       VolumeId volume, String prefix, String startAfter, ListPage listed, Span span) {
@@ -82,9 +82,7 @@ final class Evidence {
             pages.add(Page.ofFacts(folder, own.subList(0, 1))); // The listing began inside it.
           }
         });
-    if (startAfter.isEmpty() && !listed.entries().isEmpty()) {
-      pages.addAll(ofExistence(top, span));
-    }
+    pages.addAll(ofExistence(pages.stream().filter(page -> page.folder().equals(top)).toList()));
     return pages;
   }
 
@@ -106,11 +104,16 @@ final class Evidence {
     return listed.isLast() ? Folder.later(Folder.lastWith(prefix), last) : listed.nextStartAfter();
   }
 
-  /** Returns the pages which say that a folder and those above it exist. */
-  static List<Page> ofExistence(Folder folder, Span span) {
-    return folder.chain().stream()
-        .map(one -> Page.ofFacts(one.parent(), List.of(Fact.folder(one.prefix(), span))))
-        .toList();
+  /** Returns the pages which say that the folders of these pages' entries exist, up to the root. */
+  static List<Page> ofExistence(List<Page> found) {
+    List<Page> pages = new ArrayList<>();
+    for (Page page : found) {
+      for (Folder one : page.data().getHasEntries() ? page.folder().chain() : List.<Folder>of()) {
+        Fact exists = Fact.folder(one.prefix(), page.fact(0).span());
+        pages.add(Page.ofFacts(one.parent(), List.of(exists)));
+      }
+    }
+    return pages;
   }
 
   /** Whether a listing can confirm a fact. Without a strong ETag, it cannot confirm a version. */

@@ -177,6 +177,9 @@ public record Listings(
                   entry -> Folder.ofKey(volume.id(), entry.name()),
                   entry -> Fact.listed(entry, span));
         };
+    if (!query.delimiter().isEmpty()) {
+      pages.reportFolders(evidence);
+    }
     PageChanges changes = pages.offer(evidence);
     if (scope.trafficClass().isForReader() || changes.getContradicted() > 0) {
       client.endLeases(); // This node must not go back behind what it shows now.

@@ -120,21 +120,19 @@ final class OriginLookups {
    *
    * @param range what the listing has beyond this range is left out
    */
-  Listed listing(
-      Volume volume, Page known, Shard range, String prefix, int maxNames, ReadScope scope)
+  Listed listing(Volume volume, Shard range, String prefix, int maxNames, ReadScope scope)
       throws OriginException {
     Query query = new Query(prefix, "/", range.after(), maxNames);
     Evidence.Listed listed = Evidence.list(volume, query, shared(volume, scope), clock);
-    Span span = listed.span();
     Page page =
-        Evidence.ofFolder(volume.id(), prefix, range.after(), listed.page(), span)
+        Evidence.ofFolder(volume.id(), prefix, range.after(), listed.page(), listed.span())
             .slice("", range.through());
     if (!volume.listsAll(page.folder())) {
       List<Fact> facts = page.facts("", Folder.END);
       Page partial = Page.of(page.folder(), page.after(), page.through(), Span.PARTIAL, facts);
-      return new Listed(keep(known, partial, span), false);
+      return new Listed(pages.takeFound(partial), false);
     }
-    return new Listed(keep(known, page, span), !listed.page().isSortedHere());
+    return new Listed(pages.takeFound(page), !listed.page().isSortedHere());
   }
 
   /** Other readers may wait for a request, so it outlasts the one who began it. */
@@ -143,18 +141,7 @@ final class OriginLookups {
   }
 
   private Page keep(Page known, Fact fact) {
-    return keep(known, Page.ofFacts(known.folder(), List.of(fact)), fact.span());
-  }
-
-  /** The first name in a folder also shows that the folders above it exist. */
-  private Page keep(Page known, Page found, Span span) {
-    pages.apply(List.of(found));
-    if (found.data().getHasEntries() && !known.data().getHasEntries()) {
-      if (pages.offer(Evidence.ofExistence(known.folder(), span)).getContradicted() > 0) {
-        pages.noteFolderChange();
-      }
-    }
-    return found;
+    return pages.takeFound(Page.ofFacts(known.folder(), List.of(fact)));
   }
 
   /** Whether a version's bytes can be had even if its key was overwritten a moment ago. */

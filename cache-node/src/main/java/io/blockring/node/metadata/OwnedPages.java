@@ -35,6 +35,8 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
@@ -62,11 +64,13 @@ public final class OwnedPages {
   private static final int MAX_COMPLETED_RANGES = 50_000;
   private static final int MAX_PAGES_IN_OFFER = 2_000;
   private static final int MAX_CONCURRENT_OFFERS = 32;
+  private static final int MAX_EMPTYING_SECONDS = 2;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final PageStore store;
   private final EvidenceClock clock;
   private final Members members;
+  private final Map<PageMerge, CompletableFuture<Boolean>> applying = new ConcurrentHashMap<>();
   private volatile Map<Folder, NavigableSet<String>> splits = Map.of();
   private volatile long unsettledAt;
   private volatile long folderChangedAt;
@@ -132,7 +136,15 @@ public final class OwnedPages {
     boolean isSettled = clock.now() - unsettledAt >= SETTLING_MICROS && placement.isHeldHere(shard);
     Shard done = isSettled && !mustAsk ? shard : complete(placement, shard, name, maxFacts);
     boolean mayLag = done == null && placement.view().ring().owningMembers().size() > 1;
-    return new Read(readStored(done == null ? shard : done, name, through, maxFacts), mayLag);
+    List<Page> stored = readStored(done == null ? shard : done, name, through, maxFacts);
+    // Who is shown that a child is gone must not find its names at their owner afterwards.
+    for (var one : applying.entrySet()) {
+      if (one.getKey().emptiedFolders().stream()
+          .anyMatch(gone -> gone.folder().parent().equals(folder))) {
+        one.getValue().completeOnTimeout(false, MAX_EMPTYING_SECONDS, TimeUnit.SECONDS).join();
+      }
+    }
+    return new Read(stored, mayLag);
   }
 
   /** Like {@link #read}, but asks no other member. */
@@ -239,17 +251,52 @@ public final class OwnedPages {
     return merge.changes();
   }
 
+  /**
+   * Takes and returns an answer of the origin. The parents hear of a folder's first name before.
+   */
+  Page takeFound(Page found) {
+    if (found.data().getHasEntries()
+        && !store
+            .read(found.folder(), found.fact(0).name(), "", 1)
+            .getFirst()
+            .data()
+            .getHasEntries()) {
+      reportFolders(List.of(found));
+    }
+    apply(List.of(found));
+    return found;
+  }
+
+  /** Tells the owners of the folders above that the folders of these pages exist. */
+  void reportFolders(List<Page> found) {
+    if (offer(Evidence.ofExistence(found)).getContradicted() > 0) {
+      noteFolderChange();
+    }
+  }
+
   /** Takes evidence as its owner. The folders that have vanished lose their names too. */
   PageChanges apply(List<Page> evidence) {
-    Placement placement = placement();
     PageMerge merge = new PageMerge();
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    applying.put(merge, done);
+    try {
+      return apply(evidence, merge);
+    } finally {
+      applying.remove(merge, done);
+      done.complete(true);
+    }
+  }
+
+  private PageChanges apply(List<Page> evidence, PageMerge merge) {
+    Placement placement = placement();
     Map<String, List<Page>> urgent = new HashMap<>();
-    boolean isFolderNew = false;
     for (Page page : evidence.stream().flatMap(one -> placement.cut(one).stream()).toList()) {
       Shard shard = placement.shardOf(page);
       Set<String> others = placement.otherHolders(shard);
       long contradicted = merge.changes().getContradicted();
-      isFolderNew |= store.merge(page, merge, others);
+      if (store.merge(page, merge, others)) {
+        noteFolderChange();
+      }
       grown.add(shard);
       if (merge.changes().getContradicted() > contradicted) {
         others.forEach(other -> urgent.computeIfAbsent(other, _ -> new ArrayList<>()).add(page));
@@ -265,7 +312,7 @@ public final class OwnedPages {
         .distinct()
         .forEach(this::reportIfEmpty);
     PageChanges changes = sum(merge.changes(), offer(merge.emptiedFolders()));
-    if (isFolderNew || !merge.emptiedFolders().isEmpty()) {
+    if (!merge.emptiedFolders().isEmpty()) {
       noteFolderChange();
     }
     return changes;
@@ -315,6 +362,18 @@ public final class OwnedPages {
 
   /** Gives evidence to its owners, and waits for them. What no owner takes is handed on later. */
   public PageChanges offer(Collection<Page> evidence) {
+    // Listings go from the top down, so that nobody sees a name before its folder.
+    Map<Integer, List<Page>> byDepth = new TreeMap<>();
+    for (Page page : evidence) {
+      int depth = page.listed().isNever() ? 0 : page.folder().chain().size();
+      byDepth.computeIfAbsent(depth, _ -> new ArrayList<>()).add(page);
+    }
+    return byDepth.values().stream()
+        .map(this::offerAtOnce)
+        .reduce(PageChanges.getDefaultInstance(), OwnedPages::sum);
+  }
+
+  private PageChanges offerAtOnce(List<Page> evidence) {
     Placement placement = placement();
     Map<String, List<Page>> byOwner = new HashMap<>();
     for (Page page : evidence.stream().flatMap(one -> placement.cut(one).stream()).toList()) {

@@ -427,7 +427,7 @@ final class Refresher implements AutoCloseable {
       counters.checks.increment();
       OriginLookups.Listed listed =
           lookups.listing(
-              volume, known, new Shard(folder, after, through), folder.prefix(), maxNames, scope);
+              volume, new Shard(folder, after, through), folder.prefix(), maxNames, scope);
       Page page = listed.page();
       if (!listed.checksInBulk()
           || (page.size() > 0 && !Evidence.isConfirmedByListing(page.fact(0)))) {

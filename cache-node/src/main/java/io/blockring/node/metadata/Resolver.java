@@ -491,7 +491,7 @@ public final class Resolver {
         Shard range =
             new Shard(
                 folder, name, pages.placement().shardOf(folder, Folder.justAfter(name)).through());
-        return lookups.listing(volume, page, range, request.getPrefix(), maxNames, scope).page();
+        return lookups.listing(volume, range, request.getPrefix(), maxNames, scope).page();
       }
       Fact fact = page.fact(name);
       boolean needsBytes =

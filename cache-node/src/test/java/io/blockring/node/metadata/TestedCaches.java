@@ -36,6 +36,7 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.ParallelListing;
 import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
@@ -67,6 +68,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -104,6 +106,9 @@ final class TestedCaches implements AutoCloseable {
 
   /** Whether every member has every block. */
   volatile boolean isResident = true;
+
+  /** A member runs this before it takes pages from another. */
+  volatile Consumer<PageOffer> beforeOffer = _ -> {};
 
   private final BindableService blocks =
       new BlocksGrpc.BlocksImplBase() {
@@ -297,6 +302,9 @@ final class TestedCaches implements AutoCloseable {
 
         @Override
         public void onMessage(Q message) {
+          if (message instanceof PageOffer offer) {
+            beforeOffer.accept(offer);
+          }
           isLost =
               refused.contains(method)
                   || (method.equals("GetVote") && isCutOff(((VoteRequest) message).getMember()));

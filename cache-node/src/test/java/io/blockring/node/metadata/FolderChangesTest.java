@@ -1,0 +1,173 @@
+package io.blockring.node.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.blockring.client.metadata.MetadataClient;
+import io.blockring.node.cluster.membership.Eventually;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A folder comes or goes, and its parent has another owner. No reader goes back (promise 4). */
+@Timeout(300)
+@SuppressWarnings("NullAway.Init") // Each test starts its own caches.
+class FolderChangesTest {
+  private TestedCaches caches;
+  private MemoryBucket bucket;
+  private String folder;
+
+  /** The index of the member that owns the folder. The other one owns the root. */
+  private int owner;
+
+  @BeforeEach
+  void start(@TempDir Path home) throws Exception {
+    caches = new TestedCaches(home).add(2);
+    bucket = caches.bucket;
+    folder =
+        Stream.iterate("d/", name -> "d" + name)
+            .filter(name -> !caches.ownerOf(name + "k").equals(caches.ownerOf("k")))
+            .findFirst()
+            .orElseThrow();
+    owner = caches.nodes.indexOf(caches.ownerOf(folder + "k"));
+    caches.pass(Duration.ofMinutes(2));
+  }
+
+  @AfterEach
+  void stop() {
+    caches.close();
+  }
+
+  private static Runnable unchecked(ThrowingCallable work) {
+    return () -> assertThatCode(work).doesNotThrowAnyException();
+  }
+
+  private void load(String prefix, String delimiter, String after) throws Exception {
+    Listings.Query query = new Listings.Query(prefix, delimiter, after, 10);
+    caches.nodes.get(owner).cache.listings.load(caches.volume, query, TestedCaches.scope());
+  }
+
+  private void assertThatListingFollowsRead() throws Exception {
+    bucket.objects.put(folder + "new", 1);
+    caches.client(owner).openAnew(caches.volume, folder + "new", TestedCaches.scope());
+    assertThat(caches.names(owner, "", "/")).containsExactly(folder);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', a", "/, ''", "-, ''"})
+  void any_listing_of_a_new_folder_reaches_its_parent(String delimiter, String after)
+      throws Exception {
+    assertThat(caches.names(owner, "", "/")).isEmpty();
+    bucket.objects.put(folder + "new", 1);
+    load(folder, delimiter, after.isEmpty() ? "" : folder + after);
+
+    assertThatListingFollowsRead();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_folder_comes_back_that_was_deleted_during_a_read(boolean isDoubted) throws Exception {
+    bucket.objects.put(folder + "old", 1);
+    Runnable delete =
+        unchecked(
+            () -> {
+              caches.beforeOffer = _ -> {};
+              bucket.objects.clear();
+              load("", "/", "");
+            });
+    if (isDoubted) {
+      bucket.afterNext.set(delete);
+    } else {
+      caches.beforeOffer = _ -> delete.run();
+    }
+    caches.open(owner, folder + "old");
+    load("", "/", "");
+
+    assertThatListingFollowsRead();
+  }
+
+  @Test
+  void a_folder_goes_and_comes_back_during_one_request() throws Exception {
+    bucket.objects.put(folder + "old", 1);
+    caches.open(owner, folder + "old");
+    bucket.beforeNext.set(
+        unchecked(
+            () -> {
+              bucket.objects.clear();
+              load("", "/", "");
+              bucket.objects.put(folder + "new", 1);
+            }));
+
+    assertThatListingFollowsRead();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void nobody_sees_the_first_file_before_the_parent_has_its_folder(boolean isListed)
+      throws Exception {
+    assertThat(caches.names(owner, "", "/")).isEmpty();
+    bucket.objects.put(folder + "new", 1);
+    MetadataClient other = caches.nodes.getFirst().newClient();
+    Queue<Boolean> wasSeen = new ConcurrentLinkedQueue<>();
+    Runnable look =
+        unchecked(
+            () ->
+                wasSeen.add(
+                    other.findKnown(caches.volume, folder + "new", TestedCaches.scope()) != null));
+    caches.beforeOffer = _ -> look.run();
+
+    if (isListed) {
+      load("", "", "");
+    } else {
+      caches.open(owner, folder + "new");
+    }
+
+    assertThat(wasSeen).startsWith(false);
+  }
+
+  @Test
+  void nobody_misses_a_folder_before_its_files_are_gone() throws Exception {
+    bucket.objects.put(folder + "old", 1);
+    caches.open(1 - owner, folder + "old");
+    bucket.objects.clear();
+    FutureTask<Integer> read =
+        new FutureTask<>(
+            () -> {
+              assertThat(caches.names(1 - owner, "", "/")).isEmpty();
+              return caches.open(1 - owner, folder + "old");
+            });
+    Thread reader = new Thread(read);
+    Runnable overtake =
+        unchecked(
+            () -> {
+              reader.start();
+              Eventually.within(
+                  Duration.ofMinutes(1),
+                  () -> read.isDone() || LockSupport.getBlocker(reader) != null,
+                  reader::getState);
+            });
+    caches.beforeOffer =
+        offer -> {
+          if (!offer.getIsCopy() && offer.getPages(0).getFolder().equals(folder)) {
+            overtake.run();
+          }
+        };
+
+    load("", "/", "");
+
+    assertThat(read.get()).isZero();
+  }
+}
