@@ -106,9 +106,10 @@ public final class PageMerge {
       // A doubt or a late answer may have left names in a folder that was never known here.
       boolean mayHaveNames =
           wasThere || heard.entry() != null || (before != null && !before.isSettled());
-      if (mayHaveNames && now.entry() == null && now.isSettled()) {
+      Fact absent = now.isSettled() ? now : heard;
+      if (mayHaveNames && absent.entry() == null && absent.isSettled()) {
         Folder gone = new Folder(folder.volume(), now.name());
-        emptied.add(Page.of(gone, "", Folder.END, now.span(), List.of()));
+        emptied.add(Page.of(gone, "", Folder.END, absent.span(), List.of()));
       }
     } else if (!isOther || !now.hasValue()) {
       return;

@@ -18,6 +18,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.metadata.MarkedKeys.Name;
 import io.blockring.node.metadata.MetadataCache.Members;
 import io.blockring.wire.v1.PageChanges;
 import io.blockring.wire.v1.PageData;
@@ -40,6 +41,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +67,7 @@ public final class OwnedPages {
   private static final int MAX_COMPLETED_RANGES = 50_000;
   private static final int MAX_PAGES_IN_OFFER = 2_000;
   private static final int MAX_CONCURRENT_OFFERS = 32;
-  private static final int MAX_EMPTYING_SECONDS = 2;
+  private static final int EMPTYING_SECONDS = 2;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final PageStore store;
@@ -136,15 +139,23 @@ public final class OwnedPages {
     boolean isSettled = clock.now() - unsettledAt >= SETTLING_MICROS && placement.isHeldHere(shard);
     Shard done = isSettled && !mustAsk ? shard : complete(placement, shard, name, maxFacts);
     boolean mayLag = done == null && placement.view().ring().owningMembers().size() > 1;
-    List<Page> stored = readStored(done == null ? shard : done, name, through, maxFacts);
-    // Who is shown that a child is gone must not find its names at their owner afterwards.
-    for (var one : applying.entrySet()) {
-      if (one.getKey().emptiedFolders().stream()
-          .anyMatch(gone -> gone.folder().parent().equals(folder))) {
-        one.getValue().completeOnTimeout(false, MAX_EMPTYING_SECONDS, TimeUnit.SECONDS).join();
-      }
-    }
-    return new Read(stored, mayLag);
+    Shard range = done == null ? shard : done;
+    List<Page> stored = readStored(range, name, through, maxFacts);
+    return new Read(
+        awaitEmptied(stored) ? readStored(range, name, through, maxFacts) : stored, mayLag);
+  }
+
+  /** Waits until the vanished children of these pages have no names. Returns whether it waited. */
+  private boolean awaitEmptied(List<Page> shown) {
+    Set<Folder> parents = shown.stream().map(Page::folder).collect(Collectors.toSet());
+    Predicate<Page> isChild = gone -> parents.contains(gone.folder().parent());
+    List<CompletableFuture<Boolean>> waits =
+        applying.entrySet().stream()
+            .filter(one -> one.getKey().emptiedFolders().stream().anyMatch(isChild))
+            .map(one -> one.getValue().completeOnTimeout(false, EMPTYING_SECONDS, TimeUnit.SECONDS))
+            .toList();
+    waits.forEach(CompletableFuture::join);
+    return !waits.isEmpty();
   }
 
   /** Like {@link #read}, but asks no other member. */
@@ -255,16 +266,15 @@ public final class OwnedPages {
    * Takes and returns an answer of the origin. The parents hear of a folder's first name before.
    */
   Page takeFound(Page found) {
-    if (found.data().getHasEntries()
-        && !store
-            .read(found.folder(), found.fact(0).name(), "", 1)
-            .getFirst()
-            .data()
-            .getHasEntries()) {
+    if (found.data().getHasEntries() && !hasEntriesAround(found.folder(), found.fact(0).name())) {
       reportFolders(List.of(found));
     }
     apply(List.of(found));
     return found;
+  }
+
+  private boolean hasEntriesAround(Folder folder, String name) {
+    return store.read(folder, name, "", 1).getFirst().data().getHasEntries();
   }
 
   /** Tells the owners of the folders above that the folders of these pages exist. */
@@ -284,6 +294,7 @@ public final class OwnedPages {
     } finally {
       applying.remove(merge, done);
       done.complete(true);
+      awaitEmptied(evidence.stream().filter(page -> !page.listed().isNever()).toList());
     }
   }
 
@@ -298,6 +309,12 @@ public final class OwnedPages {
         noteFolderChange();
       }
       grown.add(shard);
+      boolean isEmptied = page.size() == 0 && page.after().isEmpty() && page.covers(Folder.END);
+      if (isEmptied && hasEntriesAround(page.folder(), Folder.justAfter(""))) {
+        // A newer name has stayed, of which the parents may never have heard.
+        var above = page.folder().chain().stream().map(one -> new Name(one.parent(), one.prefix()));
+        offer(Evidence.ofDoubts(above, Span.ON_ARRIVAL, Fact.Trust.QUESTIONED));
+      }
       if (merge.changes().getContradicted() > contradicted) {
         others.forEach(other -> urgent.computeIfAbsent(other, _ -> new ArrayList<>()).add(page));
       }
@@ -362,10 +379,10 @@ public final class OwnedPages {
 
   /** Gives evidence to its owners, and waits for them. What no owner takes is handed on later. */
   public PageChanges offer(Collection<Page> evidence) {
-    // Listings go from the top down, so that nobody sees a name before its folder.
+    // Names go from the top down, so that nobody sees one before its folder.
     Map<Integer, List<Page>> byDepth = new TreeMap<>();
     for (Page page : evidence) {
-      int depth = page.listed().isNever() ? 0 : page.folder().chain().size();
+      int depth = page.data().getHasDoubts() ? 0 : page.folder().chain().size();
       byDepth.computeIfAbsent(depth, _ -> new ArrayList<>()).add(page);
     }
     return byDepth.values().stream()

@@ -3,10 +3,15 @@ package io.blockring.node.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.Page;
+import io.blockring.client.metadata.Span;
 import io.blockring.node.cluster.membership.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.FutureTask;
@@ -138,36 +143,117 @@ class FolderChangesTest {
     assertThat(wasSeen).startsWith(false);
   }
 
-  @Test
-  void nobody_misses_a_folder_before_its_files_are_gone() throws Exception {
-    bucket.objects.put(folder + "old", 1);
-    caches.open(1 - owner, folder + "old");
-    bucket.objects.clear();
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void nobody_misses_a_folder_before_its_files_are_gone(boolean bringsListing) throws Exception {
+    readAndDelete(folder + "old");
+    MetadataCache parent = caches.nodes.get(1 - owner).cache;
     FutureTask<Integer> read =
         new FutureTask<>(
             () -> {
-              assertThat(caches.names(1 - owner, "", "/")).isEmpty();
+              if (bringsListing) {
+                Span span = new Span(parent.clock.now(), parent.clock.now());
+                parent.pages.apply(List.of(Page.of(root(), "", Folder.END, span, List.of())));
+              } else {
+                assertThat(caches.names(1 - owner, "", "/")).isEmpty();
+              }
               return caches.open(1 - owner, folder + "old");
             });
     Thread reader = new Thread(read);
-    Runnable overtake =
-        unchecked(
-            () -> {
-              reader.start();
-              Eventually.within(
-                  Duration.ofMinutes(1),
-                  () -> read.isDone() || LockSupport.getBlocker(reader) != null,
-                  reader::getState);
-            });
-    caches.beforeOffer =
-        offer -> {
-          if (!offer.getIsCopy() && offer.getPages(0).getFolder().equals(folder)) {
-            overtake.run();
-          }
-        };
+    beforeFirstOffer(
+        folder,
+        () -> {
+          reader.start();
+          Eventually.within(
+              Duration.ofMinutes(1),
+              () -> read.isDone() || LockSupport.getBlocker(reader) != null,
+              reader::getState);
+        });
 
     load("", "/", "");
 
     assertThat(read.get()).isZero();
+  }
+
+  @Test
+  void a_folder_that_is_filled_again_during_the_listing_of_its_parent_stays() throws Exception {
+    readAndDelete(folder + "old");
+    bucket.afterNext.set(
+        unchecked(
+            () -> {
+              bucket.objects.put(folder + "new", 1);
+              assertThat(caches.open(owner, folder + "new")).isOne();
+            }));
+
+    load("", "/", "");
+
+    assertThat(caches.names(owner, "", "/")).containsExactly(folder);
+  }
+
+  @Test
+  void a_listing_empties_a_folder_even_if_a_late_answer_contradicts_it() throws Exception {
+    readAndDelete(folder + "old");
+    MetadataCache cache = caches.nodes.get(owner).cache;
+    long sent = cache.clock.now();
+    bucket.afterNext.set(
+        () -> {
+          Fact late = Fact.folder(folder, new Span(sent, cache.clock.now()));
+          cache.pages.offer(List.of(Page.ofFacts(root(), List.of(late))));
+        });
+
+    assertThat(caches.names(owner, "", "/")).isEmpty();
+
+    assertThat(caches.open(owner, folder + "old")).isZero();
+  }
+
+  @Test
+  void new_folders_are_reported_from_the_top_down() throws Exception {
+    String inner =
+        Stream.iterate(folder + "e", name -> name + "e")
+            .map(name -> name + "/")
+            .filter(name -> caches.ownerOf(name + "k").equals(caches.nodes.get(owner)))
+            .findFirst()
+            .orElseThrow();
+    bucket.objects.put(inner + "k", 1);
+    MetadataClient other = caches.nodes.getFirst().newClient();
+    Queue<Boolean> wasSeen = new ConcurrentLinkedQueue<>();
+    beforeFirstOffer(
+        "", () -> wasSeen.add(other.findKnown(caches.volume, inner, TestedCaches.scope()) != null));
+
+    caches.open(owner, inner + "k");
+
+    assertThat(wasSeen).containsExactly(false);
+  }
+
+  @Test
+  void the_owner_of_a_vanished_folder_cannot_hold_up_the_parent() throws Exception {
+    readAndDelete(folder + "old");
+    Queue<List<String>> listed = new ConcurrentLinkedQueue<>();
+    beforeFirstOffer(folder, () -> listed.add(caches.names(1 - owner, "", "/")));
+
+    load("", "/", "");
+
+    assertThat(listed).containsExactly(List.of());
+  }
+
+  private Folder root() {
+    return new Folder(caches.volume.id(), "");
+  }
+
+  private void readAndDelete(String key) throws Exception {
+    bucket.objects.put(key, 1);
+    caches.open(1 - owner, key);
+    bucket.objects.clear();
+  }
+
+  /** The next evidence about this folder reaches its owner only after the work. */
+  private void beforeFirstOffer(String prefix, ThrowingCallable work) {
+    caches.beforeOffer =
+        offer -> {
+          if (!offer.getIsCopy() && offer.getPages(0).getFolder().equals(prefix)) {
+            caches.beforeOffer = _ -> {};
+            unchecked(work).run();
+          }
+        };
   }
 }
