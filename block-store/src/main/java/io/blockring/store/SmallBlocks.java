@@ -49,7 +49,6 @@ final class SmallBlocks {
   private int used;
 
   int add(long fingerprint, Place place, int slot, int next) {
-
     int entry = freeHead;
     if (entry != NONE) {
       freeHead = next(entry);
@@ -78,7 +77,6 @@ final class SmallBlocks {
   }
 
   void remove(int entry) {
-
     setNext(entry, freeHead);
     freeHead = entry;
   }

@@ -58,11 +58,6 @@ public record StoreSettings(
     return DiskFormat.segmentFiles(disk, budgetBytes);
   }
 
-  /** Returns the default settings for these disks. */
-  public static StoreSettings of(List<DiskSettings> disks) {
-    return of(disks, 4, 2, 0.25, 512L << 20);
-  }
-
   /** Returns the defaults for everything else. */
   public static StoreSettings of(
       List<DiskSettings> disks,

@@ -49,7 +49,6 @@ public record StoreStatistics(
       boolean isIndexFull,
       int queuedTasks,
       long shedTasks) {
-
     public boolean isHealthy() {
       return state == DiskState.HEALTHY;
     }

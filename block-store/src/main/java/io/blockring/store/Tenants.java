@@ -54,7 +54,6 @@ final class Tenants {
    * @param seconds a clock of seconds since 1970 that never goes back
    */
   Tenants(Map<VolumeId, VolumeKeeping> volumes, int extents, LongSupplier seconds) {
-
     this.extents = extents;
     this.seconds = seconds;
     this.rules = rules(volumes, Map.of());

@@ -43,7 +43,12 @@ class DiskFormatTest {
     VolumeKeeping packing =
         new VolumeKeeping(Compression.LZ4, 0.1, 1, Duration.ZERO, Priority.NORMAL);
     StoreSettings settings =
-        StoreSettings.of(List.of(new DiskSettings(path, new Budget.Bytes(64 << 20), 0)))
+        StoreSettings.of(
+                List.of(new DiskSettings(path, new Budget.Bytes(64 << 20), 0)),
+                4,
+                2,
+                0.25,
+                512L << 20)
             .withVolumes(Map.of(TestBlocks.PACKING_VOLUME, packing));
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       put(store, key(0), 1 << 20);

@@ -305,7 +305,6 @@ final class Daemon {
       log.error("{} could not be unmounted", mounted.target(), e);
     }
     if (writing != null) {
-
       try {
         publishLastLogs(writing.journal());
       } catch (InterruptedException e) {

@@ -258,7 +258,6 @@ final class NodeParts {
   }
 
   private Fills fills() {
-
     Fills.Limits limits =
         new Fills.Limits(Duration.ofSeconds(5), NodeSettings.Timeouts.READ, FOLLOWER_LAG);
     return new Fills(buffers, store, tiers, limits, fillCounters, List.of(replicas::filled));

@@ -13,6 +13,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;
@@ -125,7 +126,7 @@ class ConsoleIT {
 
   private static Json nodeAsSeenBy(int observer, String id) throws CommandFailure {
     Address address = new Address("127.0.0.1", stage.node(observer).ports().admin());
-    AdminClient client = new AdminClient(List.of(address), Duration.ofSeconds(60));
+    AdminClient client = new AdminClient(List.of(address), Duration.ofSeconds(60), Login.NONE);
     for (Json node : client.ask(Request.get("nodes")).objects("nodes")) {
       if (node.text("id").equals(id)) {
         return node;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.Await;
@@ -41,7 +42,8 @@ class LocalCopiesIT {
     String path = "/" + Stage.VOLUME + "/" + file.path();
     LocalNode node = stage.node(1);
     AdminClient admin =
-        new AdminClient(List.of(new Address(node.host().bound(), node.ports().admin())), WITHIN);
+        new AdminClient(
+            List.of(new Address(node.host().bound(), node.ports().admin())), WITHIN, Login.NONE);
 
     Json stat = admin.ask(Request.get("stat").with("path", path));
     assertThat(stat.objects("nodes").getFirst().number("blocks"))

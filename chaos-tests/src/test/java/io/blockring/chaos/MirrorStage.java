@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;
@@ -147,7 +148,8 @@ final class MirrorStage implements AutoCloseable {
 
   private AdminClient admin(int node) {
     LocalNode one = mirror.node(node);
-    return new AdminClient(List.of(new Address("127.0.0.1", one.ports().admin())), ANSWER);
+    return new AdminClient(
+        List.of(new Address("127.0.0.1", one.ports().admin())), ANSWER, Login.NONE);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.command.Cachectl;
 import io.blockring.chaos.MountedDirectory.Ended;
@@ -367,7 +368,8 @@ class MountWritesIT {
     Address node = new Address(stage.node(2).host().bound(), stage.node(2).ports().admin());
     Request request = Request.get("audit").with("path", "/models/team/audited");
     List<String> lines = new ArrayList<>();
-    for (Json one : new AdminClient(List.of(node), WITHIN).ask(request).objects("entries")) {
+    for (Json one :
+        new AdminClient(List.of(node), WITHIN, Login.NONE).ask(request).objects("entries")) {
       lines.add(
           "%s %s %s %s %s"
               .formatted(

@@ -266,7 +266,8 @@ class SecurityIT {
     Address plain = new Address("127.0.0.1", node.ports().admin());
     assertThatThrownBy(
             () ->
-                new AdminClient(List.of(plain), Duration.ofSeconds(20)).ask(Request.get("status")))
+                new AdminClient(List.of(plain), Duration.ofSeconds(20), Login.NONE)
+                    .ask(Request.get("status")))
         .isInstanceOf(CommandFailure.class);
   }
 

@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
@@ -163,7 +164,7 @@ final class Stage implements AutoCloseable {
   /** What a node says of itself. */
   static Json status(LocalNode node) throws CommandFailure {
     Address address = new Address(node.host().bound(), node.ports().admin());
-    return new AdminClient(List.of(address), ANSWER).ask(Request.get("status"));
+    return new AdminClient(List.of(address), ANSWER, Login.NONE).ask(Request.get("status"));
   }
 
   /** The sum of a metric's values, over its labels, as a node shows them now. */

@@ -9,6 +9,7 @@ import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.command.Cachectl;
 import io.blockring.demo.Await;
@@ -53,7 +54,8 @@ class WarmSetIT {
               stage.nodes().stream()
                   .map(node -> new Address(node.host().bound(), node.ports().admin()))
                   .toList(),
-              Duration.ofSeconds(60));
+              Duration.ofSeconds(60),
+              Login.NONE);
       Json before = dryRun(client, "fits");
       assertThat(before.object("objects").number("total")).isEqualTo(FILES);
       assertThat(before.object("bytes").number("total")).isEqualTo(unique);

@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
+import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import java.time.Duration;
 import java.util.HashSet;
@@ -48,6 +49,6 @@ public final class ClusterStatus {
   /** Asks a node's admin API, as cachectl does, but without the start of a process. */
   public static Json ask(LocalNode node, Request request) throws CommandFailure {
     Address address = new Address(node.host().bound(), node.ports().admin());
-    return new AdminClient(List.of(address), ANSWER).ask(request);
+    return new AdminClient(List.of(address), ANSWER, Login.NONE).ask(request);
   }
 }

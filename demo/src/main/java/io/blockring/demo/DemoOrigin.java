@@ -3,6 +3,7 @@ package io.blockring.demo;
 import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.DemoFiles.Entry;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.io.IOException;
@@ -55,7 +56,7 @@ record DemoOrigin(
       volume = VolumePlan.bucket(location, options.endpoint);
       settings = settings.withEndpoint(options.endpoint.toString()).withOption("pathStyle", true);
     }
-    Origin direct = Origins.open(settings);
+    Origin direct = Origins.open(settings, new OriginCounters());
     DemoFiles files = DemoFiles.of(direct, options.limitMib << 20, location);
     return new DemoOrigin(files, volume, null, direct);
   }

@@ -126,10 +126,8 @@ public record OriginSettings(
             && uri.getFragment() == null;
     if (!isHttp || !isHostAlone) {
       throw new IllegalArgumentException(
-          "endpoint: '"
-              + endpoint
-              + "' is not http(s)://host[:port]"
-              + (mayHavePath ? "[/path]" : ""));
+          "endpoint: '%s' is not http(s)://host[:port]%s"
+              .formatted(endpoint, mayHavePath ? "[/path]" : ""));
     }
   }
 }

@@ -29,11 +29,6 @@ public final class Origins {
         "url: '" + url + "' is neither " + String.join(" nor ", forms));
   }
 
-  /** Opens an origin whose requests nobody counts. */
-  public static Origin open(OriginSettings settings) {
-    return open(settings, new OriginCounters());
-  }
-
   /** See {@link OriginProvider#open}. */
   public static Origin open(OriginSettings settings, OriginCounters counters) {
     return settings.location().provider().open(settings, counters);

@@ -38,7 +38,7 @@ public abstract class OriginContract {
   }
 
   protected final OriginCounters counters = new OriginCounters();
-  protected Origin origin = Origins.open(OriginSettings.at("file:///"));
+  protected Origin origin = Origins.open(OriginSettings.at("file:///"), new OriginCounters());
 
   /** Returns the settings of a place that only the running test uses. */
   protected abstract OriginSettings settings();
@@ -193,14 +193,15 @@ public abstract class OriginContract {
 
   @Test
   protected void identity_mode_none_gives_no_identity() throws Exception {
-    try (Origin plain = Origins.open(settings().withIdentityMode(IdentityMode.NONE))) {
+    try (Origin plain =
+        Origins.open(settings().withIdentityMode(IdentityMode.NONE), new OriginCounters())) {
       assertThat(plain.head("model.safetensors", in(60_000)).identity()).isNull();
     }
   }
 
   @Test
   protected void a_missing_bucket_is_not_a_missing_key() {
-    try (Origin nowhere = Origins.open(missingSettings())) {
+    try (Origin nowhere = Origins.open(missingSettings(), new OriginCounters())) {
       assertFails(Kind.NO_BUCKET, () -> nowhere.head("key", in(60_000)), "nowhere");
       assertFails(Kind.NO_BUCKET, () -> nowhere.getFirst("key", 1, in(60_000)), "nowhere");
       assertFails(Kind.NO_BUCKET, () -> nowhere.list("", "", null, 1, in(60_000)), "nowhere");

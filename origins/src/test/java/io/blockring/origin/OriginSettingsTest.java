@@ -158,7 +158,8 @@ class OriginSettingsTest {
 
   @Test
   void a_directory_opens_without_being_there() {
-    try (Origin origin = Origins.open(OriginSettings.at("file:///not/there"))) {
+    try (Origin origin =
+        Origins.open(OriginSettings.at("file:///not/there"), new OriginCounters())) {
       assertThat(origin.getClass().getSimpleName()).isEqualTo("FileOrigin");
     }
   }

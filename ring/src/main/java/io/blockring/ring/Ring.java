@@ -251,12 +251,7 @@ public final class Ring {
 
   @Override
   public String toString() {
-    return "ring "
-        + fingerprint.substring(0, 8)
-        + " of "
-        + race.size()
-        + " members with weight, "
-        + owners.length
-        + " slots";
+    return "ring %.8s of %s members with weight, %s slots"
+        .formatted(fingerprint, race.size(), owners.length);
   }
 }

@@ -50,10 +50,6 @@ public record FolderOwner(int uid, int gid, int mode) {
   /** Returns a text like {@code 1001:100:750}. */
   @Override
   public String toString() {
-    return Integer.toUnsignedString(uid)
-        + ":"
-        + Integer.toUnsignedString(gid)
-        + ":"
-        + Integer.toOctalString(mode);
+    return "%s:%s:%o".formatted(Integer.toUnsignedLong(uid), Integer.toUnsignedLong(gid), mode);
   }
 }

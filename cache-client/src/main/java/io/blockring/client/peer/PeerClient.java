@@ -278,7 +278,6 @@ public final class PeerClient implements AutoCloseable {
       List<PeerAddress> others,
       String ringFingerprint,
       Function<String, Optional<Routes.Member>> members) {
-
     /** A question that ignores the members that the peer names. */
     public Question(
         PeerAddress peer, BlockWire.Kind kind, List<PeerAddress> others, String ringFingerprint) {

@@ -64,13 +64,9 @@ public record Trouble(Refusal refusal, String message, Duration retryAfter, @Nul
   /** The payload of a frame, with the message cut so that it has at most this many bytes. */
   public byte[] toFrame(int maxBytes) {
     String text =
-        refusal.label()
-            + " "
-            + (origin == null ? "-" : origin)
-            + " "
-            + retryAfter.toMillis()
-            + "\n"
-            + message;
+        "%s %s %s\n%s"
+            .formatted(
+                refusal.label(), origin == null ? "-" : origin, retryAfter.toMillis(), message);
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     return bytes.length <= maxBytes ? bytes : Arrays.copyOf(bytes, maxBytes);
   }

@@ -60,7 +60,6 @@ public final class FileCache implements AutoCloseable {
    * @param onComplete is called on a worker for each cached file that becomes complete
    */
   public FileCache(Namespace cluster, Options options, Consumer<Version> onComplete) {
-
     this.options = options;
     this.held = new HeldFiles(options.directory());
     this.fetcher = new Fetcher(cluster, held, options, onComplete);
@@ -245,7 +244,6 @@ public final class FileCache implements AutoCloseable {
   /** Stops the workers. Cached files stay valid even if the process ends without this call. */
   @Override
   public void close() {
-
     floor.close();
     fetcher.close();
     packer.close();

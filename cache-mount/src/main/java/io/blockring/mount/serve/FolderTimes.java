@@ -106,7 +106,6 @@ final class FolderTimes {
    * @throws UncheckedIOException when that file cannot be made
    */
   FolderTimes(Namespace cluster, Lookups lookups, LongSupplier nanoTime, @Nullable Path marker) {
-
     this.cluster = cluster;
     this.lookups = lookups;
     this.nanoTime = nanoTime;

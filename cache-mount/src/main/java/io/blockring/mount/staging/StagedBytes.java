@@ -98,7 +98,6 @@ final class StagedBytes implements Source {
   }
 
   void write(long offset, ByteBuffer bytes) throws ErrnoException {
-
     change(
         offset,
         offset + bytes.remaining(),

@@ -253,7 +253,6 @@ final class Upload {
   }
 
   private String send(Part part, int index, boolean isCopy) throws ErrnoException {
-
     requireNoFailure();
     if (isAbandoned || part.isStale) {
       return "";

@@ -16,7 +16,6 @@ public record KeysFileSettings(Map<String, Key> keys) {
   /** One key, under the name that logs use for it. */
   public record Key(
       RoleName role, String accessKeyId, Secret secretAccessKey, Secret token, List<String> paths) {
-
     /** The roles, as the file names them. */
     public enum RoleName {
       MONITOR,

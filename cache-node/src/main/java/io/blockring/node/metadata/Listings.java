@@ -87,7 +87,6 @@ public record Listings(
     while (Folder.isBefore(after, end) && versions.size() < query.maxKeys()) {
       Page page = client.pageAfter(volume, prefix, after, scope);
       for (Fact fact : page.facts(after, end)) {
-
         if (folder.isChild(fact.name())) {
           addKnown(volume, fact.name(), query, versions, scope);
         } else if (versions.size() < query.maxKeys()) {

@@ -91,7 +91,6 @@ public final class OwnedPages {
           .build();
 
   OwnedPages(PageStore store, EvidenceClock clock, Members members) {
-
     this.store = store;
     this.clock = clock;
     this.members = members;
@@ -141,8 +140,8 @@ public final class OwnedPages {
     boolean mayLag = done == null && placement.view().ring().owningMembers().size() > 1;
     Shard range = done == null ? shard : done;
     List<Page> stored = readStored(range, name, through, maxFacts);
-    return new Read(
-        awaitEmptied(stored) ? readStored(range, name, through, maxFacts) : stored, mayLag);
+    stored = awaitEmptied(stored) ? readStored(range, name, through, maxFacts) : stored;
+    return new Read(stored, mayLag);
   }
 
   /** Waits until the vanished children of these pages have no names. Returns whether it waited. */

@@ -124,7 +124,6 @@ public final class Resolver {
     Folder folder = new Folder(VolumeId.parse(request.getVolumeId()), request.getFolder());
     if (request.getNeed() == Need.STORED) {
       rules.marked().awaitRecorded(folder::equals);
-
       int maxNames = Math.clamp(request.getMaxNames(), 1, MetadataClient.LISTING_NAMES);
       return pages.stored(folder, request.getName(), maxNames);
     }

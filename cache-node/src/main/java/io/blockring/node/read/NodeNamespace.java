@@ -158,12 +158,8 @@ public final class NodeNamespace implements ServedObjects {
     if (offset + length > Integer.MAX_VALUE) {
       throw new ReadException(
           ReadException.Kind.UNAVAILABLE,
-          object.name()
-              + " has no identity, so it is read in one request of at most "
-              + Integer.MAX_VALUE
-              + " bytes; byte "
-              + (offset + length)
-              + " lies beyond");
+          "%s has no identity, so it is read in one request of at most %s bytes; byte %s lies beyond"
+              .formatted(object.name(), Integer.MAX_VALUE, offset + length));
     }
     TierName tier = volume.tier();
     // The request cannot be resumed, so it gets one more second for each MiB.

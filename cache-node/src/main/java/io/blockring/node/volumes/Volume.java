@@ -187,7 +187,6 @@ public final class Volume implements AutoCloseable {
 
   @Override
   public void close() {
-
     if (localBucket != null) {
       localBucket.close();
     }

@@ -55,7 +55,6 @@ public final class Writes {
   private final VolumeTable volumes;
   private final FolderRights rights;
   private final WriteMarks marks;
-
   private final CacheOnWrite cache;
   private final Namespace namespace;
   private final Consumer<AuditEntry.Builder> audit;

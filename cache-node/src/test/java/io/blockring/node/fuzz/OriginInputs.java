@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
 import io.blockring.origin.Origins;
@@ -47,7 +48,7 @@ record OriginInputs(OddServer store, OriginSettings settings, String folder)
   private String send(Call call, Mutator odd) throws IOException {
     store.spoil(odd);
     // An origin remembers answers and failures, so each call gets a new one.
-    try (Origin origin = Origins.open(settings.withEndpoint(store.url()))) {
+    try (Origin origin = Origins.open(settings.withEndpoint(store.url()), new OriginCounters())) {
       call(origin, call);
       return "OK";
     } catch (OriginException e) {

@@ -300,7 +300,7 @@ class LocalCopiesTest {
     var disk =
         new StoreSettings.DiskSettings(
             folder.resolve(name), new StoreSettings.Budget.Bytes(64L << 20), 0);
-    BlockStore opened = SsdBlockStore.open(StoreSettings.of(List.of(disk)));
+    BlockStore opened = SsdBlockStore.open(StoreSettings.of(List.of(disk), 4, 2, 0.25, 512L << 20));
     parts.push(opened);
     return opened;
   }

@@ -18,6 +18,7 @@ import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.Volume;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.nio.ByteBuffer;
@@ -41,7 +42,9 @@ class ReadThroughTest {
     ReadCounters counters = new ReadCounters(_ -> _ -> {});
     ReadScope scope = ReadScope.forReader(60_000);
     try (Origin origin =
-        Origins.open(OriginSettings.at("file://" + folder).withIdentityMode(IdentityMode.NONE))) {
+        Origins.open(
+            OriginSettings.at("file://" + folder).withIdentityMode(IdentityMode.NONE),
+            new OriginCounters())) {
       Volume bound = TestVolumes.of(VOLUME, origin, Duration.ZERO);
       ObjectName name = new ObjectName(VOLUME.id(), "key");
       OpenObject object = OpenObject.of(VOLUME, name, origin.head("key", scope.deadlineNanos()));

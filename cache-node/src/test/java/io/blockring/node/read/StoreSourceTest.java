@@ -69,7 +69,11 @@ class StoreSourceTest {
             StoreSettings.of(
                 List.of(
                     new StoreSettings.DiskSettings(
-                        disk, new StoreSettings.Budget.Bytes(64 << 20), 0))));
+                        disk, new StoreSettings.Budget.Bytes(64 << 20), 0)),
+                4,
+                2,
+                0.25,
+                512L << 20));
     try (Reservation room =
         Objects.requireNonNull(store.reserve(version.block(0), VOLUME, 0, BLOCK))) {
       ByteBuffer bytes = ByteBuffer.allocateDirect(BLOCK).put(content).flip();

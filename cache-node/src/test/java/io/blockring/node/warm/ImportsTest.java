@@ -28,6 +28,7 @@ import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.wire.v1.Import;
@@ -80,7 +81,7 @@ class ImportsTest {
                 .volumes()
                 .get("models"));
     id = settings.id();
-    Origin origin = Origins.open(OriginSettings.at("file://" + files));
+    Origin origin = Origins.open(OriginSettings.at("file://" + files), new OriginCounters());
     volume = TestVolumes.of(settings.info("models"), settings, origin);
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     client = new MemberClient(PeerCredentials.none());

@@ -37,12 +37,6 @@ public final class AdminClient {
   /**
    * @param addresses at least one, in the order in which they are tried
    * @param timeout the longest wait for an answer, or for the next bytes of an object
-   */
-  public AdminClient(List<Address> addresses, Duration timeout) {
-    this(addresses, timeout, Login.NONE);
-  }
-
-  /**
    * @param login the credentials for all nodes
    */
   public AdminClient(List<Address> addresses, Duration timeout, Login login) {
@@ -98,11 +92,8 @@ public final class AdminClient {
     }
     throw new CommandFailure(
         ExitCode.UNAVAILABLE,
-        "no node answers; tried"
-            + tried
-            + "\n"
-            + "Name others with --address, CACHECTL_ADDRESS or a context (cachectl context"
-            + " --help).");
+        "no node answers; tried%s\nName others with --address, CACHECTL_ADDRESS or a context (cachectl context --help)."
+            .formatted(tried));
   }
 
   /** Opens a connection. When this fails, no request has been sent. */

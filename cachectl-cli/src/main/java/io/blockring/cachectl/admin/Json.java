@@ -188,13 +188,8 @@ public record Json(Map<String, @Nullable Object> fields, String source) {
     if (!type.isInstance(value)) {
       throw new CommandFailure(
           ExitCode.PROTOCOL,
-          "the node's answer has '"
-              + name
-              + "': "
-              + value
-              + ", expected "
-              + type.getSimpleName()
-              + "; is it of another version than this cachectl?");
+          "the node's answer has '%s': %s, expected %s; is it of another version than this cachectl?"
+              .formatted(name, value, type.getSimpleName()));
     }
     return type.cast(value);
   }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
@@ -128,7 +129,7 @@ class AzureOriginIT extends CloudContract {
 
     for (OriginSettings settings :
         List.of(at(url, "?" + signature), at(url, connection).withEndpoint(""))) {
-      try (Origin other = Origins.open(settings)) {
+      try (Origin other = Origins.open(settings, new OriginCounters())) {
         assertThat(other.head("model.safetensors", in(60_000)).size()).isEqualTo(SIZE);
         assertThat(other.list("", "/", null, 9, in(60_000)).entries()).hasSize(1);
       }
@@ -139,7 +140,8 @@ class AzureOriginIT extends CloudContract {
   void a_wrong_key_is_refused_and_never_shown() {
     for (String key :
         List.of("c2VjcmV0c2VjcmV0c2VjcmV0", "sv=2020-12-06&sig=c2VjcmV0", "c2VjcmV0 !")) {
-      try (Origin other = Origins.open(at(settings().location().url(), key))) {
+      try (Origin other =
+          Origins.open(at(settings().location().url(), key), new OriginCounters())) {
         assertFails(Kind.DENIED, () -> other.list("", "", null, 1, in(60_000)), "key file");
         assertThatThrownBy(() -> other.head("model.safetensors", in(60_000)))
             .matches(e -> e instanceof OriginException refusal && refusal.isOfCredentials())

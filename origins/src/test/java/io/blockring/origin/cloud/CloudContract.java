@@ -13,6 +13,7 @@ import io.blockring.origin.Copies;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContract;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
@@ -180,7 +181,7 @@ public abstract class CloudContract extends OriginContract {
       put(key, new byte[1]);
     }
     List<String> found = new ArrayList<>();
-    try (CloudOrigin store = (CloudOrigin) Origins.open(settings())) {
+    try (CloudOrigin store = (CloudOrigin) Origins.open(settings(), new OriginCounters())) {
       for (String delimiter : List.of("", "/")) {
         found.clear();
         for (String cursor = ""; cursor != null; ) {

@@ -6,6 +6,7 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.io.IOException;
@@ -124,7 +125,7 @@ class FileListingTest {
   }
 
   private Origin open() {
-    return Origins.open(OriginSettings.at("file://" + root));
+    return Origins.open(OriginSettings.at("file://" + root), new OriginCounters());
   }
 
   private static List<String> names(ListPage page) {

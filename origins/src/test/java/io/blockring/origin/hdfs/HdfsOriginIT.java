@@ -10,6 +10,7 @@ import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.ObjectChecksum.Algorithm;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContract;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.io.IOException;
@@ -177,7 +178,7 @@ class HdfsOriginIT extends OriginContract {
     for (String prefix : List.of("/", "dir//", "dir/../", "dir/file/", "dir/file/x/", "a:b/")) {
       assertThat(origin.list(prefix, "", null, 9, in(60_000)).entries()).as(prefix).isEmpty();
     }
-    try (Origin all = Origins.open(OriginSettings.at("hdfs://" + nameNode))) {
+    try (Origin all = Origins.open(OriginSettings.at("hdfs://" + nameNode), new OriginCounters())) {
       assertThat(all.head(root + "dir/file", in(60_000)).size()).isOne();
       assertFails(Kind.NOT_FOUND, () -> all.head(".reserved/.inodes/" + id, in(60_000)));
     }
@@ -186,7 +187,7 @@ class HdfsOriginIT extends OriginContract {
   @Test
   void a_stopped_name_node_is_named_and_is_used_again_when_it_is_back() throws Exception {
     // The default file system has two name nodes, and the first one is always down.
-    try (Origin lake = Origins.open(OriginSettings.at("hdfs:///" + root))) {
+    try (Origin lake = Origins.open(OriginSettings.at("hdfs:///" + root), new OriginCounters())) {
       ObjectMetadata before = lake.head("model.safetensors", in(60_000));
       tell("stop", "", NOTHING);
       try {

@@ -14,6 +14,7 @@ import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContext;
 import io.blockring.origin.OriginContract;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.io.IOException;
@@ -108,7 +109,7 @@ class HubOriginTest extends OriginContract {
   @Test
   @Override
   protected void a_missing_bucket_is_not_a_missing_key() {
-    try (Origin nowhere = Origins.open(missingSettings())) {
+    try (Origin nowhere = Origins.open(missingSettings(), new OriginCounters())) {
       assertFails(Kind.UNAVAILABLE, () -> nowhere.head(key("key"), in(60_000)), "nowhere");
     }
   }
@@ -145,7 +146,9 @@ class HubOriginTest extends OriginContract {
           Kind.BROKEN, () -> origin.getFirst(key, 1, in(60_000)), "localhost", "redirectHosts");
     }
     assertThat(requests).noneMatch(path -> path.contains("/blob/"));
-    try (Origin allowed = Origins.open(settings().withOption("redirectHosts", "localhost"));
+    try (Origin allowed =
+            Origins.open(
+                settings().withOption("redirectHosts", "localhost"), new OriginCounters());
         Origin.Body body = allowed.getFirst(key("small"), 1, in(60_000))) {
       assertThat(readAll(body)).hasSize(1);
     }

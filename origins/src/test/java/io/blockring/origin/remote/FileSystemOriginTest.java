@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.names.Identity;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
@@ -26,7 +27,8 @@ class FileSystemOriginTest {
       (FileSystemOrigin<Found>)
           Origins.open(
               OriginSettings.at("file:///disk")
-                  .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(1)));
+                  .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(1)),
+              new OriginCounters());
 
   private final Semaphore disk = new Semaphore(0);
   private final CountDownLatch reading = new CountDownLatch(1);

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
@@ -78,7 +79,7 @@ class PrivateAuthorityTest {
   }
 
   private static long size(OriginSettings settings) throws OriginException {
-    try (Origin origin = Origins.open(settings)) {
+    try (Origin origin = Origins.open(settings, new OriginCounters())) {
       return origin.head("key", System.nanoTime() + Duration.ofMinutes(2).toNanos()).size();
     }
   }

@@ -8,6 +8,7 @@ import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.ObjectChecksum;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContract;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.OriginWriter;
@@ -115,7 +116,7 @@ class S3OriginIT extends OriginContract {
 
   @Test
   void a_missing_bucket_is_told_from_a_missing_key() {
-    try (Origin nowhere = Origins.open(at("s3://nowhere"))) {
+    try (Origin nowhere = Origins.open(at("s3://nowhere"), new OriginCounters())) {
       assertFails(Kind.NO_BUCKET, () -> nowhere.head("key", in(10_000)), "nowhere");
       assertFails(Kind.NO_BUCKET, () -> nowhere.getFirst("key", 1, in(10_000)), "NoSuchBucket");
       assertFails(Kind.NO_BUCKET, () -> nowhere.list("", "", null, 1, in(10_000)), "NoSuchBucket");
@@ -135,7 +136,7 @@ class S3OriginIT extends OriginContract {
   @Test
   void a_wrong_secret_is_denied_with_the_servers_code() {
     OriginOptions wrong = ScriptedBucketTests.keys(ACCESS_KEY, "wrong");
-    try (Origin denied = Origins.open(settings().withCredentials(wrong))) {
+    try (Origin denied = Origins.open(settings().withCredentials(wrong), new OriginCounters())) {
       assertFails(
           Kind.DENIED,
           () -> denied.getFirst("model.safetensors", 1, in(10_000)),
@@ -158,7 +159,8 @@ class S3OriginIT extends OriginContract {
       for (OriginOptions credentials :
           List.of(
               OriginOptions.NONE.with("profile", "team"), OriginOptions.NONE.with("file", keys))) {
-        try (Origin opened = Origins.open(settings().withCredentials(credentials))) {
+        try (Origin opened =
+            Origins.open(settings().withCredentials(credentials), new OriginCounters())) {
           assertThat(opened.head("model.safetensors", in(10_000)).size())
               .as(credentials.toString())
               .isEqualTo(SIZE);

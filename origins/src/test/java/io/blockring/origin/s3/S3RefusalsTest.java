@@ -9,6 +9,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
@@ -178,7 +179,8 @@ class S3RefusalsTest extends ScriptedBucketTests {
                 .withOption("pathStyle", true)
                 .withOption("requesterPays", isRequesterPays)
                 .withCredentials(keys("id", "secret"))
-                .withLimits(PATIENT));
+                .withLimits(PATIENT),
+            new OriginCounters());
   }
 
   @Test

@@ -251,7 +251,6 @@ final class AdminExchange {
   }
 
   private void run(Found found, ApiKey asker, Permits pool, long deadlineNanos) {
-
     Call call =
         new Call(
             found.variables,

@@ -175,7 +175,6 @@ final class HandoffWalk {
   }
 
   private void send(Batch batch) throws InterruptedException {
-
     handoff.throttle(batch.bytes());
     offers.submit(
         () -> {

@@ -85,7 +85,6 @@ final class Probes {
    * @param heardNanos when a member last answered or called this node; null if it never did
    */
   Probes(Function<String, @Nullable Long> heardNanos, LongSupplier nanoTime) {
-
     this.heardNanos = heardNanos;
     this.nanoTime = nanoTime;
     this.starts = new TokenBucket(MAX_PER_SECOND, MAX_PER_SECOND / 4, nanoTime);

@@ -76,7 +76,6 @@ final class ResidentReply extends Reply implements BlockTransfer.Listener {
   }
 
   private void transfer() {
-
     BlockTransfer transfer = new BlockTransfer(connection, lease, range, isVerifiedHere(), this);
     boolean isSmall = range.length() <= BlockTransfer.COPY_BYTES;
     if (isSmall) {

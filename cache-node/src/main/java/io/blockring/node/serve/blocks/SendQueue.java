@@ -109,7 +109,6 @@ final class SendQueue {
 
     /** Sends now, or later. A reply keeps at least half of its time for sending. */
     void enter(ReadScope scope) {
-
       if (!permit.isWaiting()) {
         start();
         return;

@@ -228,7 +228,6 @@ public final class BlockService extends Service {
   private KeepBlocksReply purgeVersions(ObjectList request) {
     KeepCounts sum = KeepCounts.NONE;
     for (Version version : versions(request)) {
-
       for (int block = 0; block < version.blockCount(); block++) {
         if (store.contains(version.block(block))) {
           store.drop(version.block(block), BlockStore.DropReason.ASKED);

@@ -133,7 +133,6 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
    * @throws RefusedException when its turn did not come in time
    */
   public void acquire(Permits pool, int amount) throws InterruptedException, RefusedException {
-
     try {
       Permits.Permit permit = pool.acquire(holder(), amount, port.settings.queueTimeout());
       permits = Stream.concat(permits.stream(), Stream.of(permit)).toList();

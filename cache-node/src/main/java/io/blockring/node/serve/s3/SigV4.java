@@ -369,11 +369,8 @@ record SigV4(InstantSource clock) {
       if (!names.contains("host") || signature.length() != 64) {
         throw new S3Exception(
             malformed,
-            "a signature has 64 hex digits and covers the host header, this one has "
-                + signature.length()
-                + " and covers '"
-                + signedHeaders
-                + "'");
+            "a signature has 64 hex digits and covers the host header, this one has %s and covers '%s'"
+                .formatted(signature.length(), signedHeaders));
       }
       // Repeated names would let a head of 16 KiB make a canonical request of 32 MB.
       if (names.stream().map(name -> name.toLowerCase(Locale.ROOT)).distinct().count()

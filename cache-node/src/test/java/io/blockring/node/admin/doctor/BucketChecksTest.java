@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
@@ -70,8 +71,8 @@ class BucketChecksTest {
                 .withEndpoint("http://127.0.0.1:" + bucket.getAddress().getPort())
                 .withOption("pathStyle", true)
                 .withCredentials(OriginOptions.NONE.with("anonymous", true))
-                .withLimits(
-                    OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(LONG, LONG, LONG)))) {
+                .withLimits(OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(LONG, LONG, LONG)),
+            new OriginCounters())) {
       return BucketChecks.bulkChecks("/m", origin, System.nanoTime() + LONG.toNanos()).stream()
           .map(Finding::getMessage)
           .toList();

@@ -44,6 +44,7 @@ import io.blockring.node.warm.OwnerClient;
 import io.blockring.node.warm.StoredWarmSets;
 import io.blockring.node.warm.Warmups;
 import io.blockring.origin.Origin;
+import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.wire.v1.AuditReport;
@@ -121,7 +122,8 @@ final class LoneNode implements AutoCloseable {
             _ -> {});
     Origin origin =
         Origins.open(
-            OriginSettings.at("file://" + Files.createDirectories(folder.resolve("bucket"))));
+            OriginSettings.at("file://" + Files.createDirectories(folder.resolve("bucket"))),
+            new OriginCounters());
     VolumeTable volumes =
         new VolumeTable(
             List.of(

@@ -39,7 +39,11 @@ class LocalProblemsTest {
         StoreSettings.of(
             List.of(
                 new StoreSettings.DiskSettings(
-                    directory, new StoreSettings.Budget.Bytes(64 << 20), freeFloorBytes))));
+                    directory, new StoreSettings.Budget.Bytes(64 << 20), freeFloorBytes)),
+            4,
+            2,
+            0.25,
+            512L << 20));
   }
 
   private void see(LocalProblems problems, Member.Liveness liveness) {

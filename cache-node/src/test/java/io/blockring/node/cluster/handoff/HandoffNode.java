@@ -154,7 +154,11 @@ final class HandoffNode implements AutoCloseable {
     return StoreSettings.of(
             List.of(
                 new StoreSettings.DiskSettings(
-                    folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)))
+                    folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)),
+            4,
+            2,
+            0.25,
+            512L << 20)
         .withVolumes(
             Map.of(PACKING, VolumeKeeping.DEFAULT.withCompression(VolumeKeeping.Compression.LZ4)));
   }
