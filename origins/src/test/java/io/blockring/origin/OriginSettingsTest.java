@@ -149,7 +149,10 @@ class OriginSettingsTest {
     Class<?> settings = fresh.loadClass(OriginSettings.class.getName());
     Object directory = settings.getMethod("at", String.class).invoke(null, "file:///data");
     Class<?> origins = fresh.loadClass(Origins.class.getName());
-    ((AutoCloseable) origins.getMethod("open", settings).invoke(null, directory)).close();
+    Class<?> counters = fresh.loadClass(OriginCounters.class.getName());
+    Object counts = counters.getConstructor().newInstance();
+    ((AutoCloseable) origins.getMethod("open", settings, counters).invoke(null, directory, counts))
+        .close();
 
     assertThat(loaded)
         .contains("io.blockring.origin.s3.S3Provider")
