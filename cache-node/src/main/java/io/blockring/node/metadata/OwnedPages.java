@@ -261,9 +261,7 @@ public final class OwnedPages {
     return merge.changes();
   }
 
-  /**
-   * Takes and returns an answer of the origin. The parents hear of a folder's first name before.
-   */
+  /** Takes and returns an answer of the origin. The parents hear of a new folder first. */
   Page takeFound(Page found) {
     if (found.data().getHasEntries() && !hasEntriesAround(found.folder(), found.fact(0).name())) {
       reportFolders(List.of(found));
@@ -309,6 +307,7 @@ public final class OwnedPages {
       }
       grown.add(shard);
       boolean isEmptied = page.size() == 0 && page.after().isEmpty() && page.covers(Folder.END);
+      isEmptied &= !page.listed().equals(Span.PARTIAL);
       if (isEmptied && hasEntriesAround(page.folder(), Folder.justAfter(""))) {
         // A newer name has stayed, of which the parents may never have heard.
         var above = page.folder().chain().stream().map(one -> new Name(one.parent(), one.prefix()));

@@ -236,6 +236,25 @@ class FolderChangesTest {
     assertThat(listed).containsExactly(List.of());
   }
 
+  @Test
+  void an_empty_partial_listing_of_a_registry_leaves_no_doubt() throws Exception {
+    bucket.objects.put(folder + "k", 1);
+    caches.open(owner, folder + "k");
+    Folder listed = new Folder(caches.volume.id(), folder);
+    bucket.requests();
+
+    caches
+        .nodes
+        .get(owner)
+        .cache
+        .pages
+        .takeFound(Page.of(listed, "", Folder.END, Span.PARTIAL, List.of()));
+
+    assertThat(caches.client(owner).find(caches.volume, folder, TestedCaches.scope()).entry())
+        .isNotNull();
+    assertThat(bucket.requests()).containsOnly(0);
+  }
+
   private Folder root() {
     return new Folder(caches.volume.id(), "");
   }
