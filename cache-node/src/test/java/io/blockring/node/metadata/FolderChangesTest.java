@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -166,7 +165,7 @@ class FolderChangesTest {
           reader.start();
           Eventually.within(
               Duration.ofMinutes(1),
-              () -> read.isDone() || LockSupport.getBlocker(reader) != null,
+              () -> read.isDone() || waitsForEmptying(reader),
               reader::getState);
         });
 
@@ -253,6 +252,12 @@ class FolderChangesTest {
     assertThat(caches.client(owner).find(caches.volume, folder, TestedCaches.scope()).entry())
         .isNotNull();
     assertThat(bucket.requests()).containsOnly(0);
+  }
+
+  /** A reader also parks for the disk and for other members, so its state would not tell. */
+  private static boolean waitsForEmptying(Thread reader) {
+    return Stream.of(reader.getStackTrace())
+        .anyMatch(frame -> frame.getMethodName().equals("awaitEmptied"));
   }
 
   private Folder root() {
