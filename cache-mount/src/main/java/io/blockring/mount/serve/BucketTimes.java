@@ -83,8 +83,8 @@ final class BucketTimes {
   /** How many names this mount has changed in each folder, without a pause of a second. */
   private final Cache<String, Integer> bursts;
 
-  BucketTimes(Folders folders, Lookups lookups, FolderTimes polled, LongSupplier nanoTime) {
-    this.folders = folders;
+  BucketTimes(Lookups lookups, FolderTimes polled, LongSupplier nanoTime) {
+    this.folders = lookups.folders;
     this.lookups = lookups;
     this.polled = polled;
     this.nanoTime = nanoTime;

@@ -4,7 +4,6 @@ import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.ErrnoException;
@@ -37,7 +36,6 @@ final class Directories {
   /** An open directory that has held its names for longer may be behind later look-ups. */
   private static final Duration JUST_LISTED = Duration.ofSeconds(1);
 
-  private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
@@ -48,22 +46,15 @@ final class Directories {
   private final Runs walks;
   private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
 
-  Directories(
-      Namespace cluster,
-      Folders folders,
-      Lookups lookups,
-      InodeTable inodes,
-      FileSystem.Options settings,
-      LongSupplier nanoTime) {
-    this.cluster = cluster;
-    this.folders = folders;
+  Directories(Lookups lookups, FileSystem.Options settings, LongSupplier nanoTime) {
+    this.folders = lookups.folders;
     this.lookups = lookups;
-    this.inodes = inodes;
+    this.inodes = lookups.inodes;
     this.kept = new KeptNames(inodes, nanoTime);
     this.nanoTime = nanoTime;
-    this.times = new FolderTimes(cluster, lookups, nanoTime, settings.stateFile("mounted"));
-    this.bucketTimes = new BucketTimes(folders, lookups, times, nanoTime);
-    this.walks = new Runs(folders, lookups, Lookups.MAX_LISTS_AHEAD);
+    this.times = new FolderTimes(lookups, nanoTime, settings.stateFile("mounted"));
+    this.bucketTimes = new BucketTimes(lookups, times, nanoTime);
+    this.walks = new Runs(lookups, Lookups.MAX_LISTS_AHEAD);
   }
 
   /** Answers LOOKUP. */
@@ -192,7 +183,7 @@ final class Directories {
 
   private Folders.Listing volumes() {
     List<ListPage.Entry> entries =
-        cluster.volumes().stream()
+        lookups.cluster.volumes().stream()
             .map(volume -> new ListPage.Entry(volume.name() + "/", true, 0, "", 0))
             .toList();
     return new Folders.Listing(new ListPage(entries, ""), Duration.ZERO);

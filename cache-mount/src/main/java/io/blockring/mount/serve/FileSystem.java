@@ -82,20 +82,19 @@ public final class FileSystem {
         new InodeTable(settings.volume(), settings.prefix(), settings.stateFile("inodes"));
     StagedFiles staged = writing == null ? null : writing.files();
     this.lookups = new Lookups(cluster, folders, inodes, staged, settings);
-    this.permissions = new Permissions(cluster, folders, lookups, inodes, settings, nanoTime);
+    this.permissions = new Permissions(lookups, settings, nanoTime);
     this.locks = new Locks(settings.stateFile("locks"));
     this.turns = new RenameTurns(inodes);
     this.replies = new Replies(settings.owner());
-    this.links = new Links(cluster, lookups);
+    this.links = new Links(lookups);
     if (writing != null) {
       this.shared = new SharedInodes(inodes, writing.files(), backing);
       this.writes = new FileWrites(writing, shared);
-      this.names = new NameChanges(cluster, folders, lookups, shared, writing, permissions, links);
+      this.names = new NameChanges(lookups, shared, writing, permissions, links);
     }
-    this.directories = new Directories(cluster, folders, lookups, inodes, settings, nanoTime);
+    this.directories = new Directories(lookups, settings, nanoTime);
     FileCache cache = backing == null ? null : backing.fileCache();
-    this.smallFiles =
-        new SmallFiles(cluster, folders, lookups, inodes, cache, settings.memoryBytes());
+    this.smallFiles = new SmallFiles(lookups, cache, settings.memoryBytes());
     this.readAhead = readAhead;
     this.reads = new FileReads(cluster, new Windows(cluster, settings.memoryBytes()));
   }

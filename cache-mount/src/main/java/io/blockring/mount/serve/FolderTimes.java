@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.tree.Children;
@@ -87,7 +86,6 @@ final class FolderTimes {
     }
   }
 
-  private final Namespace cluster;
   private final Lookups lookups;
   private final LongSupplier nanoTime;
   private final long mountedEpochMillis;
@@ -105,8 +103,7 @@ final class FolderTimes {
    * @param marker an empty file whose time is the mount's start; null when no daemon follows
    * @throws UncheckedIOException when that file cannot be made
    */
-  FolderTimes(Namespace cluster, Lookups lookups, LongSupplier nanoTime, @Nullable Path marker) {
-    this.cluster = cluster;
+  FolderTimes(Lookups lookups, LongSupplier nanoTime, @Nullable Path marker) {
     this.lookups = lookups;
     this.nanoTime = nanoTime;
     this.mountedEpochMillis = marker == null ? startedEpochMillis : timeOf(marker);
@@ -166,7 +163,7 @@ final class FolderTimes {
       return shown(directory, listed.epochMillis, Duration.ofNanos(leftNanos));
     }
     // A program may read the folder at any moment, and the kernel keeps the attributes regardless.
-    VolumeInfo volume = cluster.volume(directory.volume());
+    VolumeInfo volume = lookups.cluster.volume(directory.volume());
     return shown(
         directory,
         listed == null ? epochMillisByGroup[folder.group()] : listed.latestEpochMillis,
@@ -178,7 +175,7 @@ final class FolderTimes {
     Listed listed = listings.get(new Folder(directory));
     long now = nanoTime.getAsLong();
     if (listed != null && !listed.isOnTrial && now - listed.expiresNanos >= 0) {
-      VolumeInfo volume = cluster.volume(directory.volume());
+      VolumeInfo volume = lookups.cluster.volume(directory.volume());
       if (volume != null
           && volume.freshness().compareTo(IMMUTABLE) < 0
           && listed.isOneCall
@@ -195,7 +192,7 @@ final class FolderTimes {
     if (!needsListing(directory)) {
       return;
     }
-    VolumeInfo volume = cluster.volume(directory.volume());
+    VolumeInfo volume = lookups.cluster.volume(directory.volume());
     Folders.Listing listing =
         volume == null ? null : lookups.tryToList(volume, directory.prefix(), "", brief(scope));
     CRC32C digest = new CRC32C();

@@ -26,15 +26,13 @@ final class Links {
   private static final int MAX_TARGET_BYTES = 4_095;
   private static final int MAX_TARGETS = 2_000;
 
-  private final Namespace cluster;
   private final Lookups lookups;
 
   /** The kernel asks for a target each time that a path leads through the link. */
   private final Cache<Inode.File, byte[]> targets =
       Caffeine.newBuilder().maximumSize(MAX_TARGETS).executor(Runnable::run).build();
 
-  Links(Namespace cluster, Lookups lookups) {
-    this.cluster = cluster;
+  Links(Lookups lookups) {
     this.lookups = lookups;
   }
 
@@ -101,7 +99,7 @@ final class Links {
         scope,
         () -> {
           ByteSink sink = new ByteSink.IntoBuffer(ByteBuffer.wrap(bytes));
-          return cluster.read(object, 0, bytes.length, sink, scope);
+          return lookups.cluster.read(object, 0, bytes.length, sink, scope);
         });
     return bytes;
   }

@@ -58,9 +58,9 @@ final class Lookups {
    */
   record Found(Children.@Nullable Child child, Duration valid) {}
 
-  private final Namespace cluster;
-  private final Folders folders;
-  private final InodeTable inodes;
+  final Namespace cluster;
+  final Folders folders;
+  final InodeTable inodes;
   private final @Nullable StagedFiles staged;
   private final Duration longest;
   private final Duration deadline;

@@ -4,7 +4,6 @@ import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
@@ -50,7 +49,6 @@ final class NameChanges {
 
   private static final String ETAG_OF_NO_BYTES = "\"d41d8cd98f00b204e9800998ecf8427e\"";
 
-  private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
@@ -62,8 +60,6 @@ final class NameChanges {
   private final Links links;
 
   NameChanges(
-      Namespace cluster,
-      Folders folders,
       Lookups lookups,
       SharedInodes shared,
       FileSystem.Writing writing,
@@ -71,8 +67,7 @@ final class NameChanges {
       Links links) {
     this.links = links;
     this.permissions = permissions;
-    this.cluster = cluster;
-    this.folders = folders;
+    this.folders = lookups.folders;
     this.lookups = lookups;
     this.inodes = shared.inodes();
     this.shared = shared;
@@ -459,7 +454,7 @@ final class NameChanges {
   private List<ListPage.Entry> allObjects(VolumeInfo volume, String prefix) throws ErrnoException {
     ReadScope scope = files.scope();
     Lookups.Pages pages =
-        after -> cluster.list(volume, prefix, "", after, MAX_MOVED_OBJECTS, scope);
+        after -> lookups.cluster.list(volume, prefix, "", after, MAX_MOVED_OBJECTS, scope);
     return ErrnoException.retrying(scope, () -> Lookups.first(MAX_MOVED_OBJECTS + 1, pages));
   }
 
@@ -496,7 +491,7 @@ final class NameChanges {
                 && inodes.get(asked.newDirectory()) instanceof Inode.Directory parent
             ? parent.prefix() + asked.newName()
             : key;
-    VolumeInfo volume = cluster.volume(volumeName);
+    VolumeInfo volume = lookups.cluster.volume(volumeName);
     if (volume != null) {
       bucket.reportRefusal(pending.user(), volume, action, key, to);
     }

@@ -9,7 +9,6 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -60,7 +59,6 @@ final class Permissions {
 
   private record Caller(int thread, int uid, int gid) {}
 
-  private final Namespace cluster;
   private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
@@ -78,17 +76,10 @@ final class Permissions {
           .executor(Runnable::run)
           .build();
 
-  Permissions(
-      Namespace cluster,
-      Folders folders,
-      Lookups lookups,
-      InodeTable inodes,
-      FileSystem.Options settings,
-      LongSupplier nanoTime) {
-    this.cluster = cluster;
-    this.folders = folders;
+  Permissions(Lookups lookups, FileSystem.Options settings, LongSupplier nanoTime) {
+    this.folders = lookups.folders;
     this.lookups = lookups;
-    this.inodes = inodes;
+    this.inodes = lookups.inodes;
     this.mount = settings.owner();
     this.mountedVolume = settings.volume();
     this.nanoTime = nanoTime;
@@ -99,7 +90,7 @@ final class Permissions {
     if (wanted(request) < 0) {
       return false;
     }
-    VolumeInfo only = lookups.isWritable() ? null : cluster.volume(mountedVolume);
+    VolumeInfo only = lookups.isWritable() ? null : lookups.cluster.volume(mountedVolume);
     return only == null || folders.showsWrites(only);
   }
 
@@ -165,7 +156,7 @@ final class Permissions {
       throws ErrnoException {
     FuseRequest request = pending.request();
     boolean isChange = (wanted & (WRITE | OWN)) != 0 && !(request instanceof FuseRequest.Access);
-    VolumeInfo volume = cluster.volume(volumeName);
+    VolumeInfo volume = lookups.cluster.volume(volumeName);
     if (volume == null
         || !(isChange || folders.showsWrites(volume))
         || key.indexOf('/') < 0

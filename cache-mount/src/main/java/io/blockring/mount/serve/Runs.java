@@ -66,8 +66,8 @@ final class Runs {
   @GuardedBy("this")
   private long strayVisits;
 
-  Runs(Folders folders, Lookups lookups, int maxAhead) {
-    this.folders = folders;
+  Runs(Lookups lookups, int maxAhead) {
+    this.folders = lookups.folders;
     this.lookups = lookups;
     this.maxAhead = maxAhead;
   }

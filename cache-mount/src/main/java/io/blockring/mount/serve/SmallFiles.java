@@ -112,18 +112,12 @@ final class SmallFiles {
    * @param fileCache comes before the cluster; null for a mount without one
    * @param memoryBytes the buffers of large files. A quarter of that is kept here
    */
-  SmallFiles(
-      Namespace cluster,
-      Folders folders,
-      Lookups lookups,
-      InodeTable inodes,
-      @Nullable FileCache fileCache,
-      long memoryBytes) {
-    this.cluster = cluster;
-    this.folders = folders;
+  SmallFiles(Lookups lookups, @Nullable FileCache fileCache, long memoryBytes) {
+    this.cluster = lookups.cluster;
+    this.folders = lookups.folders;
     this.versions = new ListedVersions(cluster, folders);
-    this.inodes = inodes;
-    this.readers = new Runs(folders, lookups, MAX_AHEAD);
+    this.inodes = lookups.inodes;
+    this.readers = new Runs(lookups, MAX_AHEAD);
     this.fileCache = fileCache;
     this.maxKeptBytes = Math.max(MIN_KEPT_BYTES, memoryBytes / 4);
   }
