@@ -1,5 +1,6 @@
 package io.blockring.node.metadata;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -49,5 +50,10 @@ public class EvidenceClock {
   /** Returns whether an event has come before this {@link #uptimeMicros}. */
   boolean await(CountDownLatch event, long micros) throws InterruptedException {
     return event.await(micros - uptimeMicros(), TimeUnit.MICROSECONDS);
+  }
+
+  /** Ends the wait for an event after so many seconds, for all who wait for it. */
+  CompletableFuture<Boolean> limit(CompletableFuture<Boolean> event, int seconds) {
+    return event.completeOnTimeout(false, seconds, TimeUnit.SECONDS);
   }
 }

@@ -146,12 +146,15 @@ public final class OwnedPages {
 
   /** Waits until the vanished children of these pages have no names. Returns whether it waited. */
   private boolean awaitEmptied(List<Page> shown) {
+    if (applying.isEmpty()) {
+      return false;
+    }
     Set<Folder> parents = shown.stream().map(Page::folder).collect(Collectors.toSet());
     Predicate<Page> isChild = gone -> parents.contains(gone.folder().parent());
     List<CompletableFuture<Boolean>> waits =
         applying.entrySet().stream()
             .filter(one -> one.getKey().emptiedFolders().stream().anyMatch(isChild))
-            .map(one -> one.getValue().completeOnTimeout(false, EMPTYING_SECONDS, TimeUnit.SECONDS))
+            .map(one -> clock.limit(one.getValue(), EMPTYING_SECONDS))
             .toList();
     waits.forEach(CompletableFuture::join);
     return !waits.isEmpty();

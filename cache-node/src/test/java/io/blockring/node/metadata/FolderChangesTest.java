@@ -159,13 +159,15 @@ class FolderChangesTest {
               return caches.open(1 - owner, folder + "old");
             });
     Thread reader = new Thread(read);
+    caches.isPatient = true;
+    caches.limitedWaits.clear();
     beforeFirstOffer(
         folder,
         () -> {
           reader.start();
           Eventually.within(
               Duration.ofMinutes(1),
-              () -> read.isDone() || waitsForEmptying(reader),
+              () -> read.isDone() || !caches.limitedWaits.isEmpty(),
               reader::getState);
         });
 
@@ -252,12 +254,6 @@ class FolderChangesTest {
     assertThat(caches.client(owner).find(caches.volume, folder, TestedCaches.scope()).entry())
         .isNotNull();
     assertThat(bucket.requests()).containsOnly(0);
-  }
-
-  /** A reader also parks for the disk and for other members, so its state would not tell. */
-  private static boolean waitsForEmptying(Thread reader) {
-    return Stream.of(reader.getStackTrace())
-        .anyMatch(frame -> frame.getMethodName().equals("awaitEmptied"));
   }
 
   private Folder root() {

@@ -62,6 +62,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -106,6 +107,11 @@ final class TestedCaches implements AutoCloseable {
 
   /** Whether every member has every block. */
   volatile boolean isResident = true;
+
+  /** The waits for vanished folders, and whether they may take any time. */
+  final Queue<CompletableFuture<Boolean>> limitedWaits = new ConcurrentLinkedQueue<>();
+
+  volatile boolean isPatient;
 
   /** A member runs this before it takes pages from another. */
   volatile Consumer<PageOffer> beforeOffer = _ -> {};
@@ -207,6 +213,12 @@ final class TestedCaches implements AutoCloseable {
       synchronized (TestedCaches.this) {
         run(Duration.of(micros - uptimeMicros(), ChronoUnit.MICROS));
       }
+    }
+
+    @Override
+    CompletableFuture<Boolean> limit(CompletableFuture<Boolean> event, int seconds) {
+      limitedWaits.add(event);
+      return isPatient ? event : super.limit(event, seconds);
     }
 
     /** A confirmation crosses the real network, unless the test has cut that. */
