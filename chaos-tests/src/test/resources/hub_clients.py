@@ -27,6 +27,11 @@ def snapshot(name, file):
     print(os.path.realpath(path), sha256(path))
 
 
+def file(name, file):
+    path = hub.hf_hub_download(name, file)
+    print(os.path.realpath(path), sha256(path))
+
+
 def command_line(name, file):
     folder = os.path.join(os.environ["HF_HOME"], "download")
     program = os.path.join(os.path.dirname(sys.executable), "hf")

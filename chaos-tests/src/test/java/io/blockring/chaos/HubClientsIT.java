@@ -85,6 +85,8 @@ class HubClientsIT {
         for (List<String> way :
             List.of(List.of(cache, "HF_HUB_OFFLINE=1"), List.of(cache, endpoint))) {
           assertThat(show(stage.python(python, way, "tokenizer", "acme/bert"))).endsWith(TOKENS);
+          assertThat(stage.python(python, way, "file", "acme/bert", "model.safetensors"))
+              .endsWith(WEIGHTS.hash());
           assertThat(show(stage.python(python, way, "snapshot", "acme/bert", "model.safetensors")))
               .contains(mount.path("models--acme--bert").toString())
               .endsWith(WEIGHTS.hash());
@@ -131,6 +133,32 @@ class HubClientsIT {
         assertThat(stage.python(clients(), List.of(cache, endpoint), "tokenizer", "acme/bert"))
             .endsWith(TOKENS);
       }
+    }
+  }
+
+  @Test
+  void an_old_client_finds_its_folders_in_a_mount_that_always_asks() throws Exception {
+    MountedDirectory.assumePermitted();
+    try (FakeHub hub = new FakeHub();
+        HubStage stage =
+            new HubStage(
+                home,
+                ClusterPlan.ofWeights(1),
+                HubStage.volumeOf(hub).with("freshness", "always"));
+        MountedDirectory mount = stage.mount()) {
+      hub.commit("acme/bert", Visibility.PUBLIC, model());
+      List<String> way =
+          List.of("HF_ENDPOINT=" + stage.endpoint(0), "HF_HUB_CACHE=" + mount.path(""));
+      assertThat(
+              stage.python(
+                  Objects.requireNonNull(TRANSFORMERS),
+                  way,
+                  "file",
+                  "acme/bert",
+                  "model.safetensors"))
+          .endsWith(WEIGHTS.hash());
+      assertThat(mount.path("models--acme--none/blobs")).doesNotExist();
+      assertThat(mount.path("").toFile().list()).containsExactly("models--acme--bert");
     }
   }
 

@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -460,6 +461,14 @@ class HubIT {
                 stage.python(Objects.requireNonNull(TRANSFORMERS), way, "tokenizer", "acme/bert"))
             .endsWith(TOKENS);
       }
+      // This client makes folders first. The listings leave pages that do not have them.
+      assertThat(mount.path("")).isNotEmptyDirectory();
+      assertThat(mount.path("models--acme--bert")).isNotEmptyDirectory();
+      List<String> both = Stream.concat(online.stream(), Stream.of(offline.getFirst())).toList();
+      assertThat(
+              stage.python(
+                  Objects.requireNonNull(TRANSFORMERS), both, "file", "acme/bert", "config.json"))
+          .contains(mount.path("models--acme--bert").toString());
     }
   }
 

@@ -1,5 +1,7 @@
 package io.blockring.origin;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * An origin of repositories, such as the Hugging Face Hub. {@link Origin#unwrap} finds it. It
  * differs from a bucket in three ways:
@@ -14,6 +16,13 @@ package io.blockring.origin;
 public interface Registry {
   /** Whether a listing names every key at and below this folder. */
   boolean listsAll(String folder);
+
+  /**
+   * Returns the empty folder that a look-up of this name finds beside it, also in an outage.
+   * Clients would fail to make it in a mount. It has no final slash, and is neither stored nor
+   * listed.
+   */
+  @Nullable String placeholder(String folder, String name);
 
   /**
    * Returns the view that also has the repositories which need a reader's own credential. It has

@@ -369,6 +369,17 @@ public final class HubOrigin implements Origin, Registry {
     return repository != null && repository.commitOf(folder) != null;
   }
 
+  /** huggingface_hub 0.36 makes these folders before it looks for a file. */
+  @Override
+  public @Nullable String placeholder(String folder, String name) {
+    Repository repository = Repository.ofKey(folder);
+    return switch (folder) {
+      case "" -> ".locks";
+      case ".locks/" -> name.equals(folder) ? null : name.replaceFirst("/$", "");
+      default -> repository != null && folder.equals(repository.folder()) ? folder + "blobs" : null;
+    };
+  }
+
   @Override
   public Origin restricted() {
     return new HubOrigin(this);
