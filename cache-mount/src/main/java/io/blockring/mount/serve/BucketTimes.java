@@ -5,7 +5,6 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.Folders;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -72,7 +71,6 @@ final class BucketTimes {
   /** What programs were last told. It is out of date when the mount's count of changes differs. */
   private record Known(Stored stored, Instant time, long changes, long expiresNanos) {}
 
-  private final Folders folders;
   private final Lookups lookups;
   private final FolderTimes polled;
   private final LongSupplier nanoTime;
@@ -84,7 +82,6 @@ final class BucketTimes {
   private final Cache<String, Integer> bursts;
 
   BucketTimes(Lookups lookups, FolderTimes polled, LongSupplier nanoTime) {
-    this.folders = lookups.folders;
     this.lookups = lookups;
     this.polled = polled;
     this.nanoTime = nanoTime;
@@ -163,7 +160,8 @@ final class BucketTimes {
       return new Stored(UNMARKED, false, nanoTime.getAsLong() + valid.toNanos());
     }
     List<ListPage.Entry> names =
-        Lookups.first(MAX_NAMES, after -> folders.listFolder(volume, prefix, after, scope).page());
+        Lookups.first(
+            MAX_NAMES, after -> lookups.folders.listFolder(volume, prefix, after, scope).page());
     long second =
         names.stream()
                 .mapToLong(ListPage.Entry::lastModifiedEpochMillis)

@@ -36,7 +36,6 @@ final class Directories {
   /** An open directory that has held its names for longer may be behind later look-ups. */
   private static final Duration JUST_LISTED = Duration.ofSeconds(1);
 
-  private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
   private final KeptNames kept;
@@ -47,7 +46,6 @@ final class Directories {
   private final Map<Long, DirectoryStream> streams = new ConcurrentHashMap<>();
 
   Directories(Lookups lookups, FileSystem.Options settings, LongSupplier nanoTime) {
-    this.folders = lookups.folders;
     this.lookups = lookups;
     this.inodes = lookups.inodes;
     this.kept = new KeptNames(inodes, nanoTime);
@@ -157,7 +155,8 @@ final class Directories {
     // A file that is saved during the listing must be in one of the two.
     Map<String, StagedFile> unsaved = lookups.stagedBelow(volume, prefix);
     Folders.Listing listing =
-        ErrnoException.retrying(scope, () -> folders.listFolder(volume, prefix, startAfter, scope));
+        ErrnoException.retrying(
+            scope, () -> lookups.folders.listFolder(volume, prefix, startAfter, scope));
     if (!listing.page().isLast() && listing.valid().isPositive()) {
       lookups.listAhead(volume, prefix, listing.page().nextStartAfter());
     }
@@ -204,7 +203,7 @@ final class Directories {
       return false;
     }
     Folders.Found now =
-        folders.findNonBlocking(
+        lookups.folders.findNonBlocking(
             lookups.volume(parent.volume()), parent.prefix() + child.storedName());
     if (now == null) {
       return isJustListed;

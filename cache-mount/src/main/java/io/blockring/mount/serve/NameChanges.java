@@ -3,7 +3,6 @@ package io.blockring.mount.serve;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.Folders;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
@@ -49,7 +48,6 @@ final class NameChanges {
 
   private static final String ETAG_OF_NO_BYTES = "\"d41d8cd98f00b204e9800998ecf8427e\"";
 
-  private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
   private final SharedInodes shared;
@@ -67,7 +65,6 @@ final class NameChanges {
       Links links) {
     this.links = links;
     this.permissions = permissions;
-    this.folders = lookups.folders;
     this.lookups = lookups;
     this.inodes = shared.inodes();
     this.shared = shared;
@@ -202,7 +199,8 @@ final class NameChanges {
     ReadScope looking = files.scope();
     ListPage.Entry object =
         staged == null
-            ? ErrnoException.retrying(looking, () -> folders.find(volume, key, looking)).entry()
+            ? ErrnoException.retrying(looking, () -> lookups.folders.find(volume, key, looking))
+                .entry()
             : null;
     if (staged == null && object == null) {
       if (!wasStaged) {
@@ -265,7 +263,7 @@ final class NameChanges {
   private List<ListPage.Entry> firstEntries(VolumeInfo volume, String prefix)
       throws ErrnoException {
     ReadScope scope = files.scope();
-    Lookups.Pages pages = after -> folders.listFolder(volume, prefix, after, scope).page();
+    Lookups.Pages pages = after -> lookups.folders.listFolder(volume, prefix, after, scope).page();
     return ErrnoException.retrying(scope, () -> Lookups.first(2, pages));
   }
 

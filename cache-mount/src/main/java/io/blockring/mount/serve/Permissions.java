@@ -8,7 +8,6 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.Folders;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -59,7 +58,6 @@ final class Permissions {
 
   private record Caller(int thread, int uid, int gid) {}
 
-  private final Folders folders;
   private final Lookups lookups;
   private final InodeTable inodes;
   private final Ownership mount;
@@ -77,7 +75,6 @@ final class Permissions {
           .build();
 
   Permissions(Lookups lookups, FileSystem.Options settings, LongSupplier nanoTime) {
-    this.folders = lookups.folders;
     this.lookups = lookups;
     this.inodes = lookups.inodes;
     this.mount = settings.owner();
@@ -91,7 +88,7 @@ final class Permissions {
       return false;
     }
     VolumeInfo only = lookups.isWritable() ? null : lookups.cluster.volume(mountedVolume);
-    return only == null || folders.showsWrites(only);
+    return only == null || lookups.folders.showsWrites(only);
   }
 
   /**
@@ -158,7 +155,7 @@ final class Permissions {
     boolean isChange = (wanted & (WRITE | OWN)) != 0 && !(request instanceof FuseRequest.Access);
     VolumeInfo volume = lookups.cluster.volume(volumeName);
     if (volume == null
-        || !(isChange || folders.showsWrites(volume))
+        || !(isChange || lookups.folders.showsWrites(volume))
         || key.indexOf('/') < 0
         || mount.folders() == Ownership.Owners.IGNORED) {
       return true;
@@ -263,7 +260,7 @@ final class Permissions {
     OpenObject marker =
         last.basis == Basis.NO_MARKER && !lookups.isWritable()
             ? null
-            : folders.openNonBlocking(volume, top.prefix);
+            : lookups.folders.openNonBlocking(volume, top.prefix);
     if (marker != null) {
       return last.basis == Basis.MARKER && Objects.equals(OpenObject.ownerIn(marker), last.owner)
           ? last

@@ -3,7 +3,6 @@ package io.blockring.mount.serve;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
-import io.blockring.client.read.Folders;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -52,7 +51,6 @@ final class Runs {
     }
   }
 
-  private final Folders folders;
   private final Lookups lookups;
   private final int maxAhead;
 
@@ -67,7 +65,6 @@ final class Runs {
   private long strayVisits;
 
   Runs(Lookups lookups, int maxAhead) {
-    this.folders = lookups.folders;
     this.lookups = lookups;
     this.maxAhead = maxAhead;
   }
@@ -125,7 +122,7 @@ final class Runs {
       return;
     }
     int count = (int) (index - run.lastKnown);
-    for (ListPage.Entry entry : folders.following(run.volume, run.lastKnownName, count)) {
+    for (ListPage.Entry entry : lookups.folders.following(run.volume, run.lastKnownName, count)) {
       Place place = new Place(run, ++run.lastKnown, entry);
       run.places.addLast(place);
       run.lastKnownName = entry.name();

@@ -6,8 +6,6 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ByteSink;
-import io.blockring.client.read.Folders;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -18,7 +16,6 @@ import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
 import io.blockring.mount.serve.KernelSession.PendingRequest;
 import io.blockring.mount.tree.Inode;
-import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -85,10 +82,8 @@ final class SmallFiles {
     }
   }
 
-  private final Namespace cluster;
-  private final Folders folders;
   private final ListedVersions versions;
-  private final InodeTable inodes;
+  private final Lookups lookups;
   private final Runs readers;
   private final @Nullable FileCache fileCache;
   private final long maxKeptBytes;
@@ -113,10 +108,8 @@ final class SmallFiles {
    * @param memoryBytes the buffers of large files. A quarter of that is kept here
    */
   SmallFiles(Lookups lookups, @Nullable FileCache fileCache, long memoryBytes) {
-    this.cluster = lookups.cluster;
-    this.folders = lookups.folders;
-    this.versions = new ListedVersions(cluster, folders);
-    this.inodes = lookups.inodes;
+    this.versions = new ListedVersions(lookups.cluster, lookups.folders);
+    this.lookups = lookups;
     this.readers = new Runs(lookups, MAX_AHEAD);
     this.fileCache = fileCache;
     this.maxKeptBytes = Math.max(MIN_KEPT_BYTES, memoryBytes / 4);
@@ -133,7 +126,7 @@ final class SmallFiles {
 
   /** Returns a small file's version, if it is current and needs no fetch. Does not block. */
   @Nullable OpenObject openCached(VolumeInfo volume, Inode.File file, ReadScope scope) {
-    OpenObject bound = inodes.bound(file, volume);
+    OpenObject bound = lookups.inodes.bound(file, volume);
     if (bound == null) {
       for (ListPage.Entry entry : readers.visit(volume, file.key())) {
         fetchAhead(volume, entry, null, scope.ahead());
@@ -177,7 +170,7 @@ final class SmallFiles {
     OpenObject current = ErrnoException.retrying(scope, version);
     if (isReadableAs(file.stamp(), current)
         && current.size() > 0
-        && inodes.bound(file, volume) == null) {
+        && lookups.inodes.bound(file, volume) == null) {
       bringIn(current, scope);
     }
     return current;
@@ -235,10 +228,10 @@ final class SmallFiles {
     }
     VolumeInfo volume = missed.volume();
     long floor = Math.max(0, creditBytes - Runs.MAX_AHEAD_BYTES);
-    for (ListPage.Entry entry : folders.following(volume, missed.name().key(), MAX_AHEAD)) {
+    for (ListPage.Entry entry : lookups.folders.following(volume, missed.name().key(), MAX_AHEAD)) {
       if (creditBytes > floor && fetchesAhead.get() < MAX_FETCHES_AFTER) {
-        Inode.File file = inodes.find(volume.name(), entry.name(), Stamp.of(entry));
-        OpenObject bound = file == null ? null : inodes.bound(file, volume);
+        Inode.File file = lookups.inodes.find(volume.name(), entry.name(), Stamp.of(entry));
+        OpenObject bound = file == null ? null : lookups.inodes.bound(file, volume);
         boolean hasBegun = bound != null && fetchAhead(volume, entry, bound, reader.ahead());
         // A look costs something too, or a reader that gains nothing would look at each miss.
         creditBytes -= hasBegun ? cost(entry.size()) : cost(missed.size()) / 64;
@@ -289,7 +282,7 @@ final class SmallFiles {
       return object;
     }
     try (WholeFile file = new WholeFile((int) object.size())) {
-      cluster.read(object, 0, object.size(), file, scope);
+      lookups.cluster.read(object, 0, object.size(), file, scope);
       keep(object, fetch, file.bytes());
       if (fileCache != null) {
         fileCache.keepSmall(version, file.bytes().nioBuffer(), file.bytes().retain()::release);
