@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
@@ -42,6 +43,14 @@ public final class TimerWheel {
   /** Runs a task after a delay. The task must not block. */
   public static void after(Duration delay, Runnable task) {
     add(delay.toNanos(), task);
+  }
+
+  /** Does what {@link CompletableFuture#orTimeout} does, to a copy of the future. */
+  public static <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration limit) {
+    CompletableFuture<T> copy = future.copy();
+    Timeout timeout =
+        add(limit.toNanos(), () -> copy.completeExceptionally(new TimeoutException()));
+    return copy.whenComplete((result, failure) -> PENDING.remove(timeout));
   }
 
   private static Timeout add(long nanos, Runnable task) {

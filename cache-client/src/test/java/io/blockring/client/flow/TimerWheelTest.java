@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -48,5 +49,15 @@ class TimerWheelTest {
     Thread.startVirtualThread(wait).interrupt();
 
     assertThatThrownBy(wait::get).hasCauseInstanceOf(InterruptedException.class);
+  }
+
+  @Test
+  void a_timeout_ends_the_wait_and_not_the_work() {
+    assertThatThrownBy(TimerWheel.orTimeout(awaited, Duration.ofMillis(1))::join)
+        .hasCauseInstanceOf(TimeoutException.class);
+    CompletableFuture<Boolean> later = TimerWheel.orTimeout(awaited, Duration.ofHours(1));
+
+    assertThat(awaited.complete(true)).isTrue();
+    assertThat(later.join()).isTrue();
   }
 }

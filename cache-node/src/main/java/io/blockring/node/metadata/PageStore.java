@@ -3,6 +3,7 @@ package io.blockring.node.metadata;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.flow.OncePerMinute;
+import io.blockring.client.flow.TimerWheel;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Page;
@@ -595,10 +596,8 @@ public final class PageStore implements AutoCloseable {
    */
   private <T> T run(T miss, @Nullable Lock lock, Function<Maps, T> work) {
     try {
-      return CompletableFuture.supplyAsync(() -> runLocked(miss, lock, work), threads)
-          .copy()
-          .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-          .join();
+      var result = CompletableFuture.supplyAsync(() -> runLocked(miss, lock, work), threads);
+      return TimerWheel.orTimeout(result, TIMEOUT).join();
     } catch (RejectedExecutionException e) {
       if (threads.isShutdown()) {
         return miss; // The node is stopping, and its ports are closed.
