@@ -469,6 +469,7 @@ class HubIT {
               stage.python(
                   Objects.requireNonNull(TRANSFORMERS), both, "file", "acme/bert", "config.json"))
           .contains(mount.path("models--acme--bert").toString());
+      assertThat(mount.path("").toFile().list()).doesNotContain(".locks");
     }
   }
 

@@ -1,7 +1,5 @@
 package io.blockring.origin;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * An origin of repositories, such as the Hugging Face Hub. {@link Origin#unwrap} finds it. It
  * differs from a bucket in three ways:
@@ -18,11 +16,10 @@ public interface Registry {
   boolean listsAll(String folder);
 
   /**
-   * Returns the empty folder that a look-up of this name finds beside it, also in an outage.
-   * Clients would fail to make it in a mount. It has no final slash, and is neither stored nor
-   * listed.
+   * Whether a name, with or without its slash, is an empty folder that clients would fail to make
+   * in a mount. A look-up finds it, also in an outage. It is neither stored nor listed.
    */
-  @Nullable String placeholder(String folder, String name);
+  boolean isPlaceholder(String name);
 
   /**
    * Returns the view that also has the repositories which need a reader's own credential. It has

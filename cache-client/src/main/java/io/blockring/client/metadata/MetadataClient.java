@@ -275,7 +275,9 @@ public final class MetadataClient implements Folders {
     Fact fact = copy.page.fact(name);
     long left = copy.validity.left(copy.page, fact, needsDetails);
     PageReply terms = copy.terms();
+    // A registry's partial listing leaves out names that the owner can answer for.
     if (terms.getIsOutage()
+        && !Fact.absent(name, Span.PARTIAL).equals(fact)
         && serves(fact, needsDetails)
         && !terms.getMarkedList().contains(name)) {
       left = Math.max(left, terms.getLeaseMicros());

@@ -5,7 +5,6 @@ import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.Page;
-import io.blockring.client.metadata.PageMerge;
 import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.metadata.Validity;
@@ -205,6 +204,13 @@ public final class Resolver {
       if (need == Need.RENEWAL) {
         return renewed(known);
       }
+      var registry = volume.registry();
+      if (registry != null && !isListing && registry.isPlaceholder(name)) {
+        Span now = new Span(begun, begun);
+        Fact fact = folder.isChild(name) ? Fact.folder(name, now) : Fact.absent(name, now);
+        Page shown = Page.ofFacts(folder, List.of(fact));
+        return with(known.validity().terms(), List.of(shown)).setIsDirect(true).build();
+      }
       noteUse(known);
       if (need == Need.KNOWN || need == Need.KNOWN_LISTING) {
         // In an outage the caller takes what is known for its answer.
@@ -285,7 +291,7 @@ public final class Resolver {
       // A mark that ends meanwhile has left its doubt in the pages before they are read.
       MarkedKeys.Marked marked = rules.marked().in(folder);
       OwnedPages.Read read = pages.read(folder, position, end(), maxNames, mustAsk);
-      List<Page> stored = withPlaceholder(read.pages());
+      List<Page> stored = read.pages();
       marked.names().stream()
           .filter(one -> stored.stream().anyMatch(page -> page.covers(one)))
           .forEach(terms::addMarked);
@@ -302,18 +308,6 @@ public final class Resolver {
           .setCalmMicros(pages.calmMicros(now))
           .setNow(now);
       return new Known(stored, new Validity(terms.build()), mayMissWrites);
-    }
-
-    private List<Page> withPlaceholder(List<Page> stored) {
-      var registry = isListing ? null : volume.registry();
-      String key = registry == null ? null : registry.placeholder(folder.prefix(), name);
-      if (key == null) {
-        return stored;
-      }
-      Span now = new Span(clock.now(), clock.now());
-      Page shown =
-          Page.ofFacts(folder, List.of(Fact.absent(key, now), Fact.folder(key + "/", now)));
-      return new PageMerge().into(stored, shown).stream().filter(one -> one.covers(name)).toList();
     }
 
     /** A lease ends with this owner's right, and can be revoked. Only an outage needs no right. */
@@ -449,7 +443,7 @@ public final class Resolver {
         }
         if (found != null && (isListing ? found.listed() : found.fact(0).span()).sent() > begun) {
           PageReply terms = known.validity().terms();
-          return with(terms, withPlaceholder(List.of(found))).setIsDirect(true).build();
+          return with(terms, List.of(found)).setIsDirect(true).build();
         }
       }
     }

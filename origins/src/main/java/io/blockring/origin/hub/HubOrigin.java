@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  * repository that this view may not show does not exist in it. See ADR 0062.
  */
 public final class HubOrigin implements Origin, Registry {
+  /** huggingface_hub 0.36 makes these folders before it looks for a file. */
+  private static final Pattern PLACEHOLDER = Pattern.compile("(\\.locks(/[^/]+)?|[^/]+/blobs)/?");
+
   private final HubClient client;
   private final Keeper keeper;
   private final boolean isRestricted;
@@ -369,15 +373,9 @@ public final class HubOrigin implements Origin, Registry {
     return repository != null && repository.commitOf(folder) != null;
   }
 
-  /** huggingface_hub 0.36 makes these folders before it looks for a file. */
   @Override
-  public @Nullable String placeholder(String folder, String name) {
-    Repository repository = Repository.ofKey(folder);
-    return switch (folder) {
-      case "" -> ".locks";
-      case ".locks/" -> name.equals(folder) ? null : name.replaceFirst("/$", "");
-      default -> repository != null && folder.equals(repository.folder()) ? folder + "blobs" : null;
-    };
+  public boolean isPlaceholder(String name) {
+    return PLACEHOLDER.matcher(name).matches();
   }
 
   @Override
