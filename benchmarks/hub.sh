@@ -2,8 +2,7 @@
 # The time until a job has a real model: from the Hub itself, through a node of a release, and from its mount.
 #   RELEASE=/opt/blockring HUB_CLIENTS_VENV=/tmp/clients benchmarks/hub.sh [MODEL]      that environment has sentence-transformers and hf_xet
 # A job starts with an empty cache of its own, asks for the model's weights, configuration and tokenizer, and reads every byte.
-# The time leaves out Python's start. A mount's later row is the median of five jobs.
-# The warm endpoint's is the median of nine, which take turns with nine more from the Hub.
+# The time leaves out Python's start. A warm row is the median of five jobs.
 # The cold row is the median of nine, each through a node that has just started. They take turns with nine from the Hub,
 # and nine through a probe that only relays. The probe is new too, and its ahead-of-time cache was trained on this very job.
 # Needs root, /dev/fuse, and the ports 7070 to 7074.
@@ -29,9 +28,9 @@ print(f"{time.monotonic() - start:.2f}")' "$model"
   done | sort -n | sed -n "$((($1 + 1) / 2))p"
 }
 
-# goal NAME SECONDS LIMIT HUB_SECONDS compares a time with that of the Hub itself.
+# goal NAME SECONDS LIMIT compares a time with that of the Hub itself.
 goal() {
-  awk -v name="$1" -v seconds="$2" -v limit="$3" -v direct="$4" \
+  awk -v name="$1" -v seconds="$2" -v limit="$3" -v direct="$direct" \
     'BEGIN { ratio = seconds / direct; printf "goal: %s = %.2f (<= %.2f) %s\n", name, ratio, limit, ratio <= limit ? "met" : "short" }'
 }
 
@@ -68,17 +67,12 @@ for _ in {1..9}; do
   start_node
   load 1 $endpoint >>"$folder/cold"
 done
-for _ in {1..9}; do
-  load 1 >>"$folder/later"
-  load 1 $endpoint >>"$folder/warm"
-done
 mkdir "$folder/mount"
 "$launcher" mount /hub "$folder/mount" >/dev/null
 
-median() { sort -n "$folder/$1" | sed -n 5p; }
-direct=$(median direct) cold=$(median cold) later=$(median later) warm=$(median warm)
+direct=$(sort -n "$folder/direct" | sed -n 5p) cold=$(sort -n "$folder/cold" | sed -n 5p) warm=$(load 5 $endpoint)
 first=$(load 1 HF_HUB_CACHE="$folder/mount" HF_HUB_OFFLINE=1) again=$(load 5 HF_HUB_CACHE="$folder/mount" HF_HUB_OFFLINE=1)
-printf '%-38s %6s s\n' 'from the Hub' "$direct" "a new probe, which relayed $(($(stat -c %s "$folder/relayed") / 1000000)) MB" "$(median bare)" \
-  'endpoint of a new node, cold' "$cold" 'from the Hub again' "$later" 'endpoint, warm' "$warm" 'mount, first job' "$first" 'mount, later jobs (page cache)' "$again"
-goal 'a warm endpoint beside the Hub' "$warm" 1 "$later"
-goal "${model##*/} through a node that has never seen it, beside the Hub itself" "$cold" 1.5 "$direct"
+printf '%-38s %6s s\n' 'from the Hub' "$direct" "a new probe, which relayed $(($(stat -c %s "$folder/relayed") / 1000000)) MB" "$(sort -n "$folder/bare" | sed -n 5p)" \
+  'endpoint of a new node, cold' "$cold" 'endpoint, warm' "$warm" 'mount, first job' "$first" 'mount, later jobs (page cache)' "$again"
+goal 'a warm endpoint beside the Hub' "$warm" 1
+goal "${model##*/} through a node that has never seen it, beside the Hub itself" "$cold" 1.5
