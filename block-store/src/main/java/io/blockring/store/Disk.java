@@ -50,6 +50,9 @@ final class Disk implements AutoCloseable {
   final DiskQueue readers;
   final DiskQueue writers;
 
+  /** A rename is a write, but must not wait behind a backlog of blocks. */
+  final DiskQueue renames;
+
   final DiskHealth health;
   final DiskWatch watch;
   final BlockHeader.Recent headers = new BlockHeader.Recent();
@@ -122,6 +125,7 @@ final class Disk implements AutoCloseable {
     this.commits = new GroupCommit(table, files, log);
     this.readers = new DiskQueue(name + "-read-", settings.readThreads(), MAX_QUEUED);
     this.writers = new DiskQueue(name + "-write-", settings.writeThreads(), MAX_QUEUED);
+    this.renames = new DiskQueue(name + "-rename-", 1, MAX_QUEUED);
     writers.start();
     this.directReads = new DirectReads(nanoTime);
     this.watch = new DiskWatch(this);
@@ -296,6 +300,7 @@ final class Disk implements AutoCloseable {
   void abandon() {
     if (beginClosing()) {
       writers.refuseWaiting();
+      renames.refuseWaiting();
       watch.end();
     }
   }
@@ -339,11 +344,11 @@ final class Disk implements AutoCloseable {
   }
 
   private boolean isIdle(Duration timeout) {
-    readers.shutdown();
-    writers.shutdown();
+    List.of(readers, writers, renames).forEach(DiskQueue::shutdown);
     long deadline = System.nanoTime() + timeout.toNanos();
     return writers.awaitEnd(timeout)
         && readers.awaitEnd(Duration.ofNanos(deadline - System.nanoTime()))
+        && renames.awaitEnd(Duration.ofNanos(deadline - System.nanoTime()))
         && scrub.thread.awaitEnd(timeout)
         && upkeep.thread.awaitEnd(timeout)
         && table.leases() == 0;

@@ -58,7 +58,8 @@ final class DiskWatch {
   /** Advances the device clocks and enforces their limits. Touches no disk, so it never hangs. */
   void look() {
     DeviceCalls reads = disk.readers.calls;
-    for (DeviceCalls calls : List.of(reads, disk.writers.calls, disk.upkeep.flushes, trials)) {
+    for (DeviceCalls calls :
+        List.of(reads, disk.writers.calls, disk.renames.calls, disk.upkeep.flushes, trials)) {
       if (calls.isWaitingForDevice()) {
         calls.advance(INTERVAL);
       }
@@ -80,6 +81,9 @@ final class DiskWatch {
     }
     if (!disk.health.isWritable()) {
       disk.writers.refuseWaiting();
+    }
+    if (!disk.health.writes.isUp()) {
+      disk.renames.refuseWaiting();
     }
   }
 
@@ -158,6 +162,7 @@ final class DiskWatch {
   private boolean areWritesHanging() {
     Duration timeout = writeDeadline();
     return isLonger(disk.writers.calls.longest(), timeout)
+        || isLonger(disk.renames.calls.longest(), timeout)
         || isLonger(disk.upkeep.flushes.longest(), timeout);
   }
 

@@ -129,16 +129,13 @@ public final class SsdBlockStore implements BlockStore {
 
   @Override
   public boolean contains(BlockKey key) {
-    return diskWith(FingerprintMap.of(key)) != null;
-  }
-
-  private @Nullable Disk diskWith(long fingerprint) {
+    long fingerprint = FingerprintMap.of(key);
     for (Disk disk : disks) {
       if (disk.contains(fingerprint)) {
-        return disk;
+        return true;
       }
     }
-    return null;
+    return false;
   }
 
   /**
@@ -313,11 +310,14 @@ public final class SsdBlockStore implements BlockStore {
    * @return false when there is no such block, the new key has one, or the disk fails
    */
   public CompletableFuture<Boolean> rename(BlockKey from, BlockKey to, int length) {
-    Disk disk = diskWith(FingerprintMap.of(from));
-    // The threads that write may be behind by many blocks.
-    return disk == null || contains(to)
-        ? CompletableFuture.completedFuture(false)
-        : disk.readers.call(() -> disk.rename(from, to, length), () -> false);
+    long fingerprint = FingerprintMap.of(from);
+    for (Disk disk : disks) {
+      // Suspect reads do not matter here. A short stall would else cost all blocks of a save.
+      if (disk.health.writes.isUp() && disk.table.find(fingerprint) != null && !contains(to)) {
+        return disk.renames.call(() -> disk.rename(from, to, length), () -> false);
+      }
+    }
+    return CompletableFuture.completedFuture(false);
   }
 
   public StoreCounters counters() {

@@ -216,11 +216,13 @@ public final class PendingBlocks implements AutoCloseable {
       return false;
     }
     BlockKey named = version.block(key.index());
+    // A disk that hangs must leave time for the blocks of the others.
+    long waitMillis = Math.min(scope.remainingMillis(), STEP_DEADLINE.toMillis());
     try {
       block
           .stored
           .thenCompose(_ -> store.rename(key, named, version.blockLength(key.index())))
-          .completeOnTimeout(false, scope.remainingMillis(), TimeUnit.MILLISECONDS)
+          .completeOnTimeout(false, waitMillis, TimeUnit.MILLISECONDS)
           .join();
       return store.contains(named);
     } finally {
