@@ -136,6 +136,20 @@ class NodeReadsTest {
   }
 
   @Test
+  void an_owned_block_takes_memory_only_if_the_store_refuses_it() throws Exception {
+    MemoryTier roomy = new MemoryTier(16 * BLOCK, BLOCK);
+    NodeReads node = new NodeReads(volumes, store, roomy, tiers, fills, copies, budget);
+
+    assertThat(read(node, block(0))).isEqualTo(TierName.ORIGIN);
+    assertThat(read(node, block(0))).isEqualTo(TierName.SSD);
+    assertThat(roomy.bytes()).isZero();
+
+    store.isRefusing = true;
+    assertThat(read(node, block(1))).isEqualTo(TierName.ORIGIN);
+    assertThat(read(node, block(1))).isEqualTo(TierName.MEMORY);
+  }
+
+  @Test
   void a_prefetch_fills_a_missing_block_and_loads_a_stored_one() throws Exception {
     BlockSource ahead =
         (range, sink, _) -> {

@@ -154,17 +154,13 @@ public final class Fills {
   }
 
   /**
-   * Streams a whole block of other members and keeps it as a local copy. Readers that come
+   * Streams a whole block and keeps it, as an owned block or a local copy. Readers that come
    * meanwhile share the transfer. Never waits for a buffer or for room on disk.
    *
    * @return {@link Answer.Absent} when there is no buffer or no room, or the reader lagged
    */
-  public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
-    Fill.View view = join(relayed, block.key(), scope);
-    if (view == null) {
-      view = startIfRoom(block, scope);
-    }
-    try (Fill.View own = view) {
+  public Answer readAndKeep(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
+    try (Fill.View own = followIfRoom(block, scope)) {
       return own == null ? new Answer.Absent("no room now") : send(own, block, sink, scope);
     }
   }
@@ -179,11 +175,7 @@ public final class Fills {
     if (!budget.isQuiet()) {
       return null; // A slow reader would keep the buffers of blocks that the store refuses.
     }
-    Fill.View joined = join(range.key(), Kind.READ, scope);
-    Fill.View view =
-        joined != null
-            ? joined
-            : startIfRoom(BlockRange.whole(range.version(), range.blockIndex()), scope);
+    Fill.View view = followIfRoom(BlockRange.whole(range.version(), range.blockIndex()), scope);
     if (view == null) {
       return null;
     }
@@ -284,11 +276,12 @@ public final class Fills {
     }
   }
 
-  /** Starts a fill that nobody needs: only with a spare buffer, and only if the store takes it. */
-  private Fill.@Nullable View startIfRoom(BlockRange block, ReadScope scope) {
-    Fill fill = claimIfRoom(block, scope);
+  /** Joins a fill, or starts one if there is a spare buffer and the store takes the block. */
+  private Fill.@Nullable View followIfRoom(BlockRange block, ReadScope scope) {
+    Fill.View joined = join(block.key(), Kind.READ, scope);
+    Fill fill = joined == null ? claimIfRoom(block, scope) : null;
     if (fill == null) {
-      return join(block.key(), Kind.READ, scope);
+      return joined != null ? joined : join(block.key(), Kind.READ, scope);
     }
     Fill.View view = fill.follow();
     start(scope, () -> run(fill, null, scope));
