@@ -1,9 +1,11 @@
 package io.blockring.chaos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Address;
 import io.blockring.cachectl.admin.AdminClient;
@@ -28,7 +30,9 @@ import io.blockring.wire.csi.VolumeCapability.AccessMode.Mode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.URL;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -229,6 +233,54 @@ class MountWritesIT {
     }
     assertThat(log).content().contains("cachectl: ").containsPattern("(?m)^save +1 ");
     assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  @Tag("long")
+  void bench_repeats_a_warm_row_that_the_bucket_has_helped() throws Exception {
+    Path folder = Files.createDirectories(here.path("bench-again"));
+    Files.readAllBytes(Files.write(folder.resolve("large"), new byte[16 << 20]));
+    AtomicInteger reports = new AtomicInteger();
+    HttpServer admin = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    admin.createContext(
+        "/",
+        call -> {
+          try (call) {
+            URL node = stage.node(1).adminEndpoint().resolve(call.getRequestURI()).toURL();
+            boolean isReport = node.getPath().endsWith("/reads");
+            // Only the report of the first warm row, which follows that of the save, names the
+            // bucket.
+            long helped = isReport && reports.incrementAndGet() == 2 ? 1L << 40 : 0;
+            try (InputStream answer = node.openStream()) {
+              String json =
+                  new String(answer.readAllBytes(), UTF_8)
+                      .replaceAll("(\"bucketBytes\": ?\"?)\\d+", "$1" + helped);
+              call.sendResponseHeaders(200, json.getBytes(UTF_8).length);
+              call.getResponseBody().write(json.getBytes(UTF_8));
+            }
+          }
+        });
+    admin.start();
+    try {
+      List<String> command = new ArrayList<>(NodeArchive.command(Cachectl.class.getName()));
+      command.addAll(
+          List.of("bench", "" + folder, "--address", "127.0.0.1:" + admin.getAddress().getPort()));
+      Path log = home.resolve("bench-again.log");
+      Process bench =
+          new ProcessBuilder(command)
+              .redirectErrorStream(true)
+              .redirectOutput(log.toFile())
+              .start();
+
+      assertThat(bench.waitFor(Duration.ofMinutes(5))).isTrue();
+      assertThat(log)
+          .content()
+          .containsPattern("(measuring: warm, one stream\n){2}")
+          .containsPattern("(?m)^warm, one stream +1 ")
+          .doesNotContain("from the bucket");
+    } finally {
+      admin.stop(0);
+    }
   }
 
   @Test

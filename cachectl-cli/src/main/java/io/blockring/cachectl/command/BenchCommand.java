@@ -233,10 +233,12 @@ final class BenchCommand extends Subcommand {
     // The window of a short warm row would also hold the cold ones.
     Json seen = work == Work.WARM && time.compareTo(WINDOW) < 0 ? null : samples(work);
     row.put("limit", limit(row, seen == null ? List.of() : seen.objects("shares")));
-    if (work == Work.WARM && seen != null && seen.number("bucketBytes") > bytes / 100) {
-      skipped.put(name, "the cache did not keep the files, so they came from the bucket");
-    } else {
+    if (work != Work.WARM || seen == null || seen.number("bucketBytes") <= bytes / 100) {
+      skipped.remove(name);
       rows.add(row);
+    } else if (skipped.put(name, "bytes came from the bucket in both of its tries") == null) {
+      // The first pass reads ahead of the places where a cold row has stopped.
+      return measure(name, work, pieces, most, lack);
     }
     return all.stream().flatMap(one -> one.warmed.stream()).toList();
   }
