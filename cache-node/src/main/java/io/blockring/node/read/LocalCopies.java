@@ -29,10 +29,10 @@ import java.util.function.Predicate;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * Makes the local copies that {@link Fills#readAndKeep} could not make on the way: of blocks that
- * were read in parts, or while buffers or disks were busy. It remembers which bytes were read, not
- * the bytes themselves. Once all of a block was read, a background thread fetches the block and
- * stores it. Safe for many threads.
+ * Makes the local copies that {@link Fills#copy} could not make on the way: of blocks that were
+ * read in parts, or while buffers or disks were busy. It remembers which bytes were read, not the
+ * bytes themselves. Once all of a block was read, a background thread fetches the block and stores
+ * it. Safe for many threads.
  */
 public final class LocalCopies implements AutoCloseable {
   /**

@@ -37,7 +37,7 @@ public final class NodeReads implements BlockSource {
 
   private final StoreSource ownDisks;
   private final ReadLog log = new ReadLog();
-  private final List<Tier> keeping;
+  private final List<Tier> copying;
   private final Tier remembered;
   private final List<Tier> path;
 
@@ -66,8 +66,8 @@ public final class NodeReads implements BlockSource {
     this.remembered =
         new Tier("memory", (range, sink, scope) -> memory.read(this::fetch, range, sink, scope));
     this.path = List.of(ssd, new Tier("cluster", this::readBeyondSsd));
-    // A reader that lags behind the fill gets the rest from the SSD.
-    this.keeping = List.of(new Tier("kept fill", fills::readAndKeep), ssd, remembered);
+    // A reader that lags behind the copy gets the rest from the SSD.
+    this.copying = List.of(new Tier("local copy", fills::copy), ssd, remembered);
     this.fillAsOwner = new Tier("own fill", fills.asSource(ownDisks, Kind.READ));
     this.fillAlone = new Tier("own fill", fills.asSource(ownDisks, Kind.FILL));
   }
@@ -130,10 +130,10 @@ public final class NodeReads implements BlockSource {
       throws IOException {
     long begun = System.nanoTime();
     boolean isCopied = shouldCopy(range, scope);
-    boolean isKept = range.length() == range.blockLength() && (isCopied || tiers.isOwner(range));
+    boolean isWhole = range.length() == range.blockLength();
     Answer answer =
-        isKept
-            ? ReadPath.read(keeping, range, sink, scope)
+        isCopied && isWhole
+            ? ReadPath.read(copying, range, sink, scope)
             : remembered.source().read(range, sink, scope);
     ended(range, isCopied, answer, begun, scope);
     return answer;

@@ -136,16 +136,15 @@ class NodeReadsTest {
   }
 
   @Test
-  void an_owned_block_takes_memory_only_if_the_store_refuses_it() throws Exception {
+  void a_block_that_the_store_has_refused_outlasts_an_outage_in_memory() throws Exception {
     MemoryTier roomy = new MemoryTier(16 * BLOCK, BLOCK);
     NodeReads node = new NodeReads(volumes, store, roomy, tiers, fills, copies, budget);
-
-    assertThat(read(node, block(0))).isEqualTo(TierName.ORIGIN);
-    assertThat(read(node, block(0))).isEqualTo(TierName.SSD);
-    assertThat(roomy.bytes()).isZero();
-
     store.isRefusing = true;
     assertThat(read(node, block(1))).isEqualTo(TierName.ORIGIN);
+
+    store.isRefusing = false;
+    bucket.refusal = OriginException.Kind.DENIED;
+
     assertThat(read(node, block(1))).isEqualTo(TierName.MEMORY);
   }
 

@@ -154,12 +154,12 @@ public final class Fills {
   }
 
   /**
-   * Streams a whole block and keeps it, as an owned block or a local copy. Readers that come
+   * Streams a whole block of other members and keeps it as a local copy. Readers that come
    * meanwhile share the transfer. Never waits for a buffer or for room on disk.
    *
    * @return {@link Answer.Absent} when there is no buffer or no room, or the reader lagged
    */
-  public Answer readAndKeep(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
+  public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
     try (Fill.View own = followIfRoom(block, scope)) {
       return own == null ? new Answer.Absent("no room now") : send(own, block, sink, scope);
     }

@@ -449,12 +449,11 @@ class FillsTest {
     BlockRange block = BlockRange.whole(version, 0);
     ByteBuffer bytes = ByteBuffer.allocate(BLOCK);
     store.isBehind = true;
-    assertThat(asking.readAndKeep(block, into(bytes), scope)).isInstanceOf(Answer.Absent.class);
+    assertThat(asking.copy(block, into(bytes), scope)).isInstanceOf(Answer.Absent.class);
     store.isBehind = false;
     store.disk = new CompletableFuture<>();
     for (int reader = 0; reader < 2; reader++) {
-      assertThat(asking.readAndKeep(block, into(bytes.clear()), scope))
-          .isEqualTo(new Answer.Complete());
+      assertThat(asking.copy(block, into(bytes.clear()), scope)).isEqualTo(new Answer.Complete());
       assertThat(bytes.array()).isEqualTo(slice(0, BLOCK));
     }
     assertThat(origin.gets).hasValue(1);
