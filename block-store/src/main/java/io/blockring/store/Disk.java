@@ -127,6 +127,7 @@ final class Disk implements AutoCloseable {
     this.writers = new DiskQueue(name + "-write-", settings.writeThreads(), MAX_QUEUED);
     this.renames = new DiskQueue(name + "-rename-", 1, MAX_QUEUED);
     writers.start();
+    renames.start();
     this.directReads = new DirectReads(nanoTime);
     this.watch = new DiskWatch(this);
     this.pins = new DiskPins(this);
