@@ -240,6 +240,7 @@ class MountWritesIT {
   void bench_repeats_a_warm_row_that_the_bucket_has_helped() throws Exception {
     Path folder = Files.createDirectories(here.path("bench-again"));
     Files.readAllBytes(Files.write(folder.resolve("large"), new byte[16 << 20]));
+    Path log = home.resolve("bench-again.log");
     AtomicInteger reports = new AtomicInteger();
     HttpServer admin = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     admin.createContext(
@@ -247,10 +248,10 @@ class MountWritesIT {
         call -> {
           try (call) {
             URL node = stage.node(1).adminEndpoint().resolve(call.getRequestURI()).toURL();
-            boolean isReport = node.getPath().endsWith("/reads");
-            // Only the report of the first warm row, which follows that of the save, names the
-            // bucket.
-            long helped = isReport && reports.incrementAndGet() == 2 ? 1L << 40 : 0;
+            boolean isWarmReport =
+                node.getPath().endsWith("/reads")
+                    && Files.readString(log).contains("measuring: warm");
+            long helped = isWarmReport && reports.incrementAndGet() == 1 ? 1L << 40 : 0;
             try (InputStream answer = node.openStream()) {
               String json =
                   new String(answer.readAllBytes(), UTF_8)
@@ -265,7 +266,7 @@ class MountWritesIT {
       List<String> command = new ArrayList<>(NodeArchive.command(Cachectl.class.getName()));
       command.addAll(
           List.of("bench", "" + folder, "--address", "127.0.0.1:" + admin.getAddress().getPort()));
-      Path log = home.resolve("bench-again.log");
+
       Process bench =
           new ProcessBuilder(command)
               .redirectErrorStream(true)
