@@ -18,7 +18,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.Member;
-import io.blockring.node.metadata.MarkedKeys.Name;
 import io.blockring.node.metadata.MetadataCache.Members;
 import io.blockring.wire.v1.PageChanges;
 import io.blockring.wire.v1.PageData;
@@ -41,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -313,8 +313,10 @@ public final class OwnedPages {
       isEmptied &= !page.listed().equals(Span.PARTIAL);
       if (isEmptied && hasEntriesAround(page.folder(), Folder.justAfter(""))) {
         // A newer name has stayed, of which the parents may never have heard.
-        var above = page.folder().chain().stream().map(one -> new Name(one.parent(), one.prefix()));
-        offer(Evidence.ofDoubts(above, Span.ON_ARRIVAL, Fact.Trust.QUESTIONED));
+        // A doubt without a value would renew their old absence, which an outage then shows.
+        Function<Folder, Fact> exists =
+            one -> Fact.folder(one.prefix(), Span.ON_ARRIVAL).with(Fact.Trust.DOUBTED);
+        offer(Evidence.ofNames(page.folder().chain().stream(), Folder::parent, exists));
       }
       if (merge.changes().getContradicted() > contradicted) {
         others.forEach(other -> urgent.computeIfAbsent(other, _ -> new ArrayList<>()).add(page));

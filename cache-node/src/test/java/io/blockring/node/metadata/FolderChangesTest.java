@@ -8,6 +8,7 @@ import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Span;
+import io.blockring.client.names.ListPage;
 import io.blockring.node.cluster.membership.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -187,6 +188,28 @@ class FolderChangesTest {
             }));
 
     load("", "/", "");
+
+    assertThat(caches.names(owner, "", "/")).containsExactly(folder);
+  }
+
+  @Test
+  void an_outage_shows_a_written_folder_whose_parent_has_recorded_the_write_last()
+      throws Exception {
+    assertThat(caches.names(owner, "", "/")).isEmpty();
+    MetadataCache own = caches.nodes.get(owner).cache;
+    Folder made = new Folder(caches.volume.id(), folder);
+    Span absent = new Span(own.clock.now(), own.clock.now());
+    caches.pass(Duration.ofSeconds(1));
+    Span written = new Span(own.clock.now(), own.clock.now());
+    caches.pass(Duration.ofSeconds(1));
+    Fact file = Fact.listed(new ListPage.Entry(folder + "k", false, 1, "", 0), written);
+    Fact exists = Fact.folder(folder, written).with(Fact.Trust.DOUBTED);
+
+    own.pages.keep(List.of(Page.ofFacts(made, List.of(file.with(Fact.Trust.DOUBTED)))));
+    own.pages.offer(List.of(Page.of(made, "", Folder.END, absent, List.of())));
+    caches.nodes.get(1 - owner).cache.pages.keep(List.of(Page.ofFacts(root(), List.of(exists))));
+    caches.pass(Duration.ofMinutes(2));
+    caches.beginOutage();
 
     assertThat(caches.names(owner, "", "/")).containsExactly(folder);
   }
