@@ -66,8 +66,8 @@ public final class Background {
   /**
    * Sets the priorities of a node's helper threads.
    *
-   * <p>The JVM's second compiler gives way, because its work pays back late. The first does not: a
-   * busy node would stay in the interpreter. A later thread has the nice value of its starter.
+   * <p>The JVM's compilers give way, because they take half of the processor time of a young node's
+   * first reads. Compiler threads that start later inherit the nice value.
    *
    * <p>The origins' loops and the disks' writers keep their share, but they interrupt no running
    * thread when they wake. On a busy host they then handle several files in each turn.
@@ -78,7 +78,7 @@ public final class Background {
       for (Path thread : threads) {
         int id = Integer.parseInt(thread.getFileName().toString());
         String name = name(thread);
-        if (name.startsWith("C2 CompilerThre")) {
+        if (name.contains(" CompilerThre")) {
           giveWay(id);
         } else if (name.contains("-write-")) {
           runInBatches(id);
