@@ -28,6 +28,9 @@ public interface OriginWriter {
   /** The user metadata in which an object keeps the id of its write. */
   String WRITE_ID = "x-amz-meta-blockring-write";
 
+  /** A request without a body fails instead of leaving after this {@link System#nanoTime}. */
+  ScopedValue<Long> SEND_BY = ScopedValue.newInstance();
+
   /** The requests that can have a condition. */
   enum Operation {
     /** A put whose condition is the CRC32C of its bytes. */

@@ -105,6 +105,10 @@ final class WriteCall {
   }
 
   private void sendNext(PeerConnection connection, int wanted) throws PeerFault, IOException {
+    if (isRequestSent && sent == length && wanted == 1) {
+      connection.sendWrite(ByteBuffer.allocate(1)); // The node asks whether this side still waits.
+      return;
+    }
     if (isRequestSent ? wanted > length - sent : wanted != request.length) {
       throw PeerFault.broken("it wants " + wanted + " bytes that the write does not have");
     }

@@ -32,6 +32,7 @@ import io.blockring.wire.v1.WriteReply.Status;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,9 @@ import org.jspecify.annotations.Nullable;
 final class ConditionalWrite {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
+  /** A mount waits this long for a silent node, and longer before it changes the key again. */
+  private static final long LEASE_NANOS = Duration.ofSeconds(3).toNanos();
+
   /** The id of an upload with CRCs begins like this for the mount. */
   private static final String WITH_CRCS = "crc32c-";
 
@@ -59,8 +63,8 @@ final class ConditionalWrite {
           new Conditional(Operation.COMPLETE, true));
 
   private interface Request {
-    /** Returns null for a deletion. */
-    @Nullable Stored send() throws OriginException;
+    /** Returns null for a deletion. After an IOException, nothing has been sent. */
+    @Nullable Stored send() throws OriginException, IOException;
   }
 
   private final Writes writes;
@@ -138,7 +142,7 @@ final class ConditionalWrite {
         yield done();
       }
       case PUT -> put(bytes);
-      case DELETE -> delete();
+      case DELETE -> delete(bytes);
       case BEGIN_UPLOAD -> {
         writes.requireOrigin(volume);
         Map<String, String> headers = origin.takesHeadersLast() ? Map.of() : headers();
@@ -150,7 +154,7 @@ final class ConditionalWrite {
       case PUT_PART ->
           (change.hasSource() ? done().setEtag(copyPart()) : putPart(bytes))
               .setMember(writes.nodeId());
-      case COMPLETE_UPLOAD -> complete();
+      case COMPLETE_UPLOAD -> complete(bytes);
       case ABORT_UPLOAD -> abort();
       case UNRECOGNIZED -> reply(Status.REFUSED, "this node does not know the kind of change");
     };
@@ -179,6 +183,19 @@ final class ConditionalWrite {
     WriteMarks.Mark mark = writes.begin(volume, List.of(key), mayDelete, own.build());
     progress.awaits(ReadCause.SAVE_BUCKET);
     return mark;
+  }
+
+  /**
+   * Makes sure that the mount still waits, because a change that it has given up could undo its
+   * next save. The mount answers with one byte, so the whole body must have come.
+   *
+   * @return the time until which the change may leave
+   */
+  private long renewLease(WriteBytes bytes) throws IOException {
+    while (System.nanoTime() - progress.askedNanos > LEASE_NANOS / 3) {
+      bytes.receive(ByteBuffer.allocate(1));
+    }
+    return progress.askedNanos + LEASE_NANOS;
   }
 
   private static WriteReply.Builder done() {
@@ -232,6 +249,9 @@ final class ConditionalWrite {
           () -> body.isReleased,
           () -> {
             requireLog();
+            if (change.getLength() == 0) {
+              renewLease(bytes);
+            }
             var content = new OriginWriter.Bytes(body, change.getLength(), checksum);
             return origin.put(key, headers, expectedByStore(), content);
           },
@@ -258,7 +278,7 @@ final class ConditionalWrite {
     }
   }
 
-  private WriteReply.Builder delete() throws IOException, OriginException {
+  private WriteReply.Builder delete(WriteBytes bytes) throws IOException, OriginException {
     // A folder's marker has no bytes to lose, and some stores give it no ETag.
     boolean isMarker = key.endsWith("/");
     String expected = isMarker ? "" : change.getExpectedEtag();
@@ -270,7 +290,12 @@ final class ConditionalWrite {
             throw new OriginException(Kind.CHANGED, key + " has changed");
           }
           if (isMarker || !expected.isEmpty()) {
-            origin.delete(key, isConditional ? expected : null);
+            ScopedValue.where(OriginWriter.SEND_BY, renewLease(bytes))
+                .call(
+                    () -> {
+                      origin.delete(key, isConditional ? expected : null);
+                      return true;
+                    });
           }
           return null;
         };
@@ -320,7 +345,7 @@ final class ConditionalWrite {
     return etag;
   }
 
-  private WriteReply.Builder complete() throws IOException, OriginException {
+  private WriteReply.Builder complete(WriteBytes bytes) throws IOException, OriginException {
     // An append copies from its own key, so its own condition covers the source.
     boolean isAppend =
         change.getSource().getKey().equals(key)
@@ -344,7 +369,11 @@ final class ConditionalWrite {
     return commit(
         mark(false),
         () -> true,
-        () -> origin.complete(upload, etags, change.getExpectedEtag(), headers, progress::advanced),
+        () -> {
+          renewLease(bytes);
+          return origin.complete(
+              upload, etags, change.getExpectedEtag(), headers, progress::advanced);
+        },
         stored -> {
           if (isAppend) { // The next append would make these blocks useless.
             writes.cache().abort(volume.info(), name(upload), change.getPartMembersList());
@@ -377,6 +406,9 @@ final class ConditionalWrite {
     boolean isAnswered = true;
     try {
       stored = request.send();
+    } catch (IOException e) {
+      mark.cancel();
+      throw e;
     } catch (OriginException e) {
       boolean isSent = mayHaveArrived.getAsBoolean() && !(e.getCause() instanceof ConnectException);
       // The mark of a request that the origin may still carry out is left to expire.
@@ -531,6 +563,7 @@ final class ConditionalWrite {
           }
           if (mark != null) {
             mark.renew();
+            renewLease(sent);
           }
           isReleased = true;
         }

@@ -48,6 +48,10 @@ public final class WriteProgress {
   private volatile Target target = new Target("", "", "");
   private volatile ReadCause awaited = ReadCause.SAVE_PERMIT;
   private volatile boolean isReceiving;
+
+  /** When the node last asked for bytes. If they have come, the writer was still waiting then. */
+  volatile long askedNanos = beganNanos;
+
   private @Nullable All all;
   private boolean isCheck;
   private long bytes;
@@ -89,6 +93,9 @@ public final class WriteProgress {
   /** Notes whether the step stands still until the writer has sent more bytes. */
   public void receives(boolean isReceiving) {
     this.isReceiving = isReceiving;
+    if (isReceiving) {
+      askedNanos = System.nanoTime();
+    }
   }
 
   public Target target() {

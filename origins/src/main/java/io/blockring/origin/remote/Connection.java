@@ -2,6 +2,7 @@ package io.blockring.origin.remote;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockring.origin.OriginWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -100,14 +101,8 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
       ChannelPromise sent =
           channel.newPromise().addListener(end -> isReusable = end.isSuccess() && !isLast);
       if (content == null || content.length() == 0) {
-        // In two turns of the loop, the answer could come before the request counts as sent.
-        channel
-            .eventLoop()
-            .execute(
-                () -> {
-                  channel.write(request);
-                  channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
-                });
+        Long sendBy = OriginWriter.SEND_BY.isBound() ? OriginWriter.SEND_BY.get() : null;
+        channel.eventLoop().execute(() -> sendWithoutBody(request, sendBy, sent));
       } else {
         channel.write(request);
         if (HttpUtil.is100ContinueExpected(request)) {
@@ -125,6 +120,16 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
     } catch (IOException | RuntimeException e) {
       own.close();
       throw e;
+    }
+  }
+
+  /** In two turns of the loop, the answer could come before the request counts as sent. */
+  private void sendWithoutBody(HttpRequest request, @Nullable Long sendBy, ChannelPromise sent) {
+    if (sendBy != null && System.nanoTime() - sendBy > 0) {
+      channel.pipeline().fireExceptionCaught(new ConnectException("the request is too late"));
+    } else {
+      channel.write(request);
+      channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
     }
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.origin.OriginLimits;
+import io.blockring.origin.OriginWriter;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -127,6 +128,16 @@ class HttpTest {
     for (Socket socket : both) {
       assertThat(socket.getInputStream().read()).isEqualTo(-1);
     }
+  }
+
+  @Test
+  void a_request_does_not_leave_after_its_time() throws Exception {
+    var late = ScopedValue.where(OriginWriter.SEND_BY, System.nanoTime() - 1);
+    var answer =
+        start(() -> late.call(() -> http.send("DELETE", URI.create(store()), Map.of(), null)));
+
+    assertThat(accept().getInputStream().read()).isEqualTo(-1);
+    assertThatThrownBy(answer::get).hasMessageContaining("too late");
   }
 
   @Test

@@ -54,6 +54,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -955,6 +956,52 @@ class S3WritesTest {
     assertThat(save(put.setKey("damaged"), bytes, "w-" + SECRET).getMessage())
         .contains("damaged on their way to the node");
     assertRefused("NoSuchKey", () -> get(bucket, "bucket", "kept/damaged"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DELETE, true", "DELETE, false", "PUT, true", "PUT, false"})
+  void a_delayed_change_happens_only_if_its_mount_still_waits(Kind kind, boolean waits)
+      throws Exception {
+    String folder = "delayed-" + kind + waits;
+    String key = folder + "/file";
+
+    put(bucket, "bucket", "prod/" + key, content(3));
+    String etag = bucket.headObject(h -> h.bucket("bucket").key("prod/" + key)).eTag();
+    CompletableFuture<Boolean> isLeaseOld = new CompletableFuture<>();
+    CompletableFuture<Boolean> hasLeft = new CompletableFuture<>();
+    line.beforeRequest =
+        request -> {
+          // The node asks for the folder's owner first.
+          if (request.contains(folder) && !request.startsWith("PUT")) {
+            (waits ? isLeaseOld : hasLeft).join();
+          }
+        };
+    assertThat(send(0, mkdir(folder + "/", "1001:100:755"))).isEqualTo(Status.DONE);
+    long ended = endedWritesOfMounts();
+
+    Change change = change(kind, key).setExpectedEtag(etag).setUser(user(ANN)).build();
+    cache
+        .writes(() -> "m-" + SECRET)
+        .send(
+            change,
+            (_, _) -> {},
+            () -> {
+              isLeaseOld.completeOnTimeout(true, 1_100, TimeUnit.MILLISECONDS);
+              return waits || !isLeaseOld.isDone() ? TIMEOUT.toNanos() : 0;
+            });
+    hasLeft.complete(true);
+    awaitTrue(() -> endedWritesOfMounts() > ended);
+
+    assertThat(isLeaseOld).isDone();
+    assertThat(line.requests.contains(kind + " /bucket/prod/" + key)).isEqualTo(waits);
+  }
+
+  private static long endedWritesOfMounts() throws IOException {
+    return Pattern.compile("write_requests_total.*mount.*} (\\d+)")
+        .matcher(metrics(first) + metrics(second))
+        .results()
+        .mapToLong(count -> Long.parseLong(count.group(1)))
+        .sum();
   }
 
   private static WriteReply save(Change.Builder change, byte[] bytes, String token)
