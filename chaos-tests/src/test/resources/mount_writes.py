@@ -215,6 +215,19 @@ def open_files_follow_the_rename_of_their_folder():
     subprocess.run(["sh", "-ec", 'mkdir again; cd again; rmdir "$0"; mkdir "$0"; echo > "$0/file"', f"{here}/again"], check=True)
 
 
+def an_idle_writer_hides_no_save_of_another_host():
+    for name in "array", "log":
+        save(f"{there}/{name}", b"old")
+    with open("array", "r+b"), open("log", "ab") as log:
+        save(f"{there}/array", b"new")
+        with open("array", "rb") as reader:
+            assert reader.read() == b"new"
+        save(f"{there}/log", b"er", "ab")
+        os.rename("log", "moved")
+        log.write(b"!")
+    assert sorted(os.listdir(there)) == ["array", "moved"] and seen("moved") == b"older!"
+
+
 def a_rename_saves_an_open_file():
     save("model", b"old")
     descriptor = os.open(".tmpAbC", os.O_RDWR | os.O_CREAT | os.O_EXCL)

@@ -57,29 +57,34 @@ final class FileWrites {
     this.commits = writing.commits();
   }
 
-  /** Answers a look-up that finds a staged file. Returns false when it finds none. */
-  boolean lookUp(Inode.Directory parent, @Nullable String name, PendingRequest pending) {
-    StagedFile file = name == null ? null : files.named(parent.volume(), parent.prefix() + name);
-    if (file != null) {
-      pending.answer(entry(file, pending));
-    }
-    return file != null;
-  }
-
   /**
-   * Answers a look-up that has found an object whose readers still have it open as a staged file.
+   * Answers a look-up that finds a staged file, and else returns false.
+   *
+   * @param found what the bucket has; null before it is asked
    */
-  boolean lookUp(Inode.Directory parent, Lookups.Found found, PendingRequest pending) {
-    Children.Child child = found.child();
+  boolean lookUp(
+      Inode.Directory parent,
+      @Nullable String name,
+      Lookups.@Nullable Found found,
+      PendingRequest pending) {
+    String key = parent.prefix() + name;
+    StagedFile file = name == null ? null : files.named(parent.volume(), key);
+    Children.Child child = found == null ? null : found.child();
     Stamp stamp = child == null ? null : child.stamp();
-    if (child == null || stamp == null) {
-      return false;
+    if (file != null && file.isUntouched()) {
+      if (found == null) {
+        return false;
+      }
+      files.unnameIfReplaced(file, stamp == null ? "" : stamp.etag());
+      file = files.named(parent.volume(), key);
     }
-    StagedFile file =
-        files.stillRead(
-            parent.volume(), parent.prefix() + child.name(), stamp.etag(), stamp.size());
+    if (file == null && stamp != null) {
+      file = files.stillRead(parent.volume(), key, stamp.etag(), stamp.size());
+      if (file != null) {
+        file.showTime(stamp.modifiedEpochMillis());
+      }
+    }
     if (file != null) {
-      file.showTime(stamp.modifiedEpochMillis());
       pending.answer(entry(file, pending));
     }
     return file != null;
@@ -101,7 +106,7 @@ final class FileWrites {
     if (file == null) {
       writing.bucket().check(pending.user(), volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
-      files.requireShare(asked.header().userId());
+      files.requireShare(asked.header().userId(), 1);
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
     try {
@@ -121,7 +126,7 @@ final class FileWrites {
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
     }
     writing.bucket().check(pending.user(), volume, key);
-    files.requireShare(asked.header().userId());
+    files.requireShare(asked.header().userId(), 1);
     OpenObject current = files.current(volume, key);
 
     if (asked instanceof FuseRequest.Open open
@@ -152,7 +157,9 @@ final class FileWrites {
       open(file, false, false, pending, Replies.opened(handle, 0));
       return;
     }
-    if (!isAppend(asked)) {
+    if (isAppend(asked)) {
+      file.noteAppender();
+    } else {
       file.requireMayChange(asked.header().userId());
     }
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {

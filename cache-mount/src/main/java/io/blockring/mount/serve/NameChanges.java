@@ -1,5 +1,6 @@
 package io.blockring.mount.serve;
 
+import com.google.common.collect.Sets;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
@@ -26,6 +27,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -38,8 +41,10 @@ import org.slf4j.LoggerFactory;
  * <p>A request that is resent may find its own work done.
  */
 final class NameChanges {
-  /** A folder with more objects gets EXDEV, after which {@code mv} copies it by itself. */
-  private static final int MAX_MOVED_OBJECTS = 1_000;
+  /** This fits two files of 8,000 ranks. Beyond it, EXDEV makes {@code mv} copy by itself. */
+  private static final int MAX_MOVED_OBJECTS = 20_000;
+
+  private static final int NAMES_PER_PAGE = 1_000;
 
   static final int MAX_KEY_BYTES = 1_024;
 
@@ -320,9 +325,10 @@ final class NameChanges {
 
   private void move(User user, VolumeInfo volume, String from, String to, FuseRequest.Rename asked)
       throws ErrnoException {
+    commits.failed().checkRename(user.getUid(), volume.name(), from + "/", to + "/");
     bucket.check(user, volume, to, from, to);
     bucket.check(user, volume, from, from, to);
-    files.requireShare(user.getUid());
+    files.requireShare(user.getUid(), 1);
     boolean isReplacing = exists(volume, to);
     commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
@@ -341,6 +347,11 @@ final class NameChanges {
         renameFolder(user, volume, from + "/", to + "/", asked);
         inodes.rename(volume.name(), from + "/", to + "/");
       }
+    } catch (ErrnoException e) {
+      if (file == null && files.hasBegunRename(asked.header().id())) {
+        commits.failed().addRename(user.getUid(), volume.name(), from + "/", to + "/", e.errno());
+      }
+      throw e;
     } finally {
       files.endRename(asked.header().id());
     }
@@ -385,30 +396,41 @@ final class NameChanges {
           Errno.EXDEV, from + " has more than " + MAX_MOVED_OBJECTS + " objects");
     }
 
-    ListPage.Entry marker = null;
-    for (ListPage.Entry object : objects) {
-      if (isTop(to) && object.name().equals(from)) {
-        marker = object;
-      } else if (!moved.containsKey(object.name())) {
+    files.requireShare(user.getUid(), objects.size());
+    Map<String, ListPage.Entry> listed = new HashMap<>();
+    objects.forEach(object -> listed.put(object.name(), object));
+    ListPage.Entry marker = isTop(to) ? listed.remove(from) : null;
+    SequencedMap<String, String> newKeys = new TreeMap<>();
+    for (String key : Sets.union(listed.keySet(), moved.keySet())) {
+      newKeys.put(key, requireLength(to + key.substring(from.length())));
+    }
+    if (!newKeys.isEmpty()) {
+      // A mode without the right to write binds the owner too.
+      bucket.check(user, volume, newKeys.lastEntry().getKey());
+    }
+    files.beginRename(asked.header().id());
+    if (isTop(to)) {
+      beginTop(user, volume, from, to, marker != null, asked);
+    }
+    // An unused staged file is dropped soon, so nothing may wait between here and the move.
+    for (ListPage.Entry object : listed.values()) {
+      if (!moved.containsKey(object.name())) {
         moved.put(object.name(), shared.toMove(volume, object.name(), Stamp.of(object)));
       }
     }
     Map<String, String> etags = new HashMap<>();
     present.forEach(object -> etags.put(object.name(), object.etag()));
     List<Move> moves = new ArrayList<>();
-    for (Map.Entry<String, StagedFile> one : moved.entrySet()) {
-      String key = requireLength(to + one.getKey().substring(from.length()));
-      moves.add(new Move(one.getValue(), key, etags.getOrDefault(key, ""), false));
-    }
-    if (!moves.isEmpty()) {
-      // A mode without the right to write binds the owner too.
-      bucket.check(user, volume, moves.getFirst().file().key());
-    }
-    files.beginRename(asked.header().id());
-    if (isTop(to)) {
-      beginTop(user, volume, from, to, marker != null, asked);
-    }
+    newKeys.forEach(
+        (old, key) ->
+            moves.add(
+                new Move(
+                    Objects.requireNonNull(moved.get(old)),
+                    key,
+                    etags.getOrDefault(key, ""),
+                    false)));
     commits.move(user, moves, null);
+    commits.endFailures(user.getUid(), volume.name(), to);
     if (marker != null) {
       bucket.deleteMarker(user, volume, from, marker.etag(), to);
     }
@@ -452,7 +474,7 @@ final class NameChanges {
   private List<ListPage.Entry> allObjects(VolumeInfo volume, String prefix) throws ErrnoException {
     ReadScope scope = files.scope();
     Lookups.Pages pages =
-        after -> lookups.cluster.list(volume, prefix, "", after, MAX_MOVED_OBJECTS, scope);
+        after -> lookups.cluster.list(volume, prefix, "", after, NAMES_PER_PAGE, scope);
     return ErrnoException.retrying(scope, () -> Lookups.first(MAX_MOVED_OBJECTS + 1, pages));
   }
 

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Commits {
   private static final Logger log = LoggerFactory.getLogger(Commits.class);
-  private static final int CONCURRENT_MOVES = 16;
+  private static final int CONCURRENT_MOVES = 64;
 
   /** The kernel reports the end of a handle after its close has returned. */
   private static final Duration LATE_RELEASE = Duration.ofMillis(400);
@@ -47,7 +48,7 @@ public final class Commits {
   private static final Duration BUSY_WITHIN = Duration.ofSeconds(10);
   private static final int MAX_BUSY_LOGS = 10_000;
 
-  /** A folder's rename moves larger files first, because a "done" marker is small. */
+  /** A log's record is this small. So is a "done" marker, which a folder's rename moves last. */
   private static final long SMALL_BYTES = 64 << 10;
 
   /**
@@ -157,6 +158,9 @@ public final class Commits {
   /** Like {@link #commit}, but the bytes of a busy log only have to reach the staging disk. */
   public void close(StagedFile file) throws ErrnoException {
     try (var _ = file.locked()) {
+      if (file.size - Math.max(file.journaledSize, file.changes.savedEnd()) > SMALL_BYTES) {
+        appends.invalidate(file + file.baseEtag); // A checkpoint may be written piece by piece.
+      }
       if (file.isUnsavedLog() && file.changes.isAppend() && appendsBefore(file) >= BUSY_APPENDS) {
         file.data.syncWithoutSums();
         if (file.journaledSize < 0) {
@@ -207,6 +211,7 @@ public final class Commits {
         synchronized (file.growth) {
           file.isPublishing = false;
           file.committed(etag, end);
+          file.wasPublished = true;
         }
         failed.remove(file);
       }
@@ -413,12 +418,13 @@ public final class Commits {
     }
   }
 
-  /** Deletes a staged file and its object. An object of another writer stays. */
+  /** Deletes a staged file and its object. Another writer's rival version stays. */
   public void delete(User user, StagedFile file) throws ErrnoException {
     try (var _ = file.locked()) {
       requireCurrent(file);
       file.requireMayChange(user.getUid());
-      deleteObject(user, file, file.key);
+      OpenObject grown = file.state.isFailed() ? null : files.otherVersion(file);
+      deleteObject(user, file, grown == null ? file.baseEtag : grown.etag(), file.key);
       discard(file);
     }
   }
@@ -432,15 +438,16 @@ public final class Commits {
   /**
    * @param newKey where a rename has stored the file; else its own key
    */
-  private void deleteObject(User user, StagedFile file, String newKey) throws ErrnoException {
+  private void deleteObject(User user, StagedFile file, String etag, String newKey)
+      throws ErrnoException {
     // After a failed commit, the bucket may have an object that this mount has not heard of.
     // Some stores show no ETag for a marker.
-    if (file.baseEtag.isEmpty() && !file.state.isFailed() && !file.key.endsWith("/")) {
+    if (etag.isEmpty() && !file.state.isFailed() && !file.key.endsWith("/")) {
       return;
     }
     Change.Builder delete = Bucket.change(user, Change.Kind.DELETE, file.volumeId, file.key);
     Bucket.asRename(delete, file.key, newKey).setDeletedBytes(file.size);
-    WriteReply reply = bucket.send(delete.setExpectedEtag(file.baseEtag));
+    WriteReply reply = bucket.send(delete.setExpectedEtag(etag));
     if (file.hasWritten(reply.getWriteId())) {
       bucket.send(delete.setExpectedEtag(reply.getEtag()));
     }
@@ -494,7 +501,7 @@ public final class Commits {
     }
     // A folder's marker goes last, because some stores keep the marker of a folder that has files.
     for (List<Move> wave : deletionOrder(moves)) {
-      forEach(wave, move -> deleteObject(move.file.actor, move.file, move.key));
+      forEach(wave, move -> deleteObject(move.file.actor, move.file, move.file.baseEtag, move.key));
     }
     for (Move move : moves) {
       saved(move.file, Objects.requireNonNull(etags.get(move)));
@@ -520,8 +527,14 @@ public final class Commits {
       throw new ErrnoException(
           move.file.writeErrno, move.file + " is not saved, because a write to it has failed");
     }
-    if (move.file.changes.isAppend() && !move.file.baseEtag.isEmpty()) {
+    boolean isResumed = move.file.isInherited && !move.mayReplace && !move.expectedEtag.isEmpty();
+    if (isResumed && move.file.state == State.SAVED && files.current(move.file) == null) {
+      return move.expectedEtag; // An earlier daemon has copied it, and deleted its old key.
+    }
+    if (move.file.changes.isAppend()
+        && (!move.file.baseEtag.isEmpty() || files.otherVersion(move.file) != null)) {
       commitLocked(move.file, false); // The appends of other hosts move too.
+      files.catchUp(move.file);
     }
     String expected = replaced == null ? move.expectedEtag : replaced.baseEtag;
     return etagOf(objects.store(move.file, move.file.size, move.key, expected, move.mayReplace));

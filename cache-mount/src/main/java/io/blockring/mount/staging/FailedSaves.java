@@ -28,18 +28,24 @@ public final class FailedSaves {
   private static final Duration AFTER_FOLDER = Duration.ofMinutes(1);
 
   /** The last folder that each user has failed to make in each top-level folder. */
-  private final Cache<String, String> folders =
-      Caffeine.newBuilder()
-          .maximumSize(10_000)
-          .expireAfterWrite(AFTER_FOLDER)
-          .executor(Runnable::run)
-          .build();
+  private final Cache<String, String> folders = expiring(AFTER_FOLDER);
+
+  /** The new prefix of each folder whose rename has broken off, by its volume and old prefix. */
+  private final Cache<String, String> renames = expiring(Duration.ofHours(1));
 
   private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
   private final Supplier<ReadScope> scopes;
 
   FailedSaves(Supplier<ReadScope> scopes) {
     this.scopes = scopes;
+  }
+
+  private static Cache<String, String> expiring(Duration lifetime) {
+    return Caffeine.newBuilder()
+        .maximumSize(10_000)
+        .expireAfterWrite(lifetime)
+        .executor(Runnable::run)
+        .build();
   }
 
   void add(StagedFile file) {
@@ -49,6 +55,25 @@ public final class FailedSaves {
   /** Notes a failed {@code mkdir}. A save into that folder fails before it has a file. */
   public void addFolder(int user, String volume, String prefix) {
     folders.put(user + near(volume, prefix, true), "/" + volume + "/" + prefix);
+  }
+
+  /** Notes a rename that may have left a part of a folder under its new name. */
+  public void addRename(int user, String volume, String from, String to, int errno) {
+    renames.put(volume + "/" + from, to);
+    if (errno == Errno.EIO) { // The loser of a race must be able to clean up.
+      addFolder(user, volume, to);
+    }
+  }
+
+  /** Refuses to move a folder into that part. {@code mv} tries that next, and reports a success. */
+  public void checkRename(int user, String volume, String from, String to) throws ErrnoException {
+    String part = renames.getIfPresent(volume + "/" + from);
+    if (part != null && to.startsWith(part) && !to.equals(part)) {
+      addFolder(user, volume, part);
+      throw new ErrnoException(
+          Errno.EIO,
+          "the rename of %s has broken off. Copy its files into %s".formatted(from, part));
+    }
   }
 
   void removeFolder(int user, String volume, String savedKey) {

@@ -146,6 +146,8 @@ public final class StagedFile {
 
   // The other fields end with this daemon.
   volatile boolean isPublishing;
+  volatile boolean wasPublished;
+  private volatile boolean hasAppender;
 
   /** The size at the last close of a busy log that has not waited for the bucket; else -1. */
   volatile long journaledSize = -1;
@@ -593,6 +595,15 @@ public final class StagedFile {
     return process == 0 || writers.isEmpty() || writers.contains(process) || writers.contains(0);
   }
 
+  public void noteAppender() {
+    hasAppender = true;
+  }
+
+  /** Whether nobody has written this file, and it is no log. Then the bucket has the last word. */
+  public boolean isUntouched() {
+    return state == State.SAVED && !hasBytes && !hasAppender && !isInherited;
+  }
+
   public boolean hasWriters() {
     return handles.containsValue(true);
   }
@@ -622,6 +633,13 @@ public final class StagedFile {
   void setLength(long length) throws ErrnoException {
     data.setLength(length);
     count(user, old -> Math.min(old, length));
+  }
+
+  /** Goes on without the bytes of a base that is gone. */
+  void loseOldBytes() throws ErrnoException {
+    changes.loseOldBytes();
+    setLength(size);
+    hasBytes = true;
   }
 
   /** Gives the staged bytes up. The file is then equal to its base. */

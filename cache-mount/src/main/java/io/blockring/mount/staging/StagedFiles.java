@@ -146,7 +146,10 @@ public final class StagedFiles {
   }
 
   private static boolean isStillRead(StagedFile file) {
-    return file.state == State.SAVED && !file.isDeleted && !file.handles.isEmpty();
+    return file.state == State.SAVED
+        && !file.isDeleted
+        && !file.handles.isEmpty()
+        && !file.changes.isMerged();
   }
 
   /** Lets {@link #stillRead} find a file by its present key and base. */
@@ -181,7 +184,11 @@ public final class StagedFiles {
 
   /** Whether an earlier daemon has found that a rename may go ahead, and may have begun it. */
   public boolean isResumed(FuseRequest.Header asked) throws ErrnoException {
-    return asked.isResent() && directory.onDisk(() -> Files.exists(directory.rename(asked.id())));
+    return asked.isResent() && hasBegunRename(asked.id());
+  }
+
+  public boolean hasBegunRename(long request) throws ErrnoException {
+    return directory.onDisk(() -> Files.exists(directory.rename(request)));
   }
 
   public void endRename(long request) {
@@ -267,14 +274,14 @@ public final class StagedFiles {
         });
   }
 
-  /** Refuses a further staged file to a user whose {@link Shares share} is used up. */
-  public void requireShare(int user) throws ErrnoException {
+  /** Refuses so many further staged files if they do not fit into a user's {@link Shares share}. */
+  public void requireShare(int user, int more) throws ErrnoException {
     int held = directory.shares.of(user).files();
-    if (held >= Shares.TIMES_FREE * (MAX_FILES - Math.max(held, byId.size()))) {
+    if (held + more > Shares.TIMES_FREE * (MAX_FILES - Math.max(held, byId.size()) - more)) {
       throw new ErrnoException(
           Errno.ENOSPC,
-          "user %s has %d open or unsaved files, and must leave the rest of the mount's %d to others"
-              .formatted(Integer.toUnsignedString(user), held, MAX_FILES));
+          "user %s has %d open or unsaved files, wants %d more, and must leave the rest of the mount's %d to others"
+              .formatted(Integer.toUnsignedString(user), held, more, MAX_FILES));
     }
     if (held > 0 && held % FILES_PER_ROOM_CHECK == 0) { // Empty files take room too.
       directory.requireRoom(user, 0);
@@ -357,6 +364,17 @@ public final class StagedFiles {
       file.data.close();
     }
     file.saveIfPossible();
+  }
+
+  /** Leaves an untouched file to its open handles, because another host has replaced its base. */
+  public void unnameIfReplaced(StagedFile file, String etag) {
+    file.unlessLocked(
+        () -> {
+          if (file.isUntouched() && !file.baseEtag.equals(etag)) {
+            unname(file);
+            file.saveIfPossible();
+          }
+        });
   }
 
   private void unname(StagedFile file) {
@@ -460,8 +478,9 @@ public final class StagedFiles {
       return true;
     } catch (ErrnoException e) {
       // The writer of a memory map never hears of this error, so the file must not be saved.
-      // An append leaves no gap, and the bytes before it may have been acknowledged.
-      if (!isAppend || !file.changes.isAppend()) {
+      // An append or a job's output leaves no gap, and its earlier bytes may be in the bucket.
+      boolean isOutput = file.wasPublished && file.changes.isLog() && offset == file.size;
+      if (!isOutput && (!isAppend || !file.changes.isAppend())) {
         file.writeErrno = e.errno();
         file.saveIfPossible();
       }
@@ -501,12 +520,27 @@ public final class StagedFiles {
         OpenObject current = current(file);
         // The log may have been rotated, and no open reader may see a mix of two versions.
         if (current == null || current.size() < file.size || file.handles.containsValue(false)) {
-          file.changes.loseOldBytes();
-          file.setLength(file.size);
-          file.hasBytes = true;
+          file.loseOldBytes();
         }
         file.rebase(current, false);
       }
+    }
+  }
+
+  /** Returns the object that has replaced the base of an open log, if any. */
+  @Nullable OpenObject otherVersion(StagedFile file) throws ErrnoException {
+    OpenObject current = file.isNamed && file.changes.isAppend() ? current(file) : null;
+    return current == null || current.etag().equals(file.baseEtag) ? null : current;
+  }
+
+  /** Lets a saved file stand for that object. The caller holds the lock. */
+  void catchUp(StagedFile file) throws ErrnoException {
+    OpenObject other = otherVersion(file);
+    if (other != null) {
+      if (!file.hasBytes) {
+        file.loseOldBytes();
+      }
+      file.rebase(other, false);
     }
   }
 

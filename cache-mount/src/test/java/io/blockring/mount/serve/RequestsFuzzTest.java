@@ -31,10 +31,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Sends a writable mount the odd fields that programs can choose, while the bucket names odd
@@ -71,13 +74,51 @@ class RequestsFuzzTest {
     try (var directory = new StagingDirectory(folder)) {
       Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
       long root = InodeTable.ROOT;
-      kernel.request = new FuseRequest.Create(kernel.header(root), "a", 0);
-      kernel.send();
-      kernel.request = new FuseRequest.Rename(kernel.header(root), "a", root, "a", true);
-      kernel.send();
+      kernel.send(new FuseRequest.Create(kernel.header(root), "a", 0));
+      kernel.send(new FuseRequest.Rename(kernel.header(root), "a", root, "a", true));
 
       assertThat(succeeded).contains(FuseRequest.Rename.class);
       assertThat(kernel.journal.files().named("runs", "a")).isNotNull();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, b/", "1024, b/", "20001, a/"})
+  void a_folder_of_many_ranks_moves_whole_or_not_at_all_in_a_slow_bucket(
+      int files, String prefix, @TempDir Path folder) throws IOException {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      IntStream.range(0, files).forEach(rank -> kernel.nodes.put("a/" + rank, ""));
+      kernel.nodes.slowDownPuts(kernel.journal);
+      long root = InodeTable.ROOT;
+      kernel.send(new FuseRequest.Rename(kernel.header(root), "a", root, "b", false));
+
+      assertThat(kernel.nodes.keys())
+          .hasSizeGreaterThanOrEqualTo(files)
+          .allMatch(key -> key.startsWith(prefix));
+    }
+  }
+
+  @Test
+  void after_a_broken_rename_no_folder_moves_into_its_own_part_and_no_checkpoint_is_deleted(
+      @TempDir Path folder) throws IOException {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      List<String> keys = List.of("run/good", "run/new/", "run/tmp/weights");
+      keys.forEach(key -> kernel.nodes.put(key, ""));
+      FuseRequest.Header run = kernel.lookUp(InodeTable.ROOT, "run");
+      long part = kernel.lookUp(run.inode(), "new").inode();
+      kernel.nodes.refusePuts(true);
+      kernel.send(new FuseRequest.Rename(run, "tmp", run.inode(), "new", true));
+      kernel.nodes.refusePuts(false);
+
+      kernel.send(new FuseRequest.Rename(run, "tmp", part, "tmp", false));
+      kernel.send(new FuseRequest.Unlink(run, "good"));
+      assertThat(kernel.nodes.keys()).hasSameElementsAs(keys);
+
+      kernel.send(new FuseRequest.Rename(run, "tmp", run.inode(), "new", true));
+      kernel.send(new FuseRequest.Unlink(run, "good"));
+      assertThat(kernel.nodes.keys()).containsOnly("run/new/", "run/new/weights");
     }
   }
 
@@ -131,6 +172,17 @@ class RequestsFuzzTest {
         request = handles.isEmpty() || odd.oneIn(2) ? aboutName() : about(odd.pick(handles));
       }
       ListedBucket.close(journal.files());
+    }
+
+    /** Returns the header of root's requests about the folder that is found. */
+    FuseRequest.Header lookUp(long parent, String name) {
+      send(new FuseRequest.Lookup(header(parent), name));
+      return new FuseRequest.Header(0, ++unique, folders.getLast(), 0, 0, 0);
+    }
+
+    void send(FuseRequest next) {
+      request = next;
+      send();
     }
 
     /** Does what {@link KernelSession} does, but lets an internal error through. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -73,5 +74,61 @@ class AppendsTest extends TwoHosts {
     here.open(1, KEY, mode).write("b").close();
 
     assertThat(bucket.lastCommit.getPropertiesOf()).isEqualTo(kept);
+  }
+
+  @Test
+  void a_file_that_grows_by_large_pieces_is_no_busy_log() throws Exception {
+    int size = 0;
+    for (int piece : List.of(70_000, 70_000, 70_000, 70_000, 70_000, 8)) {
+      append(here, "\0".repeat(piece));
+      size += piece;
+      assertThat(bucket.text(KEY).length()).isEqualTo(size);
+    }
+  }
+
+  /** Opens a log that has these lines of this host, and lets the other host append "b". */
+  private Host.Handle sharedLog(String old, String saved, String unsaved) throws ErrnoException {
+    if (!old.isEmpty()) {
+      append(here, old);
+    }
+    Host.Handle log = open(Mode.APPEND);
+    if (!saved.isEmpty()) {
+      here.commits.commit(log.write(saved).file());
+    }
+    append(there, "b");
+    return unsaved.isEmpty() ? log : log.write(unsaved);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a,'',''", "'',a,''", "'','',c", "a,a,c", "'','',''"})
+  void the_rename_of_an_open_log_takes_the_lines_of_another_host_along(
+      String old, String saved, String unsaved) throws Exception {
+    Host.Handle log = sharedLog(old, saved, unsaved);
+    here.commits.move(Host.user(1), List.of(new Commits.Move(log.file(), "new", "", false)), null);
+
+    assertThat(log.write("d").close()).isZero();
+    assertThat(bucket.objects).containsOnlyKeys("new");
+    assertThat(bucket.text("new")).isEqualTo(old + saved + "b" + unsaved + "d");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a,'',''", "'',a,''", "'','',c", "a,a,c"})
+  void an_open_log_is_deleted_with_the_lines_of_another_host(
+      String old, String saved, String unsaved) throws Exception {
+    Host.Handle log = sharedLog(old, saved, unsaved);
+    here.unlink(1, KEY);
+
+    assertThat(log.close()).isZero();
+    assertThat(bucket.objects).isEmpty();
+  }
+
+  @Test
+  void the_published_output_of_a_job_goes_on_after_a_full_disk() throws Exception {
+    Host.Handle output = open(Mode.TRUNCATE).write("a\n");
+    here.journal.publishLogs();
+    failWrite(output.write("b\n"));
+
+    assertThat(output.write("c\n").close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("a\nb\nc\n");
   }
 }

@@ -170,12 +170,12 @@ class CommitsTest extends TwoHosts {
     for (int i = 0; i < 44_999; i++) {
       here.directory.shares.count(1, 1, 0);
     }
-    here.files.requireShare(1);
+    here.files.requireShare(1, 1);
     here.directory.shares.count(1, 1, 1L << 60);
 
-    assertThatThrownBy(() -> here.files.requireShare(1)).hasMessageContaining("45000 open");
+    assertThatThrownBy(() -> here.files.requireShare(1, 1)).hasMessageContaining("45000 open");
     assertThatThrownBy(() -> save(here, Mode.TRUNCATE, "x")).hasMessageContaining("User 1 holds");
-    here.files.requireShare(2);
+    here.files.requireShare(2, 1);
     assertThat(here.open(2, "other/file", Mode.TRUNCATE).write("y").close()).isZero();
   }
 

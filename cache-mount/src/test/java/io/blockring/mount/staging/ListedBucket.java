@@ -12,6 +12,7 @@ import io.blockring.client.read.ReadScope;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link FakeBucket} with folders, which can carry a whole file system. */
@@ -25,6 +26,19 @@ public final class ListedBucket extends FakeBucket implements Folders {
 
   public void refusePuts(boolean refuses) {
     fault = refuses ? Fault.DENIED : Fault.NONE;
+  }
+
+  /** Lets each put seem to take so long that unused staged files are dropped meanwhile. */
+  public void slowDownPuts(Journal journal) {
+    duringPut =
+        () -> {
+          journal.files().all().forEach(file -> file.usedNanos = TwoHosts.secondsAgo(60));
+          journal.dropUnused();
+        };
+  }
+
+  public Set<String> keys() {
+    return objects.keySet();
   }
 
   /** Frees the descriptors that the end of a daemon would free. */

@@ -19,6 +19,7 @@ import io.blockring.wire.v1.WriteReply.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** A rename or a deletion loses no bytes, whichever of its steps fails. */
@@ -65,14 +66,14 @@ class RenamesTest extends TwoHosts {
   @Test
   void after_one_failure_the_other_files_are_not_tried() throws Exception {
     List<Move> moves = new ArrayList<>();
-    for (int i = 0; i < 40; i++) {
+    for (int i = 0; i < 100; i++) {
       put("a" + i, "");
       moves.add(move("a" + i, "b" + i));
     }
     bucket.fault = Fault.DENIED;
     assertFails(Errno.EACCES, () -> here.commits.move(user(1), moves, null));
-    assertThat(bucket.sent).hasSizeLessThanOrEqualTo(16);
-    assertThat(bucket.objects).hasSize(40);
+    assertThat(bucket.sent).hasSizeLessThanOrEqualTo(64);
+    assertThat(bucket.objects).hasSize(100);
   }
 
   @Test
@@ -197,5 +198,21 @@ class RenamesTest extends TwoHosts {
 
   private void rename(StagedFile file) throws ErrnoException {
     here.commits.move(user(1), List.of(new Move(file, "b", "", true)), null);
+  }
+
+  @Test
+  void the_next_daemon_finishes_the_rename_of_an_open_file_whose_old_key_is_gone()
+      throws Exception {
+    put(KEY, "a");
+    Host.Handle log = open(Mode.APPEND);
+    put("new", "a");
+    bucket.objects.remove(KEY);
+    here.restart(true);
+    String etag = Objects.requireNonNull(bucket.objects.get("new")).etag();
+    here.commits.move(user(1), List.of(new Move(log.file(), "new", etag, false)), null);
+
+    assertThat(log.write("b").close()).isZero();
+    assertThat(bucket.objects).containsOnlyKeys("new");
+    assertThat(bucket.text("new")).isEqualTo("ab");
   }
 }

@@ -305,9 +305,9 @@ class StagedFilesTest extends TwoHosts {
     for (int i = 0; i < 255; i++) {
       here.directory.shares.count(1, 1, 1L << 50);
     }
-    here.files.requireShare(1);
+    here.files.requireShare(1, 1);
     here.directory.shares.count(1, 1, 0);
-    assertFails(Errno.ENOSPC, () -> here.files.requireShare(1));
+    assertFails(Errno.ENOSPC, () -> here.files.requireShare(1, 1));
   }
 
   @Test
