@@ -201,17 +201,12 @@ public final class Ring {
 
   /** Every member's load, in the order of {@link #members}. */
   public List<MemberLoad> loads() {
-    long total = members.stream().mapToLong(RingMember::weight).sum();
-    return members.stream().map(member -> loadOf(member, total)).toList();
+    return members.stream().map(this::loadOf).toList();
   }
 
-  private MemberLoad loadOf(RingMember member, long totalWeight) {
+  private MemberLoad loadOf(RingMember member) {
     int racer = race.indexOf(member.id());
-    if (racer < 0) {
-      return new MemberLoad(member, 0, 0, 0);
-    }
-    double exactShare = (double) owners.length * member.weight() / totalWeight;
-    return new MemberLoad(member, assignment.counts()[racer], assignment.caps()[racer], exactShare);
+    return new MemberLoad(member, racer < 0 ? 0 : assignment.counts()[racer]);
   }
 
   /**
