@@ -54,7 +54,8 @@ record DemoOrigin(
     OriginSettings settings = OriginSettings.at(location);
     if (options.endpoint != null) {
       volume = VolumePlan.bucket(location, options.endpoint);
-      settings = settings.withEndpoint(options.endpoint.toString()).withOption("pathStyle", true);
+      settings =
+          OriginSettings.at(location, options.endpoint.toString(), Map.of("pathStyle", "true"));
     }
     Origin direct = Origins.open(settings, new OriginCounters());
     DemoFiles files = DemoFiles.of(direct, options.limitMib << 20, location);

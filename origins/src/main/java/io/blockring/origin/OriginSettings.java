@@ -62,22 +62,6 @@ public record OriginSettings(
         NO_MARK);
   }
 
-  public OriginSettings withEndpoint(String url) {
-    return new OriginSettings(
-        location, url, options, credentials, identityMode, limits, clusterMark);
-  }
-
-  public OriginSettings withOption(String key, Object value) {
-    return new OriginSettings(
-        location,
-        endpoint,
-        options.with(key, value),
-        credentials,
-        identityMode,
-        limits,
-        clusterMark);
-  }
-
   public OriginSettings withCredentials(OriginOptions other) {
     return new OriginSettings(
         location, endpoint, options, other, identityMode, limits, clusterMark);

@@ -61,13 +61,12 @@ class OriginSettingsTest {
         "http://a b"
       })
   void an_endpoint_that_is_none_is_named(String endpoint) {
-    assertRefused(() -> OriginSettings.at("s3://models").withEndpoint(endpoint), "endpoint", "");
+    assertRefused(() -> OriginSettings.at("s3://models", endpoint, Map.of()), "endpoint", "");
   }
 
   @Test
   void a_password_in_the_endpoint_is_refused_and_not_repeated() {
-    assertThatThrownBy(
-            () -> OriginSettings.at("s3://models").withEndpoint("http://user:geheim@minio"))
+    assertThatThrownBy(() -> OriginSettings.at("s3://models", "http://user:geheim@minio", Map.of()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("endpoint: ")
         .hasMessageNotContaining("geheim");
@@ -94,13 +93,14 @@ class OriginSettingsTest {
   @Test
   void what_has_no_meaning_for_a_directory_is_refused() {
     OriginSettings directory = OriginSettings.at("file:///data");
-    assertRefused(() -> directory.withEndpoint("http://minio"), "endpoint", "file:///data");
+    assertRefused(
+        () -> OriginSettings.at("file:///data", "http://minio", Map.of()),
+        "endpoint",
+        "file:///data");
     assertRefused(
         () ->
-            directory
-                .withEndpoint("")
-                .withOption("region", "eu-west-1")
-                .withOption("pathStyle", false),
+            OriginSettings.at(
+                "file:///data", "", Map.of("region", "eu-west-1", "pathStyle", "false")),
         "region",
         "file:///data");
     assertRefused(() -> directory.withIdentityMode(IdentityMode.ETAG), "identity", "file:///data");

@@ -48,7 +48,10 @@ record OriginInputs(OddServer store, OriginSettings settings, String folder)
   private String send(Call call, Mutator odd) throws IOException {
     store.spoil(odd);
     // An origin remembers answers and failures, so each call gets a new one.
-    try (Origin origin = Origins.open(settings.withEndpoint(store.url()), new OriginCounters())) {
+    OriginSettings atStore =
+        OriginSettings.at(settings.location().url(), store.url(), settings.options().values())
+            .withCredentials(settings.credentials());
+    try (Origin origin = Origins.open(atStore, new OriginCounters())) {
       call(origin, call);
       return "OK";
     } catch (OriginException e) {

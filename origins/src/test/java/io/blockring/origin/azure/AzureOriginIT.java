@@ -39,11 +39,13 @@ class AzureOriginIT extends CloudContract {
   }
 
   private static OriginSettings at(String url, String key) {
+    return at(url, FRONT, key);
+  }
+
+  private static OriginSettings at(String url, String endpoint, String key) {
     try {
       Path file = Files.writeString(Files.createTempFile(keys, "azure", ".key"), key);
-      return OriginSettings.at(url)
-          .withEndpoint(FRONT)
-          .withOption("pathStyle", true)
+      return OriginSettings.at(url, endpoint, Map.of("pathStyle", "true"))
           .withCredentials(OriginOptions.NONE.with("file", file));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -127,8 +129,7 @@ class AzureOriginIT extends CloudContract {
             .formatted(FRONT, System.getenv("CLOUD_EMULATORS_AZURE_KEY"));
     String url = settings().location().url();
 
-    for (OriginSettings settings :
-        List.of(at(url, "?" + signature), at(url, connection).withEndpoint(""))) {
+    for (OriginSettings settings : List.of(at(url, "?" + signature), at(url, "", connection))) {
       try (Origin other = Origins.open(settings, new OriginCounters())) {
         assertThat(other.head("model.safetensors", in(60_000)).size()).isEqualTo(SIZE);
         assertThat(other.list("", "/", null, 9, in(60_000)).entries()).hasSize(1);

@@ -28,8 +28,7 @@ class GcsOriginIT extends CloudContract {
   }
 
   private static OriginSettings at(String url) {
-    return OriginSettings.at(url)
-        .withEndpoint(FRONT)
+    return OriginSettings.at(url, FRONT, Map.of())
         .withCredentials(OriginOptions.NONE.with("anonymous", true));
   }
 

@@ -63,12 +63,12 @@ class HubOriginTest extends OriginContract {
 
   @Override
   protected OriginSettings settings() {
-    return OriginSettings.at("hf://").withEndpoint(address("127.0.0.1") + "/");
+    return OriginSettings.at("hf://", address("127.0.0.1") + "/", Map.of());
   }
 
   @Override
   protected OriginSettings missingSettings() {
-    return settings().withEndpoint(address("127.0.0.1").replace(BASE, "/nowhere"));
+    return OriginSettings.at("hf://", address("127.0.0.1").replace(BASE, "/nowhere"), Map.of());
   }
 
   @Override
@@ -148,7 +148,9 @@ class HubOriginTest extends OriginContract {
     assertThat(requests).noneMatch(path -> path.contains("/blob/"));
     try (Origin allowed =
             Origins.open(
-                settings().withOption("redirectHosts", "localhost"), new OriginCounters());
+                OriginSettings.at(
+                    "hf://", settings().endpoint(), Map.of("redirectHosts", "localhost")),
+                new OriginCounters());
         Origin.Body body = allowed.getFirst(key("small"), 1, in(60_000))) {
       assertThat(readAll(body)).hasSize(1);
     }

@@ -46,32 +46,21 @@ class PrivateAuthorityTest {
             "-----BEGIN CERTIFICATE-----\n" + encoded + "\n-----END CERTIFICATE-----\n");
     HttpsServer server = serve(store);
     String endpoint = "https://127.0.0.1:" + server.getAddress().getPort();
-    Duration patience = Duration.ofMinutes(1);
-    OriginSettings settings =
-        OriginSettings.at("s3://bucket")
-            .withEndpoint(endpoint)
-            .withOption("pathStyle", true)
-            .withCredentials(OriginOptions.NONE.with("anonymous", true))
-            .withLimits(
-                OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(patience, patience, patience));
     try {
-      assertThatThrownBy(() -> size(settings))
+      assertThatThrownBy(() -> size(at(endpoint, "")))
           .hasMessageContainingAll(
               "CN=company", "caFile", "endpoint " + endpoint, "no proxy", "anonymous");
-      assertThat(size(settings.withOption("caFile", pem))).isEqualTo(3);
-      OriginSettings misnamed =
-          settings
-              .withOption("caFile", pem)
-              .withEndpoint(endpoint.replace("127.0.0.1", "localhost"));
+      assertThat(size(at(endpoint, pem))).isEqualTo(3);
+      OriginSettings misnamed = at(endpoint.replace("127.0.0.1", "localhost"), pem);
       assertThatThrownBy(() -> size(misnamed))
           .isInstanceOf(OriginException.class)
           .hasMessageContaining("localhost");
-      assertThatThrownBy(() -> size(settings.withOption("caFile", keys)))
+      assertThatThrownBy(() -> size(at(endpoint, keys)))
           .hasMessageStartingWith("caFile: " + keys + " has no certificate in PEM form");
       Files.write(keys, new byte[(1 << 20) + 1]);
-      assertThatThrownBy(() -> size(settings.withOption("caFile", keys)))
+      assertThatThrownBy(() -> size(at(endpoint, keys)))
           .hasMessage("caFile: " + keys + " is longer than 1048576 bytes");
-      assertThatThrownBy(() -> size(settings.withOption("caFile", "/")))
+      assertThatThrownBy(() -> size(at(endpoint, "/")))
           .hasMessage("caFile: / is a folder, not a file");
     } finally {
       server.stop(0);
@@ -101,5 +90,14 @@ class PrivateAuthorityTest {
         });
     server.start();
     return server;
+  }
+
+  private static OriginSettings at(String endpoint, Object caFile) {
+    Duration patience = Duration.ofMinutes(1);
+    return OriginSettings.at(
+            "s3://bucket", endpoint, Map.of("pathStyle", "true", "caFile", caFile.toString()))
+        .withCredentials(OriginOptions.NONE.with("anonymous", true))
+        .withLimits(
+            OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(patience, patience, patience));
   }
 }

@@ -53,9 +53,9 @@ class S3ConnectionTest extends ScriptedBucketTests {
   void the_endpoint_names_the_scope_of_a_signature(String name, String region, String scope)
       throws Exception {
     bucket.then(ScriptedBucket.text(200, ""));
-    OriginSettings settings = OriginSettings.at("s3://" + name).withEndpoint(bucket.endpoint());
-    assertThat(put(settings.withOption("region", region), Map.of()).header("Authorization"))
-        .contains(scope);
+    OriginSettings settings =
+        OriginSettings.at("s3://" + name, bucket.endpoint(), Map.of("region", region));
+    assertThat(put(settings, Map.of()).header("Authorization")).contains(scope);
   }
 
   @ParameterizedTest
@@ -67,7 +67,7 @@ class S3ConnectionTest extends ScriptedBucketTests {
   void the_sdks_settings_choose_the_endpoint(String property, String value, String endpoint) {
     System.setProperty(property, value);
     try (var connection =
-        new S3Connection(OriginSettings.at("s3://bucket").withOption("region", "us-west-2"))) {
+        new S3Connection(OriginSettings.at("s3://bucket", "", Map.of("region", "us-west-2")))) {
       assertThat(connection.route).contains(endpoint);
     } finally {
       System.clearProperty(property);

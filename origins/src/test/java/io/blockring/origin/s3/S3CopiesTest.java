@@ -125,13 +125,11 @@ class S3CopiesTest extends ScriptedBucketTests {
 
   private Copies copies(String source, String endpoint, OriginLimits limits) {
     OriginSettings own =
-        OriginSettings.at("s3://bucket/prod")
-            .withEndpoint(bucket.endpoint())
-            .withOption("pathStyle", true)
+        OriginSettings.at("s3://bucket/prod", bucket.endpoint(), Map.of("pathStyle", "true"))
             .withCredentials(OriginOptions.NONE.with("anonymous", true))
             .withLimits(limits);
     return Origins.openCopies(
-        own, OriginSettings.at(source).withEndpoint(endpoint), new OriginCounters());
+        own, OriginSettings.at(source, endpoint, Map.of()), new OriginCounters());
   }
 
   /** The answer to a HEAD, or to a GET of the first 100 bytes. */

@@ -245,7 +245,7 @@ class S3CredentialsTest {
 
     public static void main(String[] endpoint) throws IOException {
       try (var connection =
-          new S3Connection(OriginSettings.at("s3://bucket").withEndpoint(endpoint[0]))) {
+          new S3Connection(OriginSettings.at("s3://bucket", endpoint[0], Map.of()))) {
         connection.send("HEAD", "key", Map.of(), Map.of(), null).close();
       }
     }
@@ -274,10 +274,10 @@ class S3CredentialsTest {
 
   private Origin open(OriginOptions credentials) {
     OriginSettings settings =
-        OriginSettings.at("s3://bucket")
-            .withEndpoint(bucket.endpoint())
-            .withOption("region", "eu-test-1")
-            .withOption("pathStyle", true)
+        OriginSettings.at(
+                "s3://bucket",
+                bucket.endpoint(),
+                Map.of("region", "eu-test-1", "pathStyle", "true"))
             .withCredentials(credentials);
     return new S3Origin(settings, new OriginCounters());
   }

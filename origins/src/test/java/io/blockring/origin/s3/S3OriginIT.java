@@ -81,9 +81,8 @@ class S3OriginIT extends OriginContract {
   }
 
   private static OriginSettings at(String location) {
-    return OriginSettings.at(location)
-        .withEndpoint("http://127.0.0.1:" + server.getPort())
-        .withOption("pathStyle", true)
+    return OriginSettings.at(
+            location, "http://127.0.0.1:" + server.getPort(), Map.of("pathStyle", "true"))
         .withCredentials(ScriptedBucketTests.keys(ACCESS_KEY, SECRET_KEY));
   }
 

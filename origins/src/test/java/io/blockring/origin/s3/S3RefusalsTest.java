@@ -174,10 +174,10 @@ class S3RefusalsTest extends ScriptedBucketTests {
     origin.close();
     origin =
         Origins.open(
-            OriginSettings.at("s3://bucket")
-                .withEndpoint(bucket.endpoint())
-                .withOption("pathStyle", true)
-                .withOption("requesterPays", isRequesterPays)
+            OriginSettings.at(
+                    "s3://bucket",
+                    bucket.endpoint(),
+                    Map.of("pathStyle", "true", "requesterPays", String.valueOf(isRequesterPays)))
                 .withCredentials(keys("id", "secret"))
                 .withLimits(PATIENT),
             new OriginCounters());

@@ -23,9 +23,7 @@ class S3RelayTest extends ScriptedBucketTests {
   void openWithKeys() {
     origin.close();
     OriginSettings settings =
-        OriginSettings.at("s3://bucket/prod")
-            .withEndpoint(bucket.endpoint())
-            .withOption("pathStyle", true)
+        OriginSettings.at("s3://bucket/prod", bucket.endpoint(), Map.of("pathStyle", "true"))
             .withCredentials(keys("id", "secret"))
             .withLimits(PATIENT);
     origin = new S3Origin(settings, counters);

@@ -67,9 +67,11 @@ abstract class ScriptedBucketTests {
   }
 
   OriginSettings settings() {
-    return OriginSettings.at("s3://bucket/prod")
-        .withEndpoint(bucket.endpoint())
-        .withOption("pathStyle", true)
+    return settings(Map.of("pathStyle", "true"));
+  }
+
+  OriginSettings settings(Map<String, String> options) {
+    return OriginSettings.at("s3://bucket/prod", bucket.endpoint(), options)
         .withCredentials(OriginOptions.NONE.with("anonymous", true))
         .withLimits(PATIENT);
   }

@@ -80,7 +80,7 @@ class SortedListingsTest extends ScriptedBucketTests {
 
   private S3Origin source(String name) {
     origin.close();
-    OriginSettings settings = OriginSettings.at("s3://" + name).withEndpoint(bucket.endpoint());
+    OriginSettings settings = OriginSettings.at("s3://" + name, bucket.endpoint(), Map.of());
     origin =
         new S3Origin(settings.withCredentials(keys("id", "secret")).withLimits(PATIENT), counters);
     return (S3Origin) origin;

@@ -29,7 +29,8 @@ class StorageTest extends ScriptedBucketTests {
     origin.close();
     origin =
         new S3Origin(
-            settings().withOption("encryption", "aws:kms=team").withOption("storageClass", "COLD"),
+            settings(
+                Map.of("pathStyle", "true", "encryption", "aws:kms=team", "storageClass", "COLD")),
             counters);
     return Objects.requireNonNull(origin.writer());
   }

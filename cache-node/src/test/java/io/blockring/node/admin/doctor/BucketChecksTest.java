@@ -16,6 +16,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** When the doctor says that names are checked singly. */
@@ -67,9 +68,10 @@ class BucketChecksTest {
     bucket.start();
     try (Origin origin =
         Origins.open(
-            OriginSettings.at("s3://bucket")
-                .withEndpoint("http://127.0.0.1:" + bucket.getAddress().getPort())
-                .withOption("pathStyle", true)
+            OriginSettings.at(
+                    "s3://bucket",
+                    "http://127.0.0.1:" + bucket.getAddress().getPort(),
+                    Map.of("pathStyle", "true"))
                 .withCredentials(OriginOptions.NONE.with("anonymous", true))
                 .withLimits(OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(LONG, LONG, LONG)),
             new OriginCounters())) {

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,7 +45,7 @@ class HubAccessTest {
     volume = requireNonNull(node.volumes.byName("data"));
     OriginContext.Members keeper =
         (_, _, _) -> "{\"access\": \"%s\"}".formatted(said).getBytes(StandardCharsets.UTF_8);
-    OriginSettings settings = OriginSettings.at("hf://").withEndpoint("http://127.0.0.1:1");
+    OriginSettings settings = OriginSettings.at("hf://", "http://127.0.0.1:1", Map.of());
     hub =
         (HubOrigin)
             settings

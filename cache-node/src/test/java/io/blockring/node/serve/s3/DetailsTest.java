@@ -52,9 +52,10 @@ class DetailsTest {
     Duration minute = Duration.ofMinutes(1);
     origin =
         Origins.open(
-            OriginSettings.at("s3://bucket/prod")
-                .withEndpoint("http://127.0.0.1:" + bucket.getAddress().getPort())
-                .withOption("pathStyle", true)
+            OriginSettings.at(
+                    "s3://bucket/prod",
+                    "http://127.0.0.1:" + bucket.getAddress().getPort(),
+                    Map.of("pathStyle", "true"))
                 .withCredentials(OriginOptions.NONE.with("anonymous", true))
                 .withLimits(
                     OriginLimits.DEFAULT.withMaxAttempts(1).withTimeouts(minute, minute, minute)),
