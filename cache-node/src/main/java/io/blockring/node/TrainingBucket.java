@@ -144,10 +144,7 @@ final class TrainingBucket {
   }
 
   private static String reply(String status, String document) {
-    return status
-        + "\r\nx-amz-request-id: 1\r\ncontent-length: "
-        + document.length()
-        + "\r\n\r\n"
-        + document;
+    return "%s\r\nx-amz-request-id: 1\r\ncontent-length: %s\r\n\r\n%s"
+        .formatted(status, document.length(), document);
   }
 }

@@ -90,12 +90,9 @@ public record NodeSettings(
     String missing = ports.isLoopback() ? "" : security.missingBeyondLoopback();
     if (!missing.isEmpty()) {
       throw new IllegalArgumentException(
-          "ports.host: "
-              + ports.host()
-              + " is not loopback, so more is needed: "
-              + missing
-              + ". Or say --insecure: anyone who reaches the ports then reads and changes"
-              + " everything");
+          ("ports.host: %s is not loopback, so more is needed: %s. Or say --insecure: anyone who"
+                  + " reaches the ports then reads and changes everything")
+              .formatted(ports.host(), missing));
     }
     if (ports.host().equals("0.0.0.0") && node.host().isEmpty()) {
       throw new IllegalArgumentException(

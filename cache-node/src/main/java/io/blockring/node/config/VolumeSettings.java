@@ -97,12 +97,9 @@ public record VolumeSettings(
     // The endpoints do not count, because two endpoints may lead to one store.
     if (origin.isGiven() && source.isGiven() && origin.location().overlaps(source.location())) {
       throw new IllegalArgumentException(
-          "origin.url: "
-              + origin.url()
-              + " and source "
-              + source.url()
-              + " overlap: a mirror's own bucket is another bucket, or a prefix that is not in the"
-              + " source's, whatever the endpoints");
+          ("origin.url: %s and source %s overlap: a mirror's own bucket is another bucket, or a"
+                  + " prefix that is not in the source's, whatever the endpoints")
+              .formatted(origin.url(), source.url()));
     }
     if (!origin.isGiven() && !source.isGiven()) {
       throw new IllegalArgumentException("origin.url: is not set, nor is source.url");
