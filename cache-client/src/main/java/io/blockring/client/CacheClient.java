@@ -67,7 +67,6 @@ public final class CacheClient implements Namespace, AutoCloseable {
   private final ControlClient control;
   private final ClusterWatch cluster;
   private final PeerClient peers;
-  private final MemoryTier memory;
   private final ObjectReads reads;
   private final OwnerCalls owners;
   private final MetadataClient names;
@@ -75,7 +74,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
 
   private CacheClient(CacheClientSettings settings, @Nullable Path topologyFile, Duration patience)
       throws ControlException {
-    this.control = new ControlClient(settings.credentials());
+    this.control = new ControlClient(settings.credentials(), ControlClient.SILENCE);
     try {
       this.cluster =
           new ClusterWatch(control, settings.nodes(), settings.zone(), topologyFile, patience);
@@ -88,7 +87,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
             PeerSettings.defaults(),
             settings.credentials(),
             (peer, fingerprint) -> cluster.refreshNow());
-    this.memory = new MemoryTier(settings.memoryBytes(), SEGMENT_BYTES);
+    MemoryTier memory = new MemoryTier(settings.memoryBytes(), SEGMENT_BYTES);
     int largestBlock =
         volumes().stream()
             .mapToInt(VolumeInfo::blockBytes)

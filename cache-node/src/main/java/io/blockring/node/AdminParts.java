@@ -2,6 +2,8 @@ package io.blockring.node;
 
 import io.blockring.client.flow.Permits;
 import io.blockring.client.read.Namespace;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.TierName;
 import io.blockring.node.admin.api.BlocksHandler;
 import io.blockring.node.admin.api.DeclaredObjects;
 import io.blockring.node.admin.api.EventsHandler;
@@ -37,14 +39,21 @@ import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.config.NodeSettings;
 import io.blockring.node.read.Outcomes;
+import io.blockring.node.read.Outcomes.Outcome;
+import io.blockring.node.read.ReadCounters;
+import io.blockring.node.read.fill.TierCounts;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.warm.DeclaredWarmSets;
+import io.blockring.node.write.WriteProgress;
+import io.blockring.store.StoreStatistics;
 import io.blockring.wire.v1.DeclaredObject;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.StatsRequest;
+import io.blockring.wire.v1.StatsSample;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -116,21 +125,53 @@ final class AdminParts {
   private SampleHistory history() {
     // The samples carry the time of day, but must not follow a step of the clock.
     long epochMillis = System.currentTimeMillis() - System.nanoTime() / 1_000_000;
-    return new SampleHistory(
-        at ->
-            LocalStats.withRequests(
-                LocalStats.counted(
-                    at,
-                    node.store,
-                    node.readCounters,
-                    node.fillCounters,
-                    node.metadataCounters,
-                    mounts),
-                node.writes.progress(),
-                mounts,
-                unsaved,
-                hub),
-        () -> epochMillis + System.nanoTime() / 1_000_000);
+    return new SampleHistory(this::sample, () -> epochMillis + System.nanoTime() / 1_000_000);
+  }
+
+  /** Takes a sample of what readers got, what the store holds, saves and the Hub endpoint. */
+  private StatsSample sample(long epochMillis) {
+    ReadCounters reads = node.readCounters;
+    WriteProgress.All writes = node.writes.progress();
+    StoreStatistics stored = node.store.statistics();
+    TierCounts bytes = reads.bytes();
+    long mountErrors = mounts.errors();
+    long failed =
+        Arrays.stream(ReadException.Kind.values())
+            .filter(
+                kind -> kind != ReadException.Kind.NOT_FOUND && kind != ReadException.Kind.CHANGED)
+            .mapToLong(reads::failures)
+            .sum();
+    return StatsSample.newBuilder()
+        .setEpochMillis(epochMillis)
+        .setDeliveredBytes(bytes.forReaders(TierName.values()))
+        .setMemoryBytes(bytes.forReaders(TierName.MEMORY))
+        .setSsdBytes(bytes.forReaders(TierName.SSD))
+        .setPeerBytes(bytes.forReaders(TierName.PEER))
+        .setOriginBytes(bytes.forReaders(TierName.ORIGIN))
+        .setSourceRegionBytes(bytes.forReaders(TierName.SOURCE_REGION))
+        .setOriginBytesForReaders(reads.originBytesForReaders(node.fillCounters.fetched()))
+        .setStoreBlocks(stored.blocks())
+        .setStoreBytes(stored.bytes())
+        .setStoreCapacityBytes(stored.capacityBytes())
+        .setStoreUsedBytes(stored.usedBytes())
+        .setStoreCopyBytes(stored.copyBytes())
+        .setStorePinnedBytes(stored.pinnedBytes())
+        .setOriginNameWaits(node.metadataCounters.originWaits.sum())
+        .setOriginNameWaitMillis(node.metadataCounters.originWaitNanos.sum() / 1_000_000)
+        .setFailedReads(failed + mountErrors)
+        .setMountErrors(mountErrors)
+        .setWrites(writes.ofMounts.count() + writes.ofS3.count())
+        .setWriteMicros(writes.ofMounts.micros.sum() + writes.ofS3.micros.sum())
+        .setWrittenBytes(writes.ofMounts.bytes.sum() + writes.ofS3.bytes.sum())
+        .setFailedWrites(
+            writes.ofMounts.count(Outcome.FAILED)
+                + writes.ofS3.count(Outcome.FAILED)
+                + mounts.writeErrors.sum())
+        .setUnsavedFiles(unsaved.sum(one -> one.getPending() + one.getSetAside()))
+        .setHubRequests(hub.count())
+        .setHubMicros(hub.micros.sum())
+        .setFailedHubRequests(hub.count(Outcome.FAILED))
+        .build();
   }
 
   private List<Problem> lackOfVotes() {
@@ -217,7 +258,8 @@ final class AdminParts {
         List.of(node.mirrors::problems, node.warmups::problems, unsaved::problems);
     String name = settings.cluster().name();
     return Stream.of(
-            new StatusHandler(name, cluster, gatherer, history::now, problems).routes(),
+            new StatusHandler(name, cluster, gatherer, history::now, problems, System.nanoTime())
+                .routes(),
             new NodesHandler(cluster, gatherer, ring).routes(),
             ring.routes(),
             List.of(StatusHandler.forgetting(unsaved), events.route()),

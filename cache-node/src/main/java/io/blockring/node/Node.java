@@ -79,7 +79,7 @@ public final class Node {
       // Hazelcast logs its first lines before it reads its configuration.
       setIfUnset("hazelcast.logging.type", "slf4j");
       settings.checkOpenFiles();
-      RunningNode node = RunningNode.start(settings);
+      RunningNode node = new RunningNode(settings);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, log), "shutdown"));
       log.info("{}", node.greeting());
       notifySystemd(log);

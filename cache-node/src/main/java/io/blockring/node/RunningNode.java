@@ -21,25 +21,21 @@ final class RunningNode implements AutoCloseable {
   private final NodeSettings settings;
   private final Closeables closeables = new Closeables();
   private final AtomicBoolean isReady = new AtomicBoolean();
-  private String greeting = "";
-
-  private RunningNode(NodeSettings settings) {
-    this.settings = settings;
-  }
+  private final String greeting;
 
   /** Starts a node. When that fails, it stops what it has started. */
-  static RunningNode start(NodeSettings settings) throws StartException {
-    RunningNode node = new RunningNode(settings);
+  RunningNode(NodeSettings settings) throws StartException {
+    this.settings = settings;
     try {
-      node.start();
-      return node;
+      this.greeting = start();
     } catch (StartException | RuntimeException e) {
-      node.close();
+      closeables.close();
       throw e;
     }
   }
 
-  private void start() throws StartException {
+  /** Returns the greeting. */
+  private String start() throws StartException {
     warnOfOpenDoors();
     NodeParts parts = new NodeParts(settings, closeables);
     AdminParts admin = new AdminParts(parts);
@@ -58,8 +54,8 @@ final class RunningNode implements AutoCloseable {
     closeables.add(parts.handoff).start();
 
     warnOfNoVolume(parts);
-    greeting = greeting(parts, address);
     isReady.set(true);
+    return greeting(parts, address);
   }
 
   /** Says in one line where this node listens. */

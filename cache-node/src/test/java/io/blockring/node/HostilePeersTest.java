@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.credentials.PeerCredentials;
@@ -28,6 +29,7 @@ import io.blockring.wire.v1.RecordStamp;
 import io.blockring.wire.v1.SentPart;
 import io.blockring.wire.v1.SplitRecord;
 import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.WarmSetRecord;
 import io.blockring.wire.v1.WriteEnd;
@@ -53,7 +55,9 @@ class HostilePeersTest {
       MemberRecord.newBuilder().setHost("127.0.0.1").setBlockPort(1).setControlPort(1).build();
 
   @TempDir Path folder;
-  @AutoClose final MemberClient peer = new MemberClient(PeerCredentials.none());
+
+  @AutoClose
+  final MemberClient peer = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
 
   @Test
   @Tag("long")
@@ -142,7 +146,9 @@ class HostilePeersTest {
     Duration minute = Duration.ofMinutes(1);
     try (TestedNode node = new TestedNode(folder, "--volumes.a.origin.url=" + bucket.toUri())) {
       ControlAddress at = node.control();
-      VolumeId volume = VolumeId.parse(peer.topology(at, minute).getVolumes(0).getId());
+      VolumeId volume =
+          VolumeId.parse(
+              peer.topology(at, Topology.getDefaultInstance(), minute).getVolumes(0).getId());
       ObjectName name = new ObjectName(volume, "key");
       Identity identity = new Identity(Identity.Kind.ETAG, "e");
       ReadScope scope = ReadScope.forReader(120_000);
@@ -197,7 +203,10 @@ class HostilePeersTest {
     try (TestedNode node =
         new TestedNode(folder, "--volumes.models.origin.url=" + bucket.toUri())) {
       ControlAddress at = node.control();
-      String volume = peer.topology(at, Duration.ofMinutes(1)).getVolumes(0).getId();
+      String volume =
+          peer.topology(at, Topology.getDefaultInstance(), Duration.ofMinutes(1))
+              .getVolumes(0)
+              .getId();
       ReadScope scope = ReadScope.forReader(120_000);
       PageRequest good =
           PageRequest.newBuilder()

@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.admin.http.AdminLimits;
@@ -17,6 +18,7 @@ import io.blockring.node.config.Settings;
 import io.blockring.node.config.security.Certificates;
 import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.TestSettings;
+import io.blockring.wire.v1.Topology;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -106,7 +108,7 @@ class PortAttacksTest {
             "--volumes.hub.origin.url=file://" + files,
             "--volumes.hub.origin.upwardLinks=true",
             "--volumes.hub.blockBytes=1MiB");
-    node = RunningNode.start(Settings.read(settings, Map.of(), _ -> {}));
+    node = new RunningNode(Settings.read(settings, Map.of(), _ -> {}));
     s3 = number("S3 \\S+:(\\d+)", node.greeting());
     blocks = number("blocks (\\d+)", node.greeting());
     control = number("control (\\d+)", node.greeting());
@@ -177,10 +179,13 @@ class PortAttacksTest {
     assertThat(ask(reader, "GET /a/sd/page.html", "localhost", "")).endsWith("PUBLIC");
     assertThat(get(s3, "/a/sd/page.html")).endsWith("PUBLIC");
     assertThat(get(blocks, "/")).contains("unknown-path");
-    try (MemberClient client = new MemberClient(PeerCredentials.none())) {
+    try (MemberClient client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       assertThat(
               client
-                  .topology(new ControlAddress(HONEST, control), Duration.ofMinutes(1))
+                  .topology(
+                      new ControlAddress(HONEST, control),
+                      Topology.getDefaultInstance(),
+                      Duration.ofMinutes(1))
                   .getCluster())
           .isEqualTo("port-attacks");
     }

@@ -33,7 +33,7 @@ public final class TestedNode implements AutoCloseable {
             "--cluster.slotBits=10",
             "--memory.size=128MiB"));
     flags.addAll(List.of(moreFlags));
-    parts = RunningNode.start(Settings.read(flags, Map.of(), _ -> {}));
+    parts = new RunningNode(Settings.read(flags, Map.of(), _ -> {}));
     int[] ports =
         Pattern.compile("(\\d+)(,|$)")
             .matcher(parts.greeting())

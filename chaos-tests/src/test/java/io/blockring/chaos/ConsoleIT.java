@@ -125,7 +125,8 @@ class ConsoleIT {
   }
 
   private static Json nodeAsSeenBy(int observer, String id) throws CommandFailure {
-    Address address = new Address("127.0.0.1", stage.node(observer).ports().admin());
+    Address address =
+        new Address("127.0.0.1", stage.node(observer).ports().admin(), /* isTls= */ false);
     AdminClient client = new AdminClient(List.of(address), Duration.ofSeconds(60), Login.NONE);
     for (Json node : client.ask(Request.get("nodes")).objects("nodes")) {
       if (node.text("id").equals(id)) {

@@ -43,7 +43,9 @@ class LocalCopiesIT {
     LocalNode node = stage.node(1);
     AdminClient admin =
         new AdminClient(
-            List.of(new Address(node.host().bound(), node.ports().admin())), WITHIN, Login.NONE);
+            List.of(new Address(node.host().bound(), node.ports().admin(), /* isTls= */ false)),
+            WITHIN,
+            Login.NONE);
 
     Json stat = admin.ask(Request.get("stat").with("path", path));
     assertThat(stat.objects("nodes").getFirst().number("blocks"))

@@ -149,7 +149,9 @@ final class MirrorStage implements AutoCloseable {
   private AdminClient admin(int node) {
     LocalNode one = mirror.node(node);
     return new AdminClient(
-        List.of(new Address("127.0.0.1", one.ports().admin())), ANSWER, Login.NONE);
+        List.of(new Address("127.0.0.1", one.ports().admin(), /* isTls= */ false)),
+        ANSWER,
+        Login.NONE);
   }
 
   @Override

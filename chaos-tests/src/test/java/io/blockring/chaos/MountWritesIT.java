@@ -419,7 +419,9 @@ class MountWritesIT {
     Files.move(Files.writeString(folder.resolve("a"), "12345"), folder.resolve("b"));
     Files.delete(there.path("audited/b"));
 
-    Address node = new Address(stage.node(2).host().bound(), stage.node(2).ports().admin());
+    Address node =
+        new Address(
+            stage.node(2).host().bound(), stage.node(2).ports().admin(), /* isTls= */ false);
     Request request = Request.get("audit").with("path", "/models/team/audited");
     List<String> lines = new ArrayList<>();
     for (Json one :

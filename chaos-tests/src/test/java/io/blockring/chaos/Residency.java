@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.client.CacheClient;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.names.Version;
@@ -45,7 +46,7 @@ record Residency(Set<String> own, String ring) {
   static List<Residency> ofNodes(Stage stage, List<SampleFile> samples) throws Exception {
     List<Residency> all = new ArrayList<>();
     try (CacheClient cache = JavaReads.connect(stage.nodes());
-        MemberClient control = new MemberClient(PeerCredentials.none())) {
+        MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       Ring ring = cache.ring();
       for (LocalNode node : stage.nodes()) {
         Set<String> own = new TreeSet<>();

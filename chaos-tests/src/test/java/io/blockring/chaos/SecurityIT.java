@@ -263,7 +263,7 @@ class SecurityIT {
     assertThat(ask(node, pod, Request.get("gate").with("path", "/models/sd")).text("state"))
         .isEqualTo("checking");
     refused(node, pod, Request.get("gate").with("path", "/models/sdxl"), "not /models/sdxl");
-    Address plain = new Address("127.0.0.1", node.ports().admin());
+    Address plain = new Address("127.0.0.1", node.ports().admin(), /* isTls= */ false);
     assertThatThrownBy(
             () ->
                 new AdminClient(List.of(plain), Duration.ofSeconds(20), Login.NONE)

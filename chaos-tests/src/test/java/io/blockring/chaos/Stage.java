@@ -163,7 +163,7 @@ final class Stage implements AutoCloseable {
 
   /** What a node says of itself. */
   static Json status(LocalNode node) throws CommandFailure {
-    Address address = new Address(node.host().bound(), node.ports().admin());
+    Address address = new Address(node.host().bound(), node.ports().admin(), /* isTls= */ false);
     return new AdminClient(List.of(address), ANSWER, Login.NONE).ask(Request.get("status"));
   }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.CacheClient;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
@@ -199,7 +200,7 @@ class WeekIT {
     if (IS_LONG) {
       assertThat(fetched).as("bytes from the bucket").isZero();
     }
-    try (MemberClient control = new MemberClient(PeerCredentials.none())) {
+    try (MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       for (Version version : resting) {
         int copies = 0;
         for (LocalNode node : allBut(leaving)) {

@@ -48,7 +48,7 @@ public final class ClusterStatus {
 
   /** Asks a node's admin API, as cachectl does, but without the start of a process. */
   public static Json ask(LocalNode node, Request request) throws CommandFailure {
-    Address address = new Address(node.host().bound(), node.ports().admin());
+    Address address = new Address(node.host().bound(), node.ports().admin(), /* isTls= */ false);
     return new AdminClient(List.of(address), ANSWER, Login.NONE).ask(request);
   }
 }

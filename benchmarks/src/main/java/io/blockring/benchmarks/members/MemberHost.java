@@ -3,6 +3,7 @@ package io.blockring.benchmarks.members;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.CertificateAuthority;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.cluster.MemberClient;
@@ -124,7 +125,7 @@ public final class MemberHost {
     PeerCredentials credentials =
         PeerCredentials.ofCertificate(
             files.certificate("member"), files.key("member"), files.certificate("ca"));
-    MemberClient client = new MemberClient(credentials);
+    MemberClient client = new MemberClient(credentials, ControlClient.SILENCE);
     int port = HAZELCAST_PORTS + number;
     Cluster cluster =
         new Cluster(

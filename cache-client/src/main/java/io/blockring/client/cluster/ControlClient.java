@@ -49,7 +49,8 @@ public class ControlClient implements AutoCloseable {
   /** A node sends a keep-alive every 200 ms, but a first call also has to connect. */
   private static final Duration FIRST_SILENCE = Duration.ofSeconds(3);
 
-  private static final Duration SILENCE = Duration.ofMillis(1_500);
+  /** How long a reader lets a node show no keep-alive. */
+  public static final Duration SILENCE = Duration.ofMillis(1_500);
 
   private final PeerCredentials credentials;
   private final ControlChannels channels;
@@ -59,11 +60,6 @@ public class ControlClient implements AutoCloseable {
 
   /** Nodes that have answered a watched call. */
   private final Set<ControlAddress> known = ConcurrentHashMap.newKeySet();
-
-  /** Creates a client that shows these credentials. */
-  public ControlClient(PeerCredentials credentials) {
-    this(credentials, SILENCE);
-  }
 
   /**
    * @param silence how long a node that was asked for pages may show no keep-alive; at least 3 s
@@ -96,12 +92,10 @@ public class ControlClient implements AutoCloseable {
     channels.answerSelf(services);
   }
 
-  /** Returns the members of the cluster, their addresses and the volumes. */
-  public Topology topology(ControlAddress node, Duration deadline) throws ControlException {
-    return topology(node, Topology.getDefaultInstance(), deadline);
-  }
-
-  /** Returns the current topology. If that is the known one, it does not cross the network. */
+  /**
+   * Returns the members of the cluster, their addresses and the volumes. If they are the known
+   * ones, they do not cross the network.
+   */
   public Topology topology(ControlAddress node, Topology known, Duration deadline)
       throws ControlException {
     String fingerprint = known.getFingerprint();

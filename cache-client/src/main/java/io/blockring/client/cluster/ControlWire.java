@@ -14,7 +14,6 @@ import io.blockring.client.read.OriginException;
 import io.blockring.wire.v1.Entry;
 import io.blockring.wire.v1.FillResult;
 import io.blockring.wire.v1.ListReply;
-import io.blockring.wire.v1.ObjectList;
 import io.blockring.wire.v1.OfferedBlock;
 import io.blockring.wire.v1.OriginTrouble;
 import io.blockring.wire.v1.VolumeStatus;
@@ -142,11 +141,6 @@ public final class ControlWire {
             wire.getEtag(),
             wire.getLastModifiedEpochMillis())
         .withIdentityText(wire.getIdentity());
-  }
-
-  public static ObjectList.Builder wire(List<Version> versions) {
-    return ObjectList.newBuilder()
-        .addAllVersions(versions.stream().map(ControlWire::wire).toList());
   }
 
   /** Begins the offer of a block. */

@@ -45,14 +45,8 @@ public final class ContextFile {
   }
 
   private final Path path;
-  private final Map<String, Context> contexts;
+  private final Map<String, Context> contexts = new TreeMap<>();
   private String current;
-
-  private ContextFile(Path path, Map<String, Context> contexts, String current) {
-    this.path = path;
-    this.contexts = contexts;
-    this.current = current;
-  }
 
   /**
    * Where the file is: {@code $XDG_CONFIG_HOME} or {@code ~/.config}, {@code
@@ -69,9 +63,9 @@ public final class ContextFile {
     try {
       String text = Files.readString(path);
       Object tree = new Yaml(new SafeConstructor(new LoaderOptions())).load(text);
-      return of(path, tree == null ? Map.of() : tree);
+      return new ContextFile(path, tree == null ? Map.of() : tree);
     } catch (NoSuchFileException e) {
-      return new ContextFile(path, new TreeMap<>(), "");
+      return new ContextFile(path, Map.of());
     } catch (IOException e) {
       throw wrong(path, "cannot be read: " + e.getMessage());
     } catch (YAMLException e) {
@@ -79,9 +73,9 @@ public final class ContextFile {
     }
   }
 
-  private static ContextFile of(Path path, Object tree) {
+  private ContextFile(Path path, Object tree) {
+    this.path = path;
     Map<String, Object> top = map(path, "the file", tree, Set.of("current", "contexts"));
-    Map<String, Context> contexts = new TreeMap<>();
     Object all = top.getOrDefault("contexts", Map.of());
     for (var entry : map(path, "contexts", all, Set.of()).entrySet()) {
       String name = entry.getKey();
@@ -92,11 +86,10 @@ public final class ContextFile {
       String readerToken = String.valueOf(context.getOrDefault("readerTokenFile", ""));
       contexts.put(name, new Context(addresses, token, ca, readerToken));
     }
-    String current = String.valueOf(top.getOrDefault("current", ""));
+    current = String.valueOf(top.getOrDefault("current", ""));
     if (!current.isEmpty() && !contexts.containsKey(current)) {
       throw wrong(path, "current is '" + current + "', which is not one of " + contexts.keySet());
     }
-    return new ContextFile(path, contexts, current);
   }
 
   /**

@@ -85,13 +85,8 @@ public final class BoundedThreads implements AutoCloseable {
         });
   }
 
-  /** A task that reports its own failures. */
-  public interface Task {
-    void run() throws InterruptedException;
-  }
-
-  /** Waits for a free thread, and starts the task on it. */
-  public void submit(Task task) throws InterruptedException {
+  /** Waits for a free thread, and starts the task on it. The task reports its own failures. */
+  public void submit(PeriodicTask.Step task) throws InterruptedException {
     free.acquire();
     threads.execute(
         () -> {

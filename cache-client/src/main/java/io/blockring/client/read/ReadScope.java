@@ -17,14 +17,10 @@ import java.util.function.Supplier;
  */
 public record ReadScope(
     String traceId, Supplier<TrafficClass> forWhom, long deadlineNanos, Permits.Holder holder) {
-  /** Creates a scope for this process's own work. */
-  public ReadScope(String traceId, Supplier<TrafficClass> forWhom, long deadlineNanos) {
-    this(traceId, forWhom, deadlineNanos, Permits.Holder.SELF);
-  }
 
-  /** Creates a scope whose traffic class never changes. */
+  /** Creates a scope for this process's own work, whose traffic class never changes. */
   public ReadScope(String traceId, TrafficClass trafficClass, long deadlineNanos) {
-    this(traceId, () -> trafficClass, deadlineNanos);
+    this(traceId, () -> trafficClass, deadlineNanos, Permits.Holder.SELF);
   }
 
   /** Returns this scope for a caller of a port. */

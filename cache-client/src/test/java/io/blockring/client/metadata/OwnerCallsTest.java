@@ -108,7 +108,7 @@ class OwnerCallsTest {
       line.add(new Routes.Member("dead-" + i, "127.0.0.1", 1, silent.getLocalPort(), false, true));
     }
     line.add(new Routes.Member("self", "127.0.0.1", 1, 1, true, true));
-    try (ControlClient control = new ControlClient(PeerCredentials.none())) {
+    try (ControlClient control = new ControlClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       MetadataClient client = client(line, control);
       OpenObject object =
           client.open(VOLUME, "key", Namespace.Intent.READ, ReadScope.forReader(20_000));
@@ -119,7 +119,7 @@ class OwnerCallsTest {
   @Test
   void a_read_that_meets_a_replaced_version_tells_the_owner_which_one_is_gone() throws Exception {
     try (silent;
-        ControlClient control = new ControlClient(PeerCredentials.none())) {
+        ControlClient control = new ControlClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       client(List.of(new Routes.Member("self", "127.0.0.1", 1, 1, true, true)), control)
           .readFailed(
               OpenObject.of(VOLUME, new ObjectName(VOLUME.id(), "key"), METADATA),

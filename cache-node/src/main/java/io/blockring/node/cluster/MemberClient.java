@@ -63,9 +63,6 @@ import org.roaringbitmap.RoaringBitmap;
 
 /** Adds the calls that only members make to those that every reader makes on a control port. */
 public final class MemberClient extends ControlClient {
-  public MemberClient(PeerCredentials credentials) {
-    super(credentials);
-  }
 
   /**
    * @param silence how long a node that was asked for pages may show no keep-alive
@@ -348,7 +345,8 @@ public final class MemberClient extends ControlClient {
   }
 
   private static ObjectList objectList(List<Version> versions, ReadScope scope) {
-    return ControlWire.wire(versions)
+    return ObjectList.newBuilder()
+        .addAllVersions(versions.stream().map(ControlWire::wire).toList())
         .setTrafficClass(scope.trafficClass().label())
         .setTraceId(scope.traceId())
         .build();

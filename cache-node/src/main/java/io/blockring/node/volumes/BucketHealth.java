@@ -286,8 +286,7 @@ public final class BucketHealth {
           if (e.getCause() instanceof OriginException failure) {
             return afterFailure(failure, lastKnown, deadlineNanos);
           }
-          throw new OriginException(
-              Kind.UNAVAILABLE, "the request broke: " + e.getCause(), Duration.ZERO, e);
+          throw new OriginException(Kind.UNAVAILABLE, "the request broke: " + e.getCause(), e);
         }
       } while (deadlineNanos - System.nanoTime() > 0);
     } catch (InterruptedException e) {

@@ -41,6 +41,7 @@ import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.ResidencyReply;
 import io.blockring.wire.v1.ResidencyRequest;
 import io.blockring.wire.v1.Stats;
+import io.blockring.wire.v1.Topology;
 import io.blockring.wire.v1.VoteRequest;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WriteMark;
@@ -380,7 +381,8 @@ final class TestedCaches implements AutoCloseable {
 
     private boolean reaches(int other) {
       try {
-        control.topology(new ControlAddress("127.0.0.1", other), WAIT);
+        control.topology(
+            new ControlAddress("127.0.0.1", other), Topology.getDefaultInstance(), WAIT);
         return true;
       } catch (ControlException e) {
         return false;

@@ -2,6 +2,7 @@ package io.blockring.node.volumes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
@@ -36,7 +37,7 @@ class LiveVolumesTest {
     }
     VolumeTable table = new VolumeTable(List.of());
     try (Budgets budgets = new Budgets(directory.resolve("budgets"), () -> 1);
-        MemberClient control = new MemberClient(PeerCredentials.none());
+        MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
         Cluster cluster = cluster(clusterState, control);
         LiveVolumes live =
             new LiveVolumes(

@@ -2,6 +2,7 @@ package io.blockring.node.volumes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.admin.http.OpenApi;
 import io.blockring.node.cluster.MemberClient;
@@ -33,7 +34,7 @@ class MirrorsTest {
                 .get("models"));
 
     ClusterState clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
-    try (MemberClient client = new MemberClient(PeerCredentials.none());
+    try (MemberClient client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
         Cluster cluster = cluster(clusterState, client);
         Mirrors mirrors = TestVolumes.mirrors(cluster, clusterState)) {
       mirrors.put(TestVolumes.of(set.info("models"), set, new FakeOrigin()));

@@ -3,6 +3,7 @@ package io.blockring.node.warm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.admin.api.DeclaredObjects;
 import io.blockring.node.cluster.MemberClient;
@@ -26,7 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DeclaredWarmSetsTest {
   @TempDir Path directory;
-  private final MemberClient client = new MemberClient(PeerCredentials.none());
+  private final MemberClient client =
+      new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
   private Cluster cluster;
   private StoredWarmSets warmSets;
   private DeclaredWarmSets sets;

@@ -3,6 +3,7 @@ package io.blockring.node.warm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
@@ -84,7 +85,7 @@ class ImportsTest {
     Origin origin = Origins.open(OriginSettings.at("file://" + files), new OriginCounters());
     volume = TestVolumes.of(settings.info("models"), settings, origin);
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
-    client = new MemberClient(PeerCredentials.none());
+    client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
     cluster =
         new Cluster(
             new ClusterSettings("test", List.of(), 1, Duration.ofMinutes(1), 10),

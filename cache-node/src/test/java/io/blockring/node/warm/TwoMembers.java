@@ -1,6 +1,7 @@
 package io.blockring.node.warm;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
@@ -17,7 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Clusters as nodes a and b see them; b has a control port, so that a can ask it. */
 public final class TwoMembers implements AutoCloseable {
-  public final MemberClient control = new MemberClient(PeerCredentials.none());
+  public final MemberClient control =
+      new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
   public final Cluster a;
   public final Cluster b;
   private final ControlServer server;

@@ -3,6 +3,7 @@ package io.blockring.node.warm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.ReadScope;
@@ -45,7 +46,8 @@ class WarmupsTest {
   @TempDir private Path folder;
   private final CountDownLatch listing = new CountDownLatch(1);
   private final CountDownLatch mayList = new CountDownLatch(1);
-  private final MemberClient control = new MemberClient(PeerCredentials.none());
+  private final MemberClient control =
+      new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
   private ClusterState clusterState;
   private Cluster cluster;
   private StoredWarmSets sets;

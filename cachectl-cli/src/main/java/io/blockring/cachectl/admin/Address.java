@@ -17,11 +17,6 @@ public record Address(String host, int port, boolean isTls) {
   private static final Pattern PARTS =
       Pattern.compile("(https?://)?(?:\\[([\\w:.%-]+)]|([\\w.-]+))(?::(\\d{1,5}))?/?");
 
-  /** Creates an address without TLS. */
-  public Address(String host, int port) {
-    this(host, port, false);
-  }
-
   /** Parses {@code [http[s]://]HOST[:PORT]}. */
   public static Address parse(String text) throws CommandFailure {
     Matcher parts = PARTS.matcher(text.strip());

@@ -67,6 +67,8 @@ record ServerDefaults(List<Address> nodes, Login login) {
 
   private boolean isOwnNode(Address plain) {
     return nodes.contains(
-        plain.host().equals("localhost") ? new Address("127.0.0.1", plain.port()) : plain);
+        plain.host().equals("localhost")
+            ? new Address("127.0.0.1", plain.port(), /* isTls= */ false)
+            : plain);
   }
 }

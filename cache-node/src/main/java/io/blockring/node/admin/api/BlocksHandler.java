@@ -350,7 +350,7 @@ public record BlocksHandler(
   private static final class Tally {
 
     private final Map<String, KeepBlocksReply> byNode = new TreeMap<>();
-    private final Map<String, String> silent = new TreeMap<>();
+    private final Map<String, Unanswered> silent = new TreeMap<>();
 
     /** Returns null when the member does not answer, and keeps the first reason. */
     <T> @Nullable T ask(Member member, Question<T> question) {
@@ -363,7 +363,8 @@ public record BlocksHandler(
         }
       }
       synchronized (this) {
-        silent.putIfAbsent(member.id(), reason);
+        silent.putIfAbsent(
+            member.id(), Unanswered.newBuilder().setNode(member.id()).setReason(reason).build());
       }
       return null;
     }
@@ -389,10 +390,7 @@ public record BlocksHandler(
     }
 
     synchronized List<Unanswered> unanswered() {
-      return silent.entrySet().stream()
-          .map(one -> Unanswered.newBuilder().setNode(one.getKey()).setReason(one.getValue()))
-          .map(Unanswered.Builder::build)
-          .toList();
+      return List.copyOf(silent.values());
     }
 
     synchronized KeptPage page(String path, long objects, String next) {

@@ -28,31 +28,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Shows the cluster as this node sees it: its stats and its problems. */
-public final class StatusHandler {
-  private final String clusterName;
-  private final Cluster cluster;
-  private final Gatherer gatherer;
-  private final Supplier<StatsSample> own;
-  private final List<Supplier<List<Problem>>> more;
-  private final long startedNanos = System.nanoTime();
-
-  /**
-   * @param own gives the current stats of this node
-   * @param more gives the problems that every member knows, such as those of warm sets
-   */
-  public StatusHandler(
-      String clusterName,
-      Cluster cluster,
-      Gatherer gatherer,
-      Supplier<StatsSample> own,
-      List<Supplier<List<Problem>>> more) {
-    this.clusterName = clusterName;
-    this.cluster = cluster;
-    this.gatherer = gatherer;
-    this.own = own;
-    this.more = more;
-  }
+/**
+ * Shows the cluster as this node sees it: its stats and its problems.
+ *
+ * @param own gives the current stats of this node
+ * @param more gives the problems that every member knows, such as those of warm sets
+ */
+public record StatusHandler(
+    String clusterName,
+    Cluster cluster,
+    Gatherer gatherer,
+    Supplier<StatsSample> own,
+    List<Supplier<List<Problem>>> more,
+    long startedNanos) {
 
   public List<Route> routes() {
     return List.of(

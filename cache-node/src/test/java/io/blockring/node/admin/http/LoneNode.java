@@ -1,5 +1,6 @@
 package io.blockring.node.admin.http;
 
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.node.TestMetadata;
@@ -79,7 +80,8 @@ final class LoneNode implements AutoCloseable {
   final List<Problem> problems = new CopyOnWriteArrayList<>();
   final Cluster cluster;
   final List<Route> routes;
-  private final MemberClient control = new MemberClient(PeerCredentials.none());
+  private final MemberClient control =
+      new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
   private final Warmups warmups;
   private final MetadataCache metadata;
   private volatile long skippedNanos;
@@ -169,7 +171,8 @@ final class LoneNode implements AutoCloseable {
                         cluster,
                         gatherer,
                         StatsSample::getDefaultInstance,
-                        List.of(() -> problems))
+                        List.of(() -> problems),
+                        System.nanoTime())
                     .routes(),
                 new NodesHandler(cluster, gatherer, ring).routes(),
                 ring.routes(),

@@ -1,6 +1,7 @@
 package io.blockring.node.cluster.handoff;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
@@ -91,7 +92,7 @@ final class HandoffNode implements AutoCloseable {
     this.plan = plan;
     this.folder = Files.createDirectories(parent.resolve(plan.id()));
     store = SsdBlockStore.open(storeSettings());
-    MemberClient client = new MemberClient(PeerCredentials.none());
+    MemberClient client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
     PeerClient peers =
         PeerClient.ofMember(
             plan.id(), PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});

@@ -7,6 +7,7 @@ import com.hazelcast.config.Config;
 import com.hazelcast.core.HazelcastInstance;
 import com.hazelcast.nio.MemberSocketInterceptor;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.node.cluster.MemberClient;
@@ -51,7 +52,7 @@ class ClusterGroupTest {
     TokenAuthority tokens = new TokenAuthority(directory);
     tokens.init();
     Path token = tokens.issueReader("reader", Instant.now().plus(Duration.ofDays(1)));
-    reader = new MemberClient(PeerCredentials.ofToken(token));
+    reader = new MemberClient(PeerCredentials.ofToken(token), ControlClient.SILENCE);
   }
 
   @AfterEach
@@ -177,7 +178,7 @@ class ClusterGroupTest {
     try (ServerSocket stranger = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket ours = new Socket(stranger.getInetAddress(), stranger.getLocalPort());
         Socket theirs = stranger.accept();
-        MemberClient control = new MemberClient(PeerCredentials.none())) {
+        MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       new DataOutputStream(theirs.getOutputStream()).writeUTF("live");
       HazelcastGate gate = new HazelcastGate("a", () -> Map.of("live", live), control);
       assertThatThrownBy(() -> gate.onConnect(ours)).hasMessageContaining("is not the member");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.hazelcast.core.HazelcastInstance;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.CertificateAuthority;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
@@ -78,7 +79,7 @@ class HazelcastTlsTest {
   }
 
   private HazelcastInstance start(PeerTls tls, int port, List<InetSocketAddress> others) {
-    MemberClient client = new MemberClient(new PeerCredentials.Mtls(tls));
+    MemberClient client = new MemberClient(new PeerCredentials.Mtls(tls), ControlClient.SILENCE);
     clients.add(client);
     HazelcastGate gate = new HazelcastGate("n" + port, Map::of, client);
     HazelcastGroup group = new HazelcastGroup("test", "127.0.0.1", "127.0.0.1", port);

@@ -1,6 +1,7 @@
 package io.blockring.node.cluster.membership;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.state.ClusterState;
@@ -38,7 +39,7 @@ public final class TestNode implements AutoCloseable {
       throws Exception {
     this.id = id;
     PeerCredentials token = PeerCredentials.ofToken(directory.resolve("member.token"));
-    client = new MemberClient(token);
+    client = new MemberClient(token, ControlClient.SILENCE);
     ClusterSettings settings =
         new ClusterSettings("test", join, hazelcastPort, Duration.ofMinutes(10), 12);
     joinList = new JoinList(join, controlPort);

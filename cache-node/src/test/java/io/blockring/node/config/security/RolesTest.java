@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.TlsProbe;
 import io.blockring.client.cluster.TokenNegotiator;
@@ -39,6 +40,7 @@ import io.blockring.wire.v1.NamesGrpc;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.StateExchange;
+import io.blockring.wire.v1.Topology;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -167,10 +169,14 @@ class RolesTest {
         .setVersion(1)
         .setAuthor("evil");
 
-    try (MemberClient reader = new MemberClient(mode.reader)) {
+    try (MemberClient reader = new MemberClient(mode.reader, ControlClient.SILENCE)) {
       assertThatThrownBy(() -> reader.exchange(mode.node.control(), attack.build(), DEADLINE))
           .hasMessageContaining(NEEDS_MEMBER);
-      assertThat(reader.topology(mode.node.control(), DEADLINE).getMembersCount()).isOne();
+      assertThat(
+              reader
+                  .topology(mode.node.control(), Topology.getDefaultInstance(), DEADLINE)
+                  .getMembersCount())
+          .isOne();
     }
   }
 
@@ -209,8 +215,10 @@ class RolesTest {
   }
 
   private static ControlException failure(PeerCredentials credentials, ControlAddress node) {
-    try (MemberClient client = new MemberClient(credentials)) {
-      return catchThrowableOfType(ControlException.class, () -> client.topology(node, DEADLINE));
+    try (MemberClient client = new MemberClient(credentials, ControlClient.SILENCE)) {
+      return catchThrowableOfType(
+          ControlException.class,
+          () -> client.topology(node, Topology.getDefaultInstance(), DEADLINE));
     }
   }
 
@@ -261,7 +269,11 @@ class RolesTest {
   void a_reader_reads_blocks_and_cannot_ask_for_them_as_a_member(Secured mode) throws Exception {
     String block;
     try (MemberClient control = new MemberClient(mode.reader, DEADLINE)) {
-      String volume = control.topology(mode.node.control(), DEADLINE).getVolumes(0).getId();
+      String volume =
+          control
+              .topology(mode.node.control(), Topology.getDefaultInstance(), DEADLINE)
+              .getVolumes(0)
+              .getId();
       PageRequest request =
           PageRequest.newBuilder()
               .setVolumeId(volume)
@@ -361,9 +373,12 @@ class RolesTest {
   private static String dial(PeerCredentials credentials, boolean isControl, int port)
       throws IOException {
     if (isControl) {
-      try (MemberClient client = new MemberClient(credentials)) {
+      try (MemberClient client = new MemberClient(credentials, ControlClient.SILENCE)) {
         return String.valueOf(
-            catchThrowable(() -> client.topology(new ControlAddress(HOST, port), DEADLINE)));
+            catchThrowable(
+                () ->
+                    client.topology(
+                        new ControlAddress(HOST, port), Topology.getDefaultInstance(), DEADLINE)));
       }
     }
     try (PeerClient client = new PeerClient(PeerSettings.of(DEADLINE), credentials, (_, _) -> {})) {

@@ -21,6 +21,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.PeerAdmission;
 import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.http.HttpConnection;
+import io.blockring.wire.v1.Topology;
 import io.grpc.Status;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
@@ -157,9 +158,11 @@ class TlsEnginesTest {
   }
 
   private static ControlException failure(PeerTls caller, ControlAddress address) {
-    try (ControlClient client = new ControlClient(new PeerCredentials.Mtls(caller))) {
+    try (ControlClient client =
+        new ControlClient(new PeerCredentials.Mtls(caller), ControlClient.SILENCE)) {
       return catchThrowableOfType(
-          ControlException.class, () -> client.topology(address, Duration.ofSeconds(30)));
+          ControlException.class,
+          () -> client.topology(address, Topology.getDefaultInstance(), Duration.ofSeconds(30)));
     }
   }
 

@@ -71,7 +71,8 @@ class CallCheckTest {
                 "127.0.0.1", 0, PeerAdmission.of(node), ControlServer.Limits.of(100), service);
         MemberClient client = new MemberClient(caller, WAIT)) {
       var address = new ControlAddress("127.0.0.1", server.start());
-      assertThatThrownBy(() -> client.topology(address, WAIT)).isInstanceOf(ControlException.class);
+      assertThatThrownBy(() -> client.topology(address, Topology.getDefaultInstance(), WAIT))
+          .isInstanceOf(ControlException.class);
     }
     return seen;
   }

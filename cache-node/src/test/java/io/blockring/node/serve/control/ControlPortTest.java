@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.blockring.client.cluster.ClusterWatch;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.credentials.PeerCredentials;
@@ -121,7 +122,8 @@ class ControlPortTest {
               TestVolumes.of(ALIAS, origin, Freshness.FOREVER, TierName.ORIGIN, null, health)));
   private final FakeStore store = new FakeStore();
   private final MemoryTier memory = new MemoryTier(1 << 20, 1 << 16);
-  private final MemberClient client = new MemberClient(PeerCredentials.none());
+  private final MemberClient client =
+      new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
   private Duration handshakeTimeout = DEADLINE;
   private final List<MetadataCache> caches = new ArrayList<>();
   private ClusterState state;
@@ -230,14 +232,15 @@ class ControlPortTest {
     PeerCredentials strangers = ofSecret("9876543210-9876543210-9876543210");
     try (ControlServer closed = newServer(0, PeerAdmission.of(members))) {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
-      try (MemberClient member = new MemberClient(members);
-          MemberClient stranger = new MemberClient(strangers)) {
-        assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
-        assertThatThrownBy(() -> client.topology(there, DEADLINE))
+      try (MemberClient member = new MemberClient(members, ControlClient.SILENCE);
+          MemberClient stranger = new MemberClient(strangers, ControlClient.SILENCE)) {
+        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).getCluster())
+            .isEqualTo("test");
+        assertThatThrownBy(() -> client.topology(there, Topology.getDefaultInstance(), DEADLINE))
             .hasMessageContaining("UNAUTHENTICATED: this port needs a token of its cluster");
-        assertThatThrownBy(() -> stranger.topology(there, DEADLINE))
+        assertThatThrownBy(() -> stranger.topology(there, Topology.getDefaultInstance(), DEADLINE))
             .hasMessageContaining("not made with a secret of this cluster");
-        assertThatThrownBy(() -> member.topology(address, DEADLINE))
+        assertThatThrownBy(() -> member.topology(address, Topology.getDefaultInstance(), DEADLINE))
             .as("a port without a token")
             .hasMessageContaining("has not proved that it is a member");
         Eventually.within(
@@ -258,11 +261,12 @@ class ControlPortTest {
         PeerCredentials.ofCertificate(others.issue("node"), others.key("node"), ours.ca);
     try (ControlServer closed = newServer(0, PeerAdmission.of(members))) {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
-      try (MemberClient member = new MemberClient(members);
-          MemberClient stranger = new MemberClient(strangers)) {
-        assertThat(member.topology(there, DEADLINE).getCluster()).isEqualTo("test");
+      try (MemberClient member = new MemberClient(members, ControlClient.SILENCE);
+          MemberClient stranger = new MemberClient(strangers, ControlClient.SILENCE)) {
+        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).getCluster())
+            .isEqualTo("test");
         for (MemberClient refused : List.of(client, stranger)) {
-          assertThatThrownBy(() -> refused.topology(there, DEADLINE))
+          assertThatThrownBy(() -> refused.topology(there, Topology.getDefaultInstance(), DEADLINE))
               .isInstanceOfSatisfying(
                   ControlException.class,
                   e -> assertThat(e.kind()).isEqualTo(ControlException.Kind.SILENT));
@@ -303,13 +307,13 @@ class ControlPortTest {
   @Timeout(120)
   void one_connection_more_than_may_be_open_is_refused_until_another_ends() throws Exception {
     List<MemberClient> clients = new ArrayList<>();
-    try (MemberClient late = new MemberClient(PeerCredentials.none())) {
+    try (MemberClient late = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       for (int i = 0; i < 4; i++) {
-        clients.add(new MemberClient(PeerCredentials.none()));
-        clients.getLast().topology(address, DEADLINE);
+        clients.add(new MemberClient(PeerCredentials.none(), ControlClient.SILENCE));
+        clients.getLast().topology(address, Topology.getDefaultInstance(), DEADLINE);
       }
       assertThat(server.connectionLimit().open()).isEqualTo(4);
-      assertThatThrownBy(() -> late.topology(address, DEADLINE))
+      assertThatThrownBy(() -> late.topology(address, Topology.getDefaultInstance(), DEADLINE))
           .isInstanceOf(ControlException.class)
           .hasMessageContaining("4 connections");
     } finally {
@@ -318,7 +322,8 @@ class ControlPortTest {
     while (server.connectionLimit().open() > 0) {
       Thread.sleep(20);
     }
-    assertThat(client.topology(address, DEADLINE).getCluster()).isEqualTo("test");
+    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getCluster())
+        .isEqualTo("test");
   }
 
   @Test
@@ -334,7 +339,7 @@ class ControlPortTest {
   @Test
   void topology_names_members_volumes_and_the_same_ring() throws Exception {
     cluster.setBypass("models", Long.MAX_VALUE);
-    Topology topology = client.topology(address, DEADLINE);
+    Topology topology = client.topology(address, Topology.getDefaultInstance(), DEADLINE);
 
     assertThat(topology.getCluster()).isEqualTo("test");
     assertThat(topology.getRingFingerprint()).isEqualTo(cluster.view().ring().fingerprint());
@@ -355,7 +360,8 @@ class ControlPortTest {
   void a_topology_that_the_caller_knows_is_not_sent_again() throws Exception {
     Topology known =
         Topology.newBuilder()
-            .setFingerprint(client.topology(address, DEADLINE).getFingerprint())
+            .setFingerprint(
+                client.topology(address, Topology.getDefaultInstance(), DEADLINE).getFingerprint())
             .build();
     assertThat(client.topology(address, known, DEADLINE)).isSameAs(known);
 
@@ -365,10 +371,11 @@ class ControlPortTest {
 
   @Test
   void the_topology_follows_the_volumes_while_the_view_stays() throws Exception {
-    assertThat(client.topology(address, DEADLINE).getVolumesCount()).isEqualTo(2);
+    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getVolumesCount())
+        .isEqualTo(2);
 
     volumes.put(ALIAS.name(), null);
-    assertThat(client.topology(address, DEADLINE).getVolumesList())
+    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getVolumesList())
         .containsExactly(ControlWire.wire(VOLUME, 0));
   }
 

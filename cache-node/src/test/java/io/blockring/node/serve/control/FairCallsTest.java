@@ -199,8 +199,14 @@ class FairCallsTest {
     }
     awaitReaders(7, 93);
 
-    assertThat(client(member).topology(address, DEADLINE).getCluster()).isNotEmpty();
-    assertThat(client(reader("other")).topology(address, DEADLINE).getCluster()).isNotEmpty();
+    assertThat(
+            client(member).topology(address, Topology.getDefaultInstance(), DEADLINE).getCluster())
+        .isNotEmpty();
+    assertThat(
+            client(reader("other"))
+                .topology(address, Topology.getDefaultInstance(), DEADLINE)
+                .getCluster())
+        .isNotEmpty();
     Eventually.within(DEADLINE, () -> readers().shortage() != null, readers()::stats);
     assertThat(readers().shortage()).contains("greedy at 127.0.0.1 holds 7 of 8");
   }
@@ -217,7 +223,8 @@ class FairCallsTest {
     awaitReaders(CALLS, CALLS);
 
     ControlClient own = client(member);
-    assertThat(own.topology(address, DEADLINE).getCluster()).isNotEmpty();
+    assertThat(own.topology(address, Topology.getDefaultInstance(), DEADLINE).getCluster())
+        .isNotEmpty();
     assertThat(own.pages(address, PageRequest.getDefaultInstance(), ReadScope.forReader(60_000)))
         .isNotNull();
   }
@@ -244,12 +251,13 @@ class FairCallsTest {
       throws Exception {
     start(4, DEADLINE);
     for (int i = 0; i < 4; i++) {
-      client(reader("reader-" + i)).topology(address, DEADLINE);
+      client(reader("reader-" + i)).topology(address, Topology.getDefaultInstance(), DEADLINE);
     }
-    client(member).topology(address, DEADLINE);
-    client(member).topology(address, DEADLINE);
+    client(member).topology(address, Topology.getDefaultInstance(), DEADLINE);
+    client(member).topology(address, Topology.getDefaultInstance(), DEADLINE);
 
-    assertThatThrownBy(() -> client(reader("late")).topology(address, DEADLINE))
+    assertThatThrownBy(
+            () -> client(reader("late")).topology(address, Topology.getDefaultInstance(), DEADLINE))
         .hasMessageContaining("4 connections");
     assertThat(server.connectionLimit().shortage()).contains("the control port is full: reader-");
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ClusterWatch;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.cluster.WireVersion;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.cluster.MemberClient;
@@ -71,7 +72,7 @@ class TopologyPollsTest {
     try (ControlServer _ = node("a");
         ControlServer _ = node("b");
         ControlServer _ = node("c");
-        MemberClient client = new MemberClient(PeerCredentials.none())) {
+        MemberClient client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       ControlAddress seed =
           new ControlAddress("127.0.0.1", topology.getMembers(0).getControlPort());
       while (watches.size() < WATCHES) {

@@ -3,6 +3,7 @@ package io.blockring.node.serve.control;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
@@ -70,10 +71,10 @@ class WireVersionTest {
                 new PeerAdmission.Everyone(),
                 ControlServer.Limits.of(100),
                 oldNode);
-        MemberClient client = new MemberClient(PeerCredentials.none())) {
+        MemberClient client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       ControlAddress old = new ControlAddress("127.0.0.1", server.start());
 
-      assertThatThrownBy(() -> client.topology(old, SOON))
+      assertThatThrownBy(() -> client.topology(old, Topology.getDefaultInstance(), SOON))
           .hasMessageContaining("the node at " + old + " " + SENTENCE);
       assertThatThrownBy(() -> client.exchange(old, OLD_MESSAGE, SOON))
           .hasMessageContaining("the node at " + old + " " + SENTENCE);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
+import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.names.Crcs;
@@ -1078,7 +1079,7 @@ class S3WritesTest {
   }
 
   private static void awaitResident(Version version) throws Exception {
-    try (MemberClient members = new MemberClient(PeerCredentials.none())) {
+    try (MemberClient members = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
       awaitTrue(
           () ->
               RoaringBitmap.orCardinality(
