@@ -1,7 +1,7 @@
 package io.blockring.client.read;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Digest;
@@ -126,11 +126,7 @@ public final class ReadAhead {
    * reads. It is forgotten when no hint was sent for a while, so that hits take no lock.
    */
   private final Cache<Digest, Deque<Run>> versions =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_VERSIONS)
-          .expireAfterWrite(Duration.ofSeconds(10))
-          .executor(Runnable::run)
-          .build();
+      Caches.expiring(MAX_VERSIONS, Duration.ofSeconds(10));
 
   /**
    * @param maxBlocks the budget of all windows together; 0 reads nothing ahead

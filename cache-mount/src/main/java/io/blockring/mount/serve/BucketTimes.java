@@ -1,7 +1,7 @@
 package io.blockring.mount.serve;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.VolumeInfo;
@@ -75,8 +75,7 @@ final class BucketTimes {
   private final FolderTimes polled;
   private final LongSupplier nanoTime;
   private final AtomicLong changes = new AtomicLong();
-  private final Cache<String, Known> known =
-      Caffeine.newBuilder().maximumSize(MAX_FOLDERS).executor(Runnable::run).build();
+  private final Cache<String, Known> known = Caches.bounded(MAX_FOLDERS);
 
   /** How many names this mount has changed in each folder, without a pause of a second. */
   private final Cache<String, Integer> bursts;
@@ -86,11 +85,9 @@ final class BucketTimes {
     this.polled = polled;
     this.nanoTime = nanoTime;
     this.bursts =
-        Caffeine.newBuilder()
-            .maximumSize(MAX_FOLDERS)
+        Caches.builder(MAX_FOLDERS)
             .ticker(nanoTime::getAsLong)
             .expireAfterWrite(Duration.ofNanos(VALID_NANOS))
-            .executor(Runnable::run)
             .build();
   }
 

@@ -1,7 +1,7 @@
 package io.blockring.mount.serve;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
@@ -32,8 +32,7 @@ final class KeptNames {
 
   private final InodeTable inodes;
   private final LongSupplier nanoTime;
-  private final Cache<Name, Long> missingUntilNanos =
-      Caffeine.newBuilder().maximumSize(MAX_MISSING).executor(Runnable::run).build();
+  private final Cache<Name, Long> missingUntilNanos = Caches.bounded(MAX_MISSING);
 
   KeptNames(InodeTable inodes, LongSupplier nanoTime) {
     this.inodes = inodes;

@@ -3,7 +3,7 @@ package io.blockring.mount.serve;
 import static io.blockring.mount.tree.Children.LINK_SUFFIX;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
@@ -29,8 +29,7 @@ final class Links {
   private final Lookups lookups;
 
   /** The kernel asks for a target each time that a path leads through the link. */
-  private final Cache<Inode.File, byte[]> targets =
-      Caffeine.newBuilder().maximumSize(MAX_TARGETS).executor(Runnable::run).build();
+  private final Cache<Inode.File, byte[]> targets = Caches.bounded(MAX_TARGETS);
 
   Links(Lookups lookups) {
     this.lookups = lookups;

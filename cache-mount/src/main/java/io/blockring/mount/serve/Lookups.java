@@ -3,7 +3,7 @@ package io.blockring.mount.serve;
 import static com.google.common.collect.Comparators.min;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
@@ -67,16 +67,11 @@ final class Lookups {
   private final Semaphore listsAhead = new Semaphore(MAX_LISTS_AHEAD);
 
   /** The last key that was found below each folder. While that key exists, the folder does. */
-  private final Cache<Folder, String> witnesses =
-      Caffeine.newBuilder().maximumSize(MAX_WITNESSES).executor(Runnable::run).build();
+  private final Cache<Folder, String> witnesses = Caches.bounded(MAX_WITNESSES);
 
   /** How many names programs have made in each folder, without a long pause between them. */
   private final Cache<Folder, Integer> newNames =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_WITNESSES)
-          .expireAfterWrite(Duration.ofSeconds(5))
-          .executor(Runnable::run)
-          .build();
+      Caches.expiring(MAX_WITNESSES, Duration.ofSeconds(5));
 
   /**
    * @param staged null for a mount that is not writable

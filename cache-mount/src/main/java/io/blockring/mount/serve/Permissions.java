@@ -5,7 +5,7 @@ import static io.blockring.client.names.FolderOwner.SEARCH;
 import static io.blockring.client.names.FolderOwner.WRITE;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
@@ -63,16 +63,10 @@ final class Permissions {
   private final Ownership mount;
   private final String mountedVolume;
   private final LongSupplier nanoTime;
-  private final Cache<Top, Known> known =
-      Caffeine.newBuilder().maximumSize(MAX_ENTRIES).executor(Runnable::run).build();
+  private final Cache<Top, Known> known = Caches.bounded(MAX_ENTRIES);
 
   /** The kernel names only the first group of a caller, and /proc has the others. */
-  private final Cache<Caller, List<String>> groups =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_ENTRIES)
-          .expireAfterWrite(BRIEFLY)
-          .executor(Runnable::run)
-          .build();
+  private final Cache<Caller, List<String>> groups = Caches.expiring(MAX_ENTRIES, BRIEFLY);
 
   Permissions(Lookups lookups, FileSystem.Options settings, LongSupplier nanoTime) {
     this.lookups = lookups;

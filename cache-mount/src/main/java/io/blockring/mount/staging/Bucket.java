@@ -3,6 +3,7 @@ package io.blockring.mount.staging;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.FolderOwner;
@@ -47,12 +48,7 @@ public final class Bucket {
   private final WorkerPool reports = WorkerPool.onVirtualThreads("refusals", 1, 1_000);
 
   /** The users and folders that have just passed a check. The nodes check each write again. */
-  private final Cache<String, Boolean> allowed =
-      Caffeine.newBuilder()
-          .maximumSize(1_000)
-          .expireAfterWrite(Duration.ofSeconds(1))
-          .executor(Runnable::run)
-          .build();
+  private final Cache<String, Boolean> allowed = Caches.expiring(1_000, Duration.ofSeconds(1));
 
   /** A failed commit or deletion, and the time until which the store may still carry it out. */
   private record Doubt(Change.Kind kind, String expectedEtag, long endNanos) {}

@@ -1,8 +1,8 @@
 package io.blockring.mount.staging;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
@@ -65,12 +65,7 @@ public final class Commits {
   private final FailedSaves failed;
 
   /** How many appends in a row have led to each object, by its path and ETag. */
-  private final Cache<String, Integer> appends =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_BUSY_LOGS)
-          .expireAfterWrite(BUSY_WITHIN)
-          .executor(Runnable::run)
-          .build();
+  private final Cache<String, Integer> appends = Caches.expiring(MAX_BUSY_LOGS, BUSY_WITHIN);
 
   /** The commits that no program waits for, because a memory map has outlived its descriptor. */
   private final Map<Closing, CompletableFuture<Boolean>> closing = new ConcurrentHashMap<>();

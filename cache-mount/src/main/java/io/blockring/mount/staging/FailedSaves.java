@@ -1,7 +1,7 @@
 package io.blockring.mount.staging;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
@@ -28,24 +28,16 @@ public final class FailedSaves {
   private static final Duration AFTER_FOLDER = Duration.ofMinutes(1);
 
   /** The last folder that each user has failed to make in each top-level folder. */
-  private final Cache<String, String> folders = expiring(AFTER_FOLDER);
+  private final Cache<String, String> folders = Caches.expiring(10_000, AFTER_FOLDER);
 
   /** The new prefix of each folder whose rename has broken off, by its volume and old prefix. */
-  private final Cache<String, String> renames = expiring(Duration.ofHours(1));
+  private final Cache<String, String> renames = Caches.expiring(10_000, Duration.ofHours(1));
 
   private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
   private final Supplier<ReadScope> scopes;
 
   FailedSaves(Supplier<ReadScope> scopes) {
     this.scopes = scopes;
-  }
-
-  private static Cache<String, String> expiring(Duration lifetime) {
-    return Caffeine.newBuilder()
-        .maximumSize(10_000)
-        .expireAfterWrite(lifetime)
-        .executor(Runnable::run)
-        .build();
   }
 
   void add(StagedFile file) {

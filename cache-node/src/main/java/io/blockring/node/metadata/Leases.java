@@ -1,9 +1,9 @@
 package io.blockring.node.metadata;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlClient;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Validity;
 import io.blockring.client.names.ObjectName;
@@ -78,10 +78,8 @@ public final class Leases {
   private int count;
 
   private final LoadingCache<Long, Holder> holders =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_LEASES)
+      Caches.builder(MAX_LEASES)
           .expireAfterAccess(ControlClient.REVOCATION_WAIT.multipliedBy(2))
-          .executor(Runnable::run)
           .build(_ -> new Holder());
 
   /** An earlier process of this node may have granted leases that last until then. */

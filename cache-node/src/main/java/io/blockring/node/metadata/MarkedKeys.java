@@ -1,9 +1,9 @@
 package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Page;
@@ -131,8 +131,7 @@ public final class MarkedKeys {
   private final Map<Folder, Map<String, Integer>> writes = new HashMap<>();
 
   /** The end of a write may overtake a beginning that was late. */
-  private final Cache<String, Boolean> ended =
-      Caffeine.newBuilder().maximumSize(MAX_ENDED).executor(Runnable::run).build();
+  private final Cache<String, Boolean> ended = Caches.bounded(MAX_ENDED);
 
   /** The marks of the unlinks that lie on disk, by their ids. */
   @GuardedBy("this")

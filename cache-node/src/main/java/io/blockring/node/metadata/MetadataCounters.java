@@ -1,7 +1,7 @@
 package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
@@ -29,11 +29,7 @@ public final class MetadataCounters {
   public final LongAdder leasesWaitedOut = new LongAdder();
 
   private final Cache<String, Boolean> overBudget =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_FOLDERS)
-          .expireAfterWrite(Duration.ofMinutes(1))
-          .executor(Runnable::run)
-          .build();
+      Caches.expiring(MAX_FOLDERS, Duration.ofMinutes(1));
 
   /**
    * Notes that names in use have expired, because {@code volumes.NAME.checksPerSecond} did not

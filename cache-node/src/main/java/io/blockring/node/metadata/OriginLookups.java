@@ -1,10 +1,10 @@
 package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.Page;
@@ -51,12 +51,7 @@ final class OriginLookups {
   private final FirstBlocks firstBlocks;
   private final EvidenceClock clock;
   private final Members members;
-  private final Cache<Digest, Boolean> resident =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_RESIDENT)
-          .expireAfterWrite(RESIDENT_FOR)
-          .executor(Runnable::run)
-          .build();
+  private final Cache<Digest, Boolean> resident = Caches.expiring(MAX_RESIDENT, RESIDENT_FOR);
 
   OriginLookups(OwnedPages pages, FirstBlocks firstBlocks, EvidenceClock clock, Members members) {
     this.pages = pages;

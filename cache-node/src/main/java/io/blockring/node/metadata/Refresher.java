@@ -1,9 +1,9 @@
 package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.metadata.Folder;
@@ -152,12 +152,7 @@ final class Refresher implements AutoCloseable {
   /** The budgets, by the names and rates of their volumes. */
   private final Map<String, TokenBucket> budgets = new HashMap<>();
 
-  private final Cache<Folder, Boolean> singly =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_PAGES_IN_USE)
-          .expireAfterWrite(SINGLY_FOR)
-          .executor(Runnable::run)
-          .build();
+  private final Cache<Folder, Boolean> singly = Caches.expiring(MAX_PAGES_IN_USE, SINGLY_FOR);
 
   /** The pages of each folder are ordered by their first bounds. */
   @GuardedBy("this")

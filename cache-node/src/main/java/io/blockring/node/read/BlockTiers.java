@@ -1,7 +1,7 @@
 package io.blockring.node.read;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
@@ -55,12 +55,7 @@ public final class BlockTiers implements FillTiers {
   private final VolumeTable volumes;
   private final BlockStore store;
   private final StoreSource ownDisks;
-  private final Map<BlockKey, String> asked =
-      Caffeine.newBuilder()
-          .maximumSize(4_096)
-          .executor(Runnable::run)
-          .<BlockKey, String>build()
-          .asMap();
+  private final Map<BlockKey, String> asked = Caches.<BlockKey, String>bounded(4_096).asMap();
 
   /** The earlier names of renamed versions, the latest first. */
   private final Map<Version, List<Version>> sources = expiring(20_000, Duration.ofHours(1));
@@ -85,12 +80,7 @@ public final class BlockTiers implements FillTiers {
 
   /** Returns a bounded table that forgets old entries, and has no thread. */
   public static <K, V> Map<K, V> expiring(int maxEntries, Duration lifetime) {
-    return Caffeine.newBuilder()
-        .maximumSize(maxEntries)
-        .expireAfterWrite(lifetime)
-        .executor(Runnable::run)
-        .<K, V>build()
-        .asMap();
+    return Caches.<K, V>expiring(maxEntries, lifetime).asMap();
   }
 
   /**

@@ -1,10 +1,10 @@
 package io.blockring.node.write;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.WorkerPool;
@@ -74,11 +74,9 @@ public final class PendingBlocks implements AutoCloseable {
     this.tiers = tiers;
     this.fills = fills;
     this.pending =
-        Caffeine.newBuilder()
-            .maximumSize(MAX_BLOCKS)
+        Caches.builder(MAX_BLOCKS)
             .expireAfterWrite(ABANDONED_AFTER)
             .scheduler(Scheduler.systemScheduler())
-            .executor(Runnable::run)
             .<BlockKey, Pending>removalListener(
                 (key, block, _) -> drop(Objects.requireNonNull(key), Objects.requireNonNull(block)))
             .build();

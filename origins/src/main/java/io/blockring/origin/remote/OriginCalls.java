@@ -1,8 +1,8 @@
 package io.blockring.origin.remote;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.RetryBudget;
 import io.blockring.client.flow.TimerWheel;
@@ -106,12 +106,7 @@ public final class OriginCalls {
   private final RetryBudget retries;
 
   /** By an empty range: at 0 for reads from a file's start, and else at the block's end. */
-  private final Cache<Range, Failures> failing =
-      Caffeine.newBuilder()
-          .maximumSize(10_000)
-          .expireAfterWrite(Duration.ofSeconds(30))
-          .executor(Runnable::run)
-          .build();
+  private final Cache<Range, Failures> failing = Caches.expiring(10_000, Duration.ofSeconds(30));
 
   /** After a stalled body, bodies get more time for a while: the store may just be slow. */
   private volatile long watchFromNanos = System.nanoTime();

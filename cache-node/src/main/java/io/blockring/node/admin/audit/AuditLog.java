@@ -5,9 +5,9 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.flow.WorkerPool;
@@ -77,12 +77,7 @@ public final class AuditLog implements AutoCloseable {
   private final LoadingCache<String, TokenBucket> shares;
 
   /** A mount repeats a failed change many times, and that gives one line a minute. */
-  private final Cache<AuditEntry, Boolean> failures =
-      Caffeine.newBuilder()
-          .maximumSize(1_000)
-          .expireAfterWrite(Duration.ofMinutes(1))
-          .executor(Runnable::run)
-          .build();
+  private final Cache<AuditEntry, Boolean> failures = Caches.expiring(1_000, Duration.ofMinutes(1));
 
   private final LongAdder lost = new LongAdder();
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
@@ -100,9 +95,7 @@ public final class AuditLog implements AutoCloseable {
     this.fileBytes = fileBytes;
     double perSecond = fileBytes / 4.0 / Duration.ofDays(1).toSeconds();
     this.shares =
-        Caffeine.newBuilder()
-            .maximumSize(10_000)
-            .executor(Runnable::run)
+        Caches.builder(10_000)
             .build(_ -> new TokenBucket(perSecond, fileBytes / 4, System::nanoTime));
   }
 

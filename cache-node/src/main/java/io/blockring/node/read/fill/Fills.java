@@ -1,6 +1,6 @@
 package io.blockring.node.read.fill;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.TimerWheel;
 import io.blockring.client.names.BlockKey;
@@ -72,12 +72,7 @@ public final class Fills {
    * Blocks that came in with an open, a hint or a prefetch and were not read yet, with their tiers.
    */
   private final ConcurrentMap<BlockKey, TierName> unread =
-      Caffeine.newBuilder()
-          .maximumSize(4_096)
-          .expireAfterWrite(Duration.ofSeconds(10))
-          .executor(Runnable::run)
-          .<BlockKey, TierName>build()
-          .asMap();
+      Caches.<BlockKey, TierName>expiring(4_096, Duration.ofSeconds(10)).asMap();
 
   private final List<Consumer<BlockRange>> listeners;
 

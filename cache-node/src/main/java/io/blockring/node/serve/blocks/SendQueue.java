@@ -1,6 +1,6 @@
 package io.blockring.node.serve.blocks;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.read.ReadScope;
@@ -41,12 +41,7 @@ final class SendQueue {
 
   /** The members that last received a block while other replies waited. */
   private final ConcurrentMap<BlockKey, List<String>> copies =
-      Caffeine.newBuilder()
-          .maximumSize(1_024)
-          .expireAfterWrite(Duration.ofMinutes(1))
-          .executor(Runnable::run)
-          .<BlockKey, List<String>>build()
-          .asMap();
+      Caches.<BlockKey, List<String>>expiring(1_024, Duration.ofMinutes(1)).asMap();
 
   SendQueue(Permits sending, Duration longestWait, LongAdder queued) {
     this.sending = sending;

@@ -1,7 +1,7 @@
 package io.blockring.node.serve.s3;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.Digest;
 import io.blockring.client.peer.HttpHead;
 import io.blockring.client.peer.WireText;
@@ -42,8 +42,7 @@ record SigV4(InstantSource clock) {
    * The signing keys, by secret and scope. A key lasts a day, and deriving it takes four of a
    * check's five HMACs.
    */
-  private static final Cache<List<String>, byte[]> SIGNING_KEYS =
-      Caffeine.newBuilder().maximumSize(256).executor(Runnable::run).build();
+  private static final Cache<List<String>, byte[]> SIGNING_KEYS = Caches.bounded(256);
 
   /**
    * Returns the key that signed the request.
