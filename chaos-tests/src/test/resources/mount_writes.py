@@ -215,17 +215,19 @@ def open_files_follow_the_rename_of_their_folder():
     subprocess.run(["sh", "-ec", 'mkdir again; cd again; rmdir "$0"; mkdir "$0"; echo > "$0/file"', f"{here}/again"], check=True)
 
 
-def an_idle_writer_hides_no_save_of_another_host():
+def an_idle_writer_follows_renames_after_the_save_of_another_host():
     for name in "array", "log":
         save(f"{there}/{name}", b"old")
-    with open("array", "r+b"), open("log", "ab") as log:
+    with open("array", "r+b") as array, open("log", "ab") as log:
         save(f"{there}/array", b"new")
-        with open("array", "rb") as reader:
-            assert reader.read() == b"new"
+        save("next", b"good")
+        os.rename("next", "array")
+        array.truncate(0)
         save(f"{there}/log", b"er", "ab")
         os.rename("log", "moved")
         log.write(b"!")
     assert sorted(os.listdir(there)) == ["array", "moved"] and seen("moved") == b"older!"
+    assert seen("array") == b"good"
 
 
 def a_rename_saves_an_open_file():

@@ -192,15 +192,14 @@ public final class FileSystem {
       case FuseRequest.Change asked -> change(asked, pending);
       case FuseRequest.Lookup asked -> {
         Inode.Directory parent = directory(id);
-        if (writes != null && writes.lookUp(parent, asked.name(), null, pending)) {
+        if (writes != null && writes.lookUp(parent, asked.name(), pending)) {
           return;
         }
         Lookups.Found found =
             pending.mayBlock
                 ? lookups.find(parent, asked.name(), scope())
                 : lookups.cached(parent, asked.name());
-        if (found != null
-            && (writes == null || !writes.lookUp(parent, asked.name(), found, pending))) {
+        if (found != null && (writes == null || !writes.lookUp(parent, found, pending))) {
           answer(parent, asked.name(), found, pending);
         }
       }

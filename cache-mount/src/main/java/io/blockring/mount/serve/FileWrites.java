@@ -57,34 +57,29 @@ final class FileWrites {
     this.commits = writing.commits();
   }
 
-  /**
-   * Answers a look-up that finds a staged file, and else returns false.
-   *
-   * @param found what the bucket has; null before it is asked
-   */
-  boolean lookUp(
-      Inode.Directory parent,
-      @Nullable String name,
-      Lookups.@Nullable Found found,
-      PendingRequest pending) {
-    String key = parent.prefix() + name;
-    StagedFile file = name == null ? null : files.named(parent.volume(), key);
-    Children.Child child = found == null ? null : found.child();
-    Stamp stamp = child == null ? null : child.stamp();
-    if (file != null && file.isUntouched()) {
-      if (found == null) {
-        return false;
-      }
-      files.unnameIfReplaced(file, stamp == null ? "" : stamp.etag());
-      file = files.named(parent.volume(), key);
-    }
-    if (file == null && stamp != null) {
-      file = files.stillRead(parent.volume(), key, stamp.etag(), stamp.size());
-      if (file != null) {
-        file.showTime(stamp.modifiedEpochMillis());
-      }
-    }
+  /** Answers a look-up that finds a staged file. Returns false when it finds none. */
+  boolean lookUp(Inode.Directory parent, @Nullable String name, PendingRequest pending) {
+    StagedFile file = name == null ? null : files.named(parent.volume(), parent.prefix() + name);
     if (file != null) {
+      pending.answer(entry(file, pending));
+    }
+    return file != null;
+  }
+
+  /**
+   * Answers a look-up that has found an object whose readers still have it open as a staged file.
+   */
+  boolean lookUp(Inode.Directory parent, Lookups.Found found, PendingRequest pending) {
+    Children.Child child = found.child();
+    Stamp stamp = child == null ? null : child.stamp();
+    if (child == null || stamp == null) {
+      return false;
+    }
+    StagedFile file =
+        files.stillRead(
+            parent.volume(), parent.prefix() + child.name(), stamp.etag(), stamp.size());
+    if (file != null) {
+      file.showTime(stamp.modifiedEpochMillis());
       pending.answer(entry(file, pending));
     }
     return file != null;
@@ -157,9 +152,7 @@ final class FileWrites {
       open(file, false, false, pending, Replies.opened(handle, 0));
       return;
     }
-    if (isAppend(asked)) {
-      file.noteAppender();
-    } else {
+    if (!isAppend(asked)) {
       file.requireMayChange(asked.header().userId());
     }
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {

@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -486,10 +487,8 @@ public final class Commits {
       List<Move> moves, @Nullable StagedFile replaced, Map<StagedFile, User> writers)
       throws ErrnoException, InterruptedException {
     Map<Move, String> etags = new ConcurrentHashMap<>();
-    for (boolean isSmall : List.of(false, true)) {
-      forEach(
-          moves.stream().filter(move -> isSmall == move.file.size <= SMALL_BYTES).toList(),
-          move -> etags.put(move, storeMoved(move, replaced)));
+    for (List<Move> wave : storingOrder(moves)) {
+      forEach(wave, move -> etags.put(move, storeMoved(move, replaced)));
     }
     if (replaced != null) {
       discard(replaced);
@@ -505,6 +504,19 @@ public final class Commits {
       move.file.actor = Objects.requireNonNull(writers.get(move.file));
       files.settle(move.file);
     }
+  }
+
+  /** One file goes alone. It decides a race of two hosts before the loser has stored anything. */
+  private static List<List<Move>> storingOrder(List<Move> moves) {
+    Predicate<Move> isLarge = move -> move.file.size > SMALL_BYTES;
+    List<Move> first =
+        moves.stream().max(Comparator.comparing(isLarge::test).thenComparing(Move::key)).stream()
+            .toList();
+    var rest = moves.stream().filter(move -> !first.contains(move)).toList();
+    return List.of(
+        first,
+        rest.stream().filter(isLarge).toList(),
+        rest.stream().filter(isLarge.negate()).toList());
   }
 
   private static Collection<List<Move>> deletionOrder(List<Move> moves) {

@@ -147,7 +147,6 @@ public final class StagedFile {
   // The other fields end with this daemon.
   volatile boolean isPublishing;
   volatile boolean wasPublished;
-  private volatile boolean hasAppender;
 
   /** The size at the last close of a busy log that has not waited for the bucket; else -1. */
   volatile long journaledSize = -1;
@@ -593,15 +592,6 @@ public final class StagedFile {
   /** In doubt, a process counts as a writer. */
   public boolean isWrittenBy(int process) {
     return process == 0 || writers.isEmpty() || writers.contains(process) || writers.contains(0);
-  }
-
-  public void noteAppender() {
-    hasAppender = true;
-  }
-
-  /** Whether nobody has written this file, and it is no log. Then the bucket has the last word. */
-  public boolean isUntouched() {
-    return state == State.SAVED && !hasBytes && !hasAppender && !isInherited;
   }
 
   public boolean hasWriters() {

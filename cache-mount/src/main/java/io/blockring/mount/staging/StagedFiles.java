@@ -366,17 +366,6 @@ public final class StagedFiles {
     file.saveIfPossible();
   }
 
-  /** Leaves an untouched file to its open handles, because another host has replaced its base. */
-  public void unnameIfReplaced(StagedFile file, String etag) {
-    file.unlessLocked(
-        () -> {
-          if (file.isUntouched() && !file.baseEtag.equals(etag)) {
-            unname(file);
-            file.saveIfPossible();
-          }
-        });
-  }
-
   private void unname(StagedFile file) {
     file.isNamed = false;
     byPath.remove(file.toString(), file);

@@ -70,10 +70,10 @@ class RenamesTest extends TwoHosts {
       put("a" + i, "");
       moves.add(move("a" + i, "b" + i));
     }
-    bucket.fault = Fault.DENIED;
+    bucket.duringPut = () -> bucket.fault = bucket.sent.size() > 1 ? Fault.DENIED : Fault.NONE;
     assertFails(Errno.EACCES, () -> here.commits.move(user(1), moves, null));
-    assertThat(bucket.sent).hasSizeLessThanOrEqualTo(64);
-    assertThat(bucket.objects).hasSize(100);
+    assertThat(bucket.sent).hasSizeLessThanOrEqualTo(65);
+    assertThat(bucket.objects).hasSize(101);
   }
 
   @Test
@@ -214,5 +214,18 @@ class RenamesTest extends TwoHosts {
     assertThat(log.write("b").close()).isZero();
     assertThat(bucket.objects).containsOnlyKeys("new");
     assertThat(bucket.text("new")).isEqualTo("ab");
+  }
+
+  @Test
+  void the_loser_of_two_renames_to_one_folder_stores_nothing() throws Exception {
+    List<Move> moves = new ArrayList<>();
+    for (int i = 0; i < 8; i++) {
+      put("ours/" + i, "");
+      moves.add(move("ours/" + i, "final/" + i));
+    }
+    put("final/7", "the first file of the winner");
+
+    assertFails(Errno.ESTALE, () -> here.commits.move(user(1), moves, null));
+    assertThat(bucket.objects).hasSize(9);
   }
 }
