@@ -32,7 +32,6 @@ import io.blockring.wire.v1.WriteReply.Status;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,9 +47,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConditionalWrite {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
-
-  /** A mount waits this long for a silent node, and longer before it changes the key again. */
-  private static final long LEASE_NANOS = Duration.ofSeconds(3).toNanos();
 
   /** The id of an upload with CRCs begins like this for the mount. */
   private static final String WITH_CRCS = "crc32c-";
@@ -185,19 +181,6 @@ final class ConditionalWrite {
     return mark;
   }
 
-  /**
-   * Makes sure that the mount still waits, because a change that it has given up could undo its
-   * next save. The mount answers with one byte, so the whole body must have come.
-   *
-   * @return the time until which the change may leave
-   */
-  private long renewLease(WriteBytes bytes) throws IOException {
-    while (System.nanoTime() - progress.askedNanos > LEASE_NANOS / 3) {
-      bytes.receive(ByteBuffer.allocate(1));
-    }
-    return progress.askedNanos + LEASE_NANOS;
-  }
-
   private static WriteReply.Builder done() {
     return reply(Status.DONE, "");
   }
@@ -250,7 +233,7 @@ final class ConditionalWrite {
           () -> {
             requireLog();
             if (change.getLength() == 0) {
-              renewLease(bytes);
+              progress.renewLease(bytes);
             }
             var content = new OriginWriter.Bytes(body, change.getLength(), checksum);
             return origin.put(key, headers, expectedByStore(), content);
@@ -290,7 +273,7 @@ final class ConditionalWrite {
             throw new OriginException(Kind.CHANGED, key + " has changed");
           }
           if (isMarker || !expected.isEmpty()) {
-            ScopedValue.where(OriginWriter.SEND_BY, renewLease(bytes))
+            ScopedValue.where(OriginWriter.SEND_BY, progress.renewLease(bytes))
                 .call(
                     () -> {
                       origin.delete(key, isConditional ? expected : null);
@@ -370,7 +353,7 @@ final class ConditionalWrite {
         mark(false),
         () -> true,
         () -> {
-          renewLease(bytes);
+          progress.renewLease(bytes);
           return origin.complete(
               upload, etags, change.getExpectedEtag(), headers, progress::advanced);
         },
@@ -563,7 +546,7 @@ final class ConditionalWrite {
           }
           if (mark != null) {
             mark.renew();
-            renewLease(sent);
+            progress.renewLease(sent);
           }
           isReleased = true;
         }

@@ -7,6 +7,8 @@ import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.WriteReply;
 import io.blockring.wire.v1.WriteRequest;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -21,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * the counters. The write's own thread begins and ends it, and any thread may look at it.
  */
 public final class WriteProgress {
+  /** A mount waits this long for a silent node, and longer before it changes the key again. */
+  private static final long LEASE_NANOS = Duration.ofSeconds(3).toNanos();
+
   /** The writes of a node. */
   public static final class All {
     public final Outcomes ofMounts;
@@ -96,6 +101,19 @@ public final class WriteProgress {
     if (isReceiving) {
       askedNanos = System.nanoTime();
     }
+  }
+
+  /**
+   * Makes sure that the mount still waits, because a change that it has given up could undo its
+   * next save. The mount answers with one byte, so the whole body must have come.
+   *
+   * @return the time until which the change may leave
+   */
+  long renewLease(WriteBytes bytes) throws IOException {
+    for (long age = LEASE_NANOS / 3; System.nanoTime() - askedNanos > age; age = LEASE_NANOS) {
+      bytes.receive(ByteBuffer.allocate(1));
+    }
+    return askedNanos + LEASE_NANOS;
   }
 
   public Target target() {
