@@ -152,7 +152,9 @@ final class FileWrites {
       open(file, false, false, pending, Replies.opened(handle, 0));
       return;
     }
-    if (!isAppend(asked)) {
+    if (isAppend(asked)) {
+      file.noteAppender();
+    } else {
       file.requireMayChange(asked.header().userId());
     }
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {

@@ -80,6 +80,17 @@ final class Changes {
     keepIf(Trait.TEXT, hasOtherWriter); // The output of a running job stays a log.
   }
 
+  /** Notes an open with {@code O_APPEND}, which counts like an append of no bytes. */
+  synchronized void openedForAppends() {
+    if (isAppend()) {
+      traits.add(Trait.APPENDING);
+    }
+  }
+
+  synchronized boolean isAppending() {
+    return traits.contains(Trait.APPENDING);
+  }
+
   synchronized void resized(long size) {
     traits.removeAll(List.of(Trait.APPENDED, Trait.APPENDING, Trait.TEXT, Trait.HAS_LINE));
     traits.add(Trait.SKIPPED);

@@ -594,6 +594,10 @@ public final class StagedFile {
     return process == 0 || writers.isEmpty() || writers.contains(process) || writers.contains(0);
   }
 
+  public void noteAppender() {
+    changes.openedForAppends();
+  }
+
   public boolean hasWriters() {
     return handles.containsValue(true);
   }

@@ -516,15 +516,15 @@ public final class StagedFiles {
     }
   }
 
-  /** Returns the object that has replaced the base of an open log, if any. */
+  /** Returns the object that has replaced the base of an open file, unless the two are rivals. */
   @Nullable OpenObject otherVersion(StagedFile file) throws ErrnoException {
     OpenObject current = file.isNamed && file.changes.isAppend() ? current(file) : null;
     return current == null || current.etag().equals(file.baseEtag) ? null : current;
   }
 
-  /** Lets a saved file stand for that object. The caller holds the lock. */
+  /** Lets a saved log stand for that object. Another file would go on showing its old bytes. */
   void catchUp(StagedFile file) throws ErrnoException {
-    OpenObject other = otherVersion(file);
+    OpenObject other = file.changes.isAppending() ? otherVersion(file) : null;
     if (other != null) {
       if (!file.hasBytes) {
         file.loseOldBytes();

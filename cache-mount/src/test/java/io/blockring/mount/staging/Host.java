@@ -107,6 +107,9 @@ final class Host implements AutoCloseable {
               ? files.create(VOLUME, key, mode == Mode.EXCLUSIVE, mode == Mode.TRUNCATE)
               : files.stage(VOLUME, key, object, _ -> {});
     }
+    if (mode == Mode.APPEND) {
+      file.noteAppender();
+    }
     files.open(file, ++handles, true, user(user));
     if (mode == Mode.TRUNCATE) {
       files.resize(file, 0, true);

@@ -228,4 +228,16 @@ class RenamesTest extends TwoHosts {
     assertFails(Errno.ESTALE, () -> here.commits.move(user(1), moves, null));
     assertThat(bucket.objects).hasSize(9);
   }
+
+  @Test
+  void an_open_file_that_another_host_has_replaced_does_not_carry_its_old_bytes_to_a_new_name()
+      throws Exception {
+    put(KEY, "old");
+    Move move = new Move(open(Mode.IN_PLACE).file(), "best", "", true);
+    put(KEY, "newer");
+
+    assertFails(Errno.ESTALE, () -> here.commits.move(user(1), List.of(move), null));
+    here.files.all().forEach(TwoHosts::awaitParts);
+    assertThat(bucket.objects).containsOnlyKeys(KEY);
+  }
 }
