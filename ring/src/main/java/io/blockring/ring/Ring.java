@@ -201,12 +201,17 @@ public final class Ring {
 
   /** Every member's load, in the order of {@link #members}. */
   public List<MemberLoad> loads() {
-    return members.stream().map(this::loadOf).toList();
+    long total = members.stream().mapToLong(RingMember::weight).sum();
+    return members.stream().map(member -> loadOf(member, total)).toList();
   }
 
-  private MemberLoad loadOf(RingMember member) {
+  private MemberLoad loadOf(RingMember member, long totalWeight) {
     int racer = race.indexOf(member.id());
-    return new MemberLoad(member, racer < 0 ? 0 : assignment.counts()[racer]);
+    if (racer < 0) {
+      return new MemberLoad(member, 0, 0, 0);
+    }
+    double exactShare = (double) owners.length * member.weight() / totalWeight;
+    return new MemberLoad(member, assignment.counts()[racer], assignment.caps()[racer], exactShare);
   }
 
   /**

@@ -41,12 +41,10 @@ final class RingTest {
       for (List<RingMember> members :
           List.of(MemberSets.equal(count), MemberSets.logNormal(count, count))) {
         Ring ring = Ring.of(MemberSets.SMALL_CLUSTER, members);
-        int[] weights = ring.members().stream().mapToInt(RingMember::weight).toArray();
-        int[] caps = Matching.caps(1 << 18, ring.parameters().epsilonPpm(), weights);
         for (MemberLoad load : ring.loads()) {
-          assertThat(ratio(ring, load)).as("%s of %d", load, count).isLessThanOrEqualTo(1.02);
+          assertThat(ratio(load)).as("%s of %d", load, count).isLessThanOrEqualTo(1.02);
           assertThat(load.slots())
-              .isLessThanOrEqualTo(caps[ring.members().indexOf(load.member())])
+              .isLessThanOrEqualTo(load.cap())
               .isEqualTo(ring.slotsOf(load.member().id()).getCardinality());
         }
         assertThat(ring.loads().stream().mapToInt(MemberLoad::slots).sum()).isEqualTo(1 << 18);
@@ -58,10 +56,9 @@ final class RingTest {
   void loads_of_a_thousand_members_are_as_even_as_researched() {
     // Without a cap, 2^18 slots: independent hashes spread 8.4 %, the shuffles 5.9 %.
     var uncapped = new RingParameters(18, 1_000_000, 0);
-    Ring ring = Ring.of(uncapped, MemberSets.logNormal(1000, 42));
     double squares =
-        ring.loads().stream()
-            .mapToDouble(load -> (ratio(ring, load) - 1) * (ratio(ring, load) - 1))
+        Ring.of(uncapped, MemberSets.logNormal(1000, 42)).loads().stream()
+            .mapToDouble(load -> (ratio(load) - 1) * (ratio(load) - 1))
             .sum();
     assertThat(Math.sqrt(squares / 1000)).isLessThan(0.065);
   }
@@ -77,7 +74,7 @@ final class RingTest {
     assertThat(with.slotsOf("drained").isEmpty()).isTrue();
     assertThat(with.owners(3, 6)).hasSize(5).doesNotContain(drained);
     assertThat(with.failoverWalk(3)).hasSize(5).doesNotContain(drained);
-    assertThat(with.loads()).contains(new MemberLoad(drained, 0));
+    assertThat(with.loads()).contains(new MemberLoad(drained, 0, 0, 0));
     assertThat(with.fingerprint()).isNotEqualTo(ring.fingerprint());
   }
 
@@ -192,9 +189,7 @@ final class RingTest {
   }
 
   /** The load relative to the exact share: 1 is just right. */
-  private static double ratio(Ring ring, MemberLoad load) {
-    long totalWeight = ring.members().stream().mapToLong(RingMember::weight).sum();
-    return load.slots()
-        / ((double) ring.parameters().slotCount() * load.member().weight() / totalWeight);
+  private static double ratio(MemberLoad load) {
+    return load.slots() / load.exactShare();
   }
 }
