@@ -64,7 +64,7 @@ public final class FailedSaves {
       addFolder(user, volume, part);
       throw new ErrnoException(
           Errno.EIO,
-          "the rename of %s has broken off. Copy its files into %s".formatted(from, part));
+          "the rename of %s has broken off, so it cannot move into %s".formatted(from, part));
     }
   }
 

@@ -118,7 +118,8 @@ record SaveInputs(int port, String volumeId, OddServer bucket) implements Functi
         } else if (reply.getWantedBytes() > next.length) {
           return "left"; // The node may rightly wait for more.
         } else if (reply.getWantedBytes() > 0) {
-          out.write(next);
+          // A slow node asks for one more byte, to see that its caller still waits.
+          out.write(next, 0, reply.getWantedBytes() == 1 ? 1 : next.length);
           next = Stores.CONTENT.getBytes(ISO_8859_1);
         } else if (System.currentTimeMillis() > end) {
           throw new IOException("the node still waits for " + reply.getMessage());
