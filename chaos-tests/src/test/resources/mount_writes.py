@@ -230,6 +230,25 @@ def an_idle_writer_follows_renames_after_the_save_of_another_host():
     assert seen("array") == b"good"
 
 
+def an_idle_writer_hides_no_change_of_another_host():
+    os.mkdir("tmp")
+    for name in "read", "moved", "gone":
+        save(f"{there}/tmp/{name}", b"old")
+    with open("tmp/read", "r+b") as read, open("tmp/moved", "r+b"), open("tmp/gone", "ab"):
+        for name in "read", "moved":
+            save(f"{there}/tmp/{name}", b"newer")
+        os.unlink(f"{there}/tmp/gone")
+        assert sorted(os.listdir("tmp")) == ["moved", "read"]
+        with open("tmp/read", "rb") as reader:
+            assert reader.read() == b"newer"
+        os.rename("tmp", "final")
+        with open("final/read", "r+b"):
+            read.truncate(0)
+        read.write(b"last")
+    assert os.listdir(there) == ["final"] and sorted(os.listdir("final")) == ["moved", "read"]
+    assert seen("final/moved") == b"newer" and seen("final/read") == b"last"
+
+
 def a_rename_saves_an_open_file():
     save("model", b"old")
     descriptor = os.open(".tmpAbC", os.O_RDWR | os.O_CREAT | os.O_EXCL)

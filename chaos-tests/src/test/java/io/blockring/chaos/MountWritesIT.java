@@ -154,6 +154,7 @@ class MountWritesIT {
         "a_reader_keeps_its_version",
         "a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced",
         "an_idle_writer_follows_renames_after_the_save_of_another_host",
+        "an_idle_writer_hides_no_change_of_another_host",
         "locks_meet_by_name",
         "open_files_follow_the_rename_of_their_folder",
         "a_rename_saves_an_open_file",

@@ -154,6 +154,7 @@ final class Directories {
     }
     // A file that is saved during the listing must be in one of the two.
     Map<String, StagedFile> unsaved = lookups.stagedBelow(volume, prefix);
+    unsaved.values().removeIf(StagedFile::isSaved);
     Folders.Listing listing =
         ErrnoException.retrying(
             scope, () -> lookups.folders.listFolder(volume, prefix, startAfter, scope));

@@ -337,7 +337,7 @@ public final class FileSystem {
       }
       case FuseRequest.Unlink asked -> {
         names.unlink(pending.user(), changing(id), asked);
-        locks.rename(lockPath(asked) + asked.name() + "/", "");
+        follow(lockPath(asked) + asked.name() + "/", "");
       }
       case FuseRequest.RemoveDirectory asked ->
           names.removeDirectory(pending.user(), changing(id), asked);
@@ -347,8 +347,8 @@ public final class FileSystem {
       case FuseRequest.Rename asked -> {
         names.rename(pending.user(), changing(id), changing(asked.newDirectory()), asked);
         String to = inodes.pathOf(asked.newDirectory()) + asked.newName() + "/";
-        locks.rename(to, "");
-        locks.rename(lockPath(asked) + asked.name() + "/", to);
+        follow(to, "");
+        follow(lockPath(asked) + asked.name() + "/", to);
       }
       case FuseRequest.SetXattr asked when Journal.ATTRIBUTE.equals(asked.name()) ->
           writes.command(asked.header().userId(), inodes.pathOf(directory(id).id()), asked.value());
@@ -357,6 +357,11 @@ public final class FileSystem {
       case FuseRequest.Flush _, FuseRequest.Sync _ -> {} // An object has no unsaved bytes.
     }
     pending.answer();
+  }
+
+  private void follow(String from, String to) {
+    locks.rename(from, to);
+    Objects.requireNonNull(writes).commits.moveSuperseded(from, to);
   }
 
   /** The kernel lets nobody list a directory during a change, and then asks for its time again. */

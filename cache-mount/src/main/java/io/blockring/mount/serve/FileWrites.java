@@ -44,7 +44,7 @@ final class FileWrites {
 
   private final FileSystem.Writing writing;
   private final StagedFiles files;
-  private final Commits commits;
+  final Commits commits;
   private final SharedInodes shared;
 
   /** The threads of each handle whose processes are noted already. */
@@ -57,9 +57,19 @@ final class FileWrites {
     this.commits = writing.commits();
   }
 
-  /** Answers a look-up that finds a staged file. Returns false when it finds none. */
-  boolean lookUp(Inode.Directory parent, @Nullable String name, PendingRequest pending) {
+  /**
+   * Answers a look-up that finds a staged file, or lets it wait. Returns false if it finds none.
+   */
+  boolean lookUp(Inode.Directory parent, @Nullable String name, PendingRequest pending)
+      throws ErrnoException {
     StagedFile file = name == null ? null : files.named(parent.volume(), parent.prefix() + name);
+    if (file != null && file.isSaved()) {
+      if (!pending.mayBlock) {
+        return true;
+      }
+      files.revalidate(file);
+      file = files.named(parent.volume(), parent.prefix() + name);
+    }
     if (file != null) {
       pending.answer(entry(file, pending));
     }

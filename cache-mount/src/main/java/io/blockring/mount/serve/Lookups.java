@@ -23,6 +23,7 @@ import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -240,7 +241,7 @@ final class Lookups {
 
   /** Returns the staged files at any depth below a prefix, by their keys. */
   Map<String, StagedFile> stagedBelow(VolumeInfo volume, String prefix) {
-    return staged == null ? Map.of() : staged.below(volume.name(), prefix);
+    return staged == null ? new HashMap<>() : staged.below(volume.name(), prefix);
   }
 
   boolean isWritable() {

@@ -241,9 +241,17 @@ final class NameChanges {
   private void requireEmpty(VolumeInfo volume, String prefix, List<ListPage.Entry> entries)
       throws ErrnoException {
     if (entries.stream().anyMatch(entry -> !entry.name().equals(prefix))
-        || !files.below(volume.name(), prefix).isEmpty()) {
+        || !stagedBelow(volume, prefix).isEmpty()) {
       throw new ErrnoException(Errno.ENOTEMPTY, prefix + " is not empty");
     }
+  }
+
+  private Map<String, StagedFile> stagedBelow(VolumeInfo volume, String prefix)
+      throws ErrnoException {
+    for (StagedFile file : files.below(volume.name(), prefix).values()) {
+      files.revalidate(file);
+    }
+    return files.below(volume.name(), prefix);
   }
 
   private static void requireResent(FuseRequest asked, String key) throws ErrnoException {
@@ -380,7 +388,7 @@ final class NameChanges {
       throws ErrnoException {
     commits.admitFolder(user.getUid(), "/" + volume.name() + "/" + from);
     // A file that is saved during the listing must be in one of the two.
-    Map<String, StagedFile> moved = new HashMap<>(files.below(volume.name(), from));
+    Map<String, StagedFile> moved = stagedBelow(volume, from);
     List<ListPage.Entry> objects = allObjects(volume, from);
     moved.putAll(files.below(volume.name(), from));
     if (objects.isEmpty() && moved.isEmpty()) {

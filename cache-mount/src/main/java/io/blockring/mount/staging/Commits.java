@@ -253,7 +253,7 @@ public final class Commits {
     if (file.isDeleted && file.writeErrno == Errno.ESTALE) {
       throw new ErrnoException(Errno.ESTALE, file + " was discarded by a command");
     }
-    if (file.isDeleted || (file.state == State.SAVED && file.writeErrno == 0)) {
+    if (file.isDeleted || file.isSaved()) {
       return;
     }
     boolean isAppend = file.changes.isAppend() && file.writeErrno == 0;
@@ -403,6 +403,27 @@ public final class Commits {
     file.isDeleted = true;
     file.state = State.SAVED;
     files.settle(file);
+  }
+
+  /**
+   * Moves the superseded files at a path and below it. Both paths end with a slash.
+   *
+   * @param to empty when the name is removed. Then their writers save nothing any more
+   */
+  public void moveSuperseded(String from, String to) {
+    for (StagedFile file : files.all()) {
+      if (file.isSuperseded() && (file + "/").startsWith(from)) {
+        String path = to + (file + "/").substring(from.length());
+        try (var _ = file.locked()) {
+          if (to.isEmpty()) {
+            discard(file);
+          } else {
+            files.rekey(file, path.substring(file.volume.length() + 2, path.length() - 1));
+            files.settle(file);
+          }
+        }
+      }
+    }
   }
 
   /** Takes the name of a new file away if no program has got a handle of it. */

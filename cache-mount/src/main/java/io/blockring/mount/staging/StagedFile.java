@@ -598,6 +598,16 @@ public final class StagedFile {
     changes.openedForAppends();
   }
 
+  /** Whether the bucket has all of this file, so that it has the last word about its key. */
+  public boolean isSaved() {
+    return state == State.SAVED && writeErrno == 0;
+  }
+
+  /** Whether this file is open for writing, and another host's change has taken its name. */
+  boolean isSuperseded() {
+    return !isNamed && !isDeleted && !state.isFailed() && hasWriters();
+  }
+
   public boolean hasWriters() {
     return handles.containsValue(true);
   }

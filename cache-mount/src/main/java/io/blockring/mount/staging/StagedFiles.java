@@ -148,6 +148,7 @@ public final class StagedFiles {
   private static boolean isStillRead(StagedFile file) {
     return file.state == State.SAVED
         && !file.isDeleted
+        && !file.isSuperseded()
         && !file.handles.isEmpty()
         && !file.changes.isMerged();
   }
@@ -164,6 +165,26 @@ public final class StagedFiles {
   /** Returns the staged file that a look-up of this key finds; null when there is none. */
   public @Nullable StagedFile named(String volume, String key) {
     return byPath.get("/" + volume + "/" + key);
+  }
+
+  /** Leaves a saved file to its open handles if another host has replaced or removed its object. */
+  public void revalidate(StagedFile file) throws ErrnoException {
+    String version = file + file.baseEtag;
+    if (!file.isSaved()) {
+      return;
+    }
+    OpenObject current = current(file);
+    // An earlier daemon may have removed the key in a rename. The appenders of a log share a file.
+    if (current == null
+        ? !file.isInherited
+        : !current.etag().equals(file.baseEtag) && !file.changes.isAppending()) {
+      try (var _ = file.locked()) {
+        if (file.isSaved() && version.equals(file + file.baseEtag)) {
+          unname(file);
+          file.saveIfPossible();
+        }
+      }
+    }
   }
 
   /** Returns the named files at any depth below a prefix, by their keys and in their order. */
@@ -311,7 +332,7 @@ public final class StagedFiles {
       // A program can still reach a deleted file through /proc/self/fd.
       boolean isReopened =
           (file.isDeleted && !file.handles.isEmpty()) || (!mayWrite && !file.readAs.isEmpty());
-      if (file.isDropped || (!file.isNamed && !isReopened && !regainsName(file, mayWrite))) {
+      if (file.isDropped || (!file.isNamed && !isReopened && !reclaim(file, mayWrite))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
       if (mayWrite && !file.changes.isAppend()) { // The appends of all users arrive.
@@ -333,14 +354,12 @@ public final class StagedFiles {
     }
   }
 
-  /** The kernel releases a handle some time after its close, so a look-up may have come between. */
-  private boolean regainsName(StagedFile file, boolean mayWrite) {
-    if (!mayWrite || file.state != State.SAVED || file.isDeleted) {
-      return false;
+  /** Whether a file without a name may go on. A look-up may have come just before its release. */
+  private boolean reclaim(StagedFile file, boolean mayWrite) {
+    if (mayWrite && file.state == State.SAVED && !file.isDeleted) {
+      file.isNamed = byPath.putIfAbsent(file.toString(), file) == null;
     }
-
-    file.isNamed = byPath.putIfAbsent(file.toString(), file) == null;
-    return file.isNamed;
+    return file.isNamed || file.isSuperseded();
   }
 
   /**
@@ -542,7 +561,7 @@ public final class StagedFiles {
     requireSize(size);
     try (var _ = file.locked()) {
       if ((file.handles.isEmpty() || !file.isDeleted)
-          && (file.isDropped || (!file.isNamed && !regainsName(file, true)))) {
+          && (file.isDropped || (!file.isNamed && !reclaim(file, true)))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
       if (size == 0 && mayShrink && file.writeErrno != 0 && !file.isDeleted) {
