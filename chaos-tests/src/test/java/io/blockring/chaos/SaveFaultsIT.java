@@ -13,6 +13,7 @@ import io.blockring.demo.LocalCluster;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import io.blockring.mount.staging.Journal;
+import io.blockring.origin.Origin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Whatever is killed, cut, failing or full, every acknowledged file is whole in the bucket, no
- * marker precedes a file whose close has failed, and no upload stays open.
+ * marker precedes a file whose close has failed, and no upload of a file stays open.
  *
  * <p>{@code chaos-tests/run SaveFaultsIT --count 200} plays so many faults, two at a time. It also
  * makes so many saves while one node after the other is killed, frozen or restarted, and none may
@@ -227,12 +228,25 @@ class SaveFaultsIT {
                     mount.journal("").stream()
                         .filter(entry -> entry.state().equals("pending"))
                         .toList()),
-        () -> awaitNone("open uploads", bucket::openUploads),
+        () -> awaitNone("open uploads", this::leakedUploads),
         this::checkSaves,
         () ->
             assertThat(counts)
                 .as("what the run has met")
                 .containsKeys("failed close", Save.IN_PARTS));
+  }
+
+  /**
+   * A fault may break a node's last probe of a series off. Only its next one aborts that upload.
+   */
+  private List<String> leakedUploads() {
+    Set<String> series = new HashSet<>();
+    return bucket.openUploads().stream()
+        .filter(
+            key ->
+                !key.contains(Origin.PROBE_KEY)
+                    || !series.add(key.substring(0, key.lastIndexOf('-'))))
+        .toList();
   }
 
   private ExecutorService threads() {
