@@ -1390,6 +1390,7 @@ paths:
                 neededBytes: 0
                 spareBytes: 0
                 excusedNodes: []
+                hasStaleNames: false
                 objects: {total: 0, resident: 0, fetched: 0, failed: 0}
                 bytes: {total: 0, resident: 0, fetched: 0, failed: 0}
                 failures: 0
@@ -1430,6 +1431,7 @@ paths:
                     neededBytes: 420249600
                     spareBytes: 1099301502976
                     excusedNodes: []
+                    hasStaleNames: false
                     objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                     bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                     failures: 1
@@ -1531,6 +1533,7 @@ paths:
                 neededBytes: 420249600
                 spareBytes: 1099301502976
                 excusedNodes: []
+                hasStaleNames: false
                 objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                 bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                 failures: 1
@@ -1567,6 +1570,7 @@ paths:
                 neededBytes: 420249600
                 spareBytes: 1099301502976
                 excusedNodes: []
+                hasStaleNames: false
                 objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                 bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                 failures: 1
@@ -1604,6 +1608,7 @@ paths:
                 neededBytes: 420249600
                 spareBytes: 1099301502976
                 excusedNodes: []
+                hasStaleNames: false
                 objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                 bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                 failures: 1
@@ -1662,6 +1667,7 @@ paths:
                 neededBytes: 420249600
                 spareBytes: 0
                 excusedNodes: []
+                hasStaleNames: false
                 objects: {total: 10, resident: 10, fetched: 0, failed: 0}
                 bytes: {total: 419430400, resident: 419430400, fetched: 0, failed: 0}
                 failures: 0
@@ -2631,7 +2637,7 @@ components:
       type: object
       required:
         [set, node, state, isListed, startedEpochMillis, elapsedMillis, objects, bytes, failures, firstFailures, checkedEpochMillis,
-         etaMillis, neededBytes, spareBytes, excusedNodes]
+         etaMillis, neededBytes, spareBytes, excusedNodes, hasStaleNames]
       properties:
         set: {$ref: '#/components/schemas/WarmSet'}
         node: {type: string, description: 'The node that runs it, or ran it last; empty before.'}
@@ -2674,6 +2680,9 @@ components:
           type: integer
           format: int64
           description: What the fullest owner has left beside the set; negative when the set does not fit, 0 when nothing was missing.
+        hasStaleNames:
+          type: boolean
+          description: The origin did not list a path, so its last known names were used. A newer upload is not counted.
         excusedNodes:
           type: array
           items: {type: string}

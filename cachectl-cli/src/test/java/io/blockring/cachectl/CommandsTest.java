@@ -713,15 +713,12 @@ class CommandsTest {
   }
 
   @Test
-  void enough_may_be_less_than_everything() {
-    assertThat(waitFor("incomplete", "--min-resident", "40").code()).isZero();
-    assertThat(waitFor("incomplete", "--min-resident", "40.1").code()).isEqualTo(3);
-    String unlisted =
+  void a_warmup_by_the_last_known_names_warns() {
+    assertThat(waitFor("complete").err()).doesNotContain("warning");
+    String stale =
         node.example("GET /api/v1/warmups/w-1")
-            .replace("\"isListed\": true", "\"isListed\": false");
-    assertThat(waitFrom(unlisted, "incomplete", "--min-resident", "40").code()).isEqualTo(3);
-    assertThat(cli.run("warmup", "/models/sd", "--min-resident", "40").code()).isEqualTo(64);
-    assertThat(waitFor("complete", "--min-resident", "0").code()).isEqualTo(64);
+            .replace("\"hasStaleNames\": false", "\"hasStaleNames\": true");
+    assertThat(waitFrom(stale, "complete").err()).contains("a new upload is not counted");
   }
 
   @Test

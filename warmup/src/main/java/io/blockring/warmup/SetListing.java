@@ -59,6 +59,9 @@ final class SetListing {
   /** A gate does not wait until an outage is certain: it takes the known names soon. */
   boolean isGate;
 
+  /** Whether the last pass has taken the known names of a path that the bucket did not list. */
+  volatile boolean hasStaleNames;
+
   SetListing(WarmupCluster cluster, WarmSet set, BoundedCalls calls) {
     this.cluster = cluster;
     this.calls = calls;
@@ -68,6 +71,7 @@ final class SetListing {
 
   /** Has the bucket list those of the paths that it has not listed yet in this run. */
   void list(List<String> paths) throws InterruptedException {
+    hasStaleNames = false;
     List<Root> unlisted =
         paths.stream()
             .map(path -> roots.computeIfAbsent(path, Root::new))
@@ -127,6 +131,7 @@ final class SetListing {
     if (!read(root, pages)) {
       throw failure; // Old names do not show that a path is empty.
     }
+    hasStaleNames = true;
     return true;
   }
 

@@ -18,7 +18,7 @@ public interface WarmSetRecords {
   /** Whether this member has to run a set now. It does no harm if two members think so. */
   boolean isMine(String id);
 
-  /** Returns a text that changes whenever blocks may have other owners than before. */
+  /** Returns "RING without ID ID": the ring's fingerprint, and the owners that are away. */
   String owners();
 
   /** Whether no owner is away. */
@@ -77,6 +77,7 @@ public interface WarmSetRecords {
         before.toBuilder()
             .setObjects(check.getObjects().toBuilder().setFetched(before.getObjects().getFetched()))
             .setBytes(check.getBytes().toBuilder().setFetched(before.getBytes().getFetched()))
+            .setHasStaleNames(check.getHasStaleNames())
             .setNeededBytes(check.getNeededBytes())
             .setSpareBytes(check.getSpareBytes())
             .setCheckedEpochMillis(check.getCheckedEpochMillis());

@@ -9,6 +9,7 @@ import io.blockring.wire.v1.Warmup.State;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Decides what a warm set is due for. This is a pure function: it has no clock and asks nobody. ADR
@@ -101,12 +102,23 @@ record WarmSetSchedule(String owners, long ownersSince, boolean isWhole, long no
       return now - ownersSince >= wait.toMillis();
     }
     Warmup found = Objects.requireNonNullElse(entry.found(), last);
+    // The blocks of an owner that was away lie with its stand-ins, where no gate looks any more.
+    if (found.getState() == State.COMPLETE
+        && !set.getDryRun()
+        && isComplete
+        && !away(owners).containsAll(away(entry.state().getFoundOwners()))) {
+      return now - ownersSince >= SETTLING.toMillis();
+    }
     if (found.getState() == State.DOES_NOT_FIT
         && !mayFitNow(entry.state().getRunsList(), found, restMillis)) {
       return false;
     }
     Duration rest = isComplete && found.getState() == State.COMPLETE ? RECHECK : RETRY;
     return set.getKeep() && restMillis >= rest.toMillis();
+  }
+
+  private static List<String> away(String owners) {
+    return Stream.of(owners.split(" ")).skip(2).toList();
   }
 
   private boolean isScheduled(WarmSet set, long lastEpochMillis) {

@@ -59,11 +59,13 @@ final class WarmupCounts {
 
     /** While a pass has not seen everything, what the pass before found counts as well. */
     WarmupAmount shown(boolean isPassOver, boolean isRetried) {
-      long there = isPassOver ? resident : Math.max(resident, residentBefore + fetched);
+      long all = isPassOver ? total : Math.max(total, totalBefore);
+      long there =
+          isPassOver ? resident : Math.max(resident, Math.min(all, residentBefore + fetched));
       // An owner goes on fetching when a call fails, and a later pass only finds the blocks there.
       long arrived = Math.min(missingAtFirst, there - othersAtFirst);
       return WarmupAmount.newBuilder()
-          .setTotal(isPassOver ? total : Math.max(total, totalBefore))
+          .setTotal(all)
           .setResident(there)
           .setFetched(Math.max(fetchedBefore + fetched, arrived))
           .setFailed(isRetried ? 0 : failed)

@@ -165,6 +165,7 @@ final class WarmupRun {
             .setSet(set)
             .setState(seen)
             .setIsListed(isListed)
+            .setHasStaleNames(listing.hasStaleNames)
             .setStartedEpochMillis(startedEpochMillis)
             .setElapsedMillis(Duration.ofNanos(elapsedNanos).toMillis())
             .setNeededBytes(neededBytes)

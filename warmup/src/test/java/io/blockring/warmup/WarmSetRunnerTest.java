@@ -529,4 +529,23 @@ class WarmSetRunnerTest {
     assertThat(end.getState()).isEqualTo(State.INCOMPLETE);
     assertThat(end.getFirstFailures(0).getReason()).contains("a fault of ours");
   }
+
+  @Test
+  void a_set_that_was_complete_without_an_owner_runs_again_when_that_one_is_back() {
+    records.ownersAre("ring without a b");
+    records.put(set("once", "/models"));
+    runner.tick();
+    cluster.replaceByEmpty(cluster.owner(cluster.current("/models/a"), 0));
+    records.ownersAre("ring without b");
+    assertThat(endsAfter(1)).isEqualTo(1);
+    assertThat(endsAfter(5)).isEqualTo(2);
+    assertThat(endsAfter(600)).isEqualTo(2);
+    assertThat(found("once").getState()).isEqualTo(State.COMPLETE);
+
+    cluster.evict(cluster.current("/models/a"), 1);
+    endsAfter(600);
+    records.ownersAre("ring without ");
+    endsAfter(1);
+    assertThat(endsAfter(5)).as("what was evicted stays so").isEqualTo(2);
+  }
 }

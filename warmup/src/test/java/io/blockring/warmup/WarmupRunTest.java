@@ -182,7 +182,9 @@ class WarmupRunTest {
         };
     assertThat(warm("/models/sd").getState()).as("only listings fail").isEqualTo(State.INCOMPLETE);
 
+    assertThat(warm("/models/sd").getHasStaleNames()).isFalse();
     cluster.hasOutage = true;
+    assertThat(warm("/models/sd").getHasStaleNames()).isTrue();
     assertThat(warm("/models/sd").getState()).isEqualTo(State.COMPLETE);
     assertThat(run(set("/models/sd").setPin(true)).run().getState()).isEqualTo(State.COMPLETE);
     assertThat(warm("/models/sdxl").getState()).isEqualTo(State.INCOMPLETE);
@@ -809,5 +811,18 @@ class WarmupRunTest {
     assertThat(half.getIsListed()).isTrue();
     assertThat(half.getBytes().getTotal()).isEqualTo(10L * BLOCK + 1);
     assertThat(end.getElapsedMillis()).isEqualTo(1_100);
+  }
+
+  @Test
+  void blocks_that_are_fetched_again_do_not_count_twice() {
+    WarmupCounts counts = new WarmupCounts();
+    for (int pass = 0; pass < 2; pass++) {
+      counts.beginPass();
+      counts.found(1, 45);
+      counts.add(WarmupResult.Outcome.FETCHED, 1, 45);
+    }
+    Warmup.Builder shown = Warmup.newBuilder();
+    counts.addTo(shown, true);
+    assertThat(shown.getBytes().getResident()).isEqualTo(45);
   }
 }

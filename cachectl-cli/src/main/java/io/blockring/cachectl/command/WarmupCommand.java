@@ -1,7 +1,6 @@
 package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
-import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
@@ -33,8 +32,7 @@ import picocli.CommandLine.Parameters;
       "  cachectl warmup hf://sentence-transformers/all-MiniLM-L6-v2@main --wait",
       "  cachectl warmup /data/imagenet --freshness 24h",
       "  cachectl warmup /models/sd --name sd --keep --pin --include *.safetensors",
-      "  cachectl warmup --from-file list.txt --rate 5GB/s --wait --timeout 15m --min-resident"
-          + " 99.9",
+      "  cachectl warmup --from-file list.txt --rate 5GB/s --wait --timeout 15m",
       "  cachectl warmup list"
     })
 final class WarmupCommand extends Subcommand {
@@ -133,28 +131,14 @@ final class WarmupCommand extends Subcommand {
       description = "Only count what is there, and say whether the rest fits: exit status 0, or 4.")
   private boolean isDryRun;
 
-  @Option(
-      names = "--min-resident",
-      paramLabel = "PERCENT",
-      description = "With --wait: exit status 0 also when this part of the bytes is there.")
-  private double minResident = 100;
-
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    if (!waiting.isWanted() && minResident != 100) {
-      throw refused("--min-resident is for --wait");
-    }
-    if (!(minResident > 0 && minResident <= 100)) {
-      throw refused("--min-resident is " + minResident + ", but must be above 0 and at most 100");
-    }
     AdminClient client = waiting.client();
     Json answer = waiting.begin(client, Request.post(body(), "warmups"));
     if (waiting.isWanted() || isDryRun) {
       showCommits(answer);
       WarmupView view = new WarmupView(invocation);
-      Json last = view.follow(client, waiting, answer);
-      ExitCode end = view.end(last);
-      return (isEnough(last) ? ExitCode.OK : end).code();
+      return view.end(view.follow(client, waiting, answer)).code();
     }
     invocation.print(answer, List.of(answer), WarmupView.columns());
     return 0;
@@ -231,13 +215,6 @@ final class WarmupCommand extends Subcommand {
       throw refused("name at least one path, or one of: list, show, pause, resume, cancel, remove");
     }
     return invocation.paths(all);
-  }
-
-  private boolean isEnough(Json warmup) throws CommandFailure {
-    return minResident < 100
-        && !WarmupView.isRunning(warmup)
-        && warmup.flag("isListed") // Without a complete listing, the total is unknown.
-        && 100 * WarmupView.fraction(warmup) >= minResident;
   }
 
   @Command(

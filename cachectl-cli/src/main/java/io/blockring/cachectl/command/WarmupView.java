@@ -52,6 +52,11 @@ final class WarmupView {
               ? "all objects were deleted meanwhile"
               : Human.oneLine(why.getFirst().text("path") + ": " + why.getFirst().text("reason")));
     }
+    if (answer.has("hasStaleNames") && answer.flag("hasStaleNames")) {
+      invocation
+          .err()
+          .println("warning: the bucket did not answer, so a new upload is not counted");
+    }
     invocation.print(answer, this::printEnd);
     return switch (answer.text("state")) {
       case "complete", "fits", "verified" -> ExitCode.OK;
