@@ -436,7 +436,7 @@ final class BlockTable {
         return extent;
       }
       if (isFilled(extent) && tenants.isExpired(eviction.share(extent), eviction.mark(extent))) {
-        counters.expiredBlocks.add(discard(extent));
+        discard(extent);
       }
     }
     return end == extents.highWater() ? 0 : end;

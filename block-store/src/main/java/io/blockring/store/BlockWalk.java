@@ -99,8 +99,6 @@ public final class BlockWalk {
   /** Chooses blocks by what the index knows of them. One without a slot is always visited. */
   @FunctionalInterface
   public interface Filter {
-    Filter ALL = (_, _, _) -> true;
-
     /** The block's placement hash lies between the two hashes, which are unsigned and inclusive. */
     boolean isWanted(long firstHash, long lastHash, boolean isCopy);
   }

@@ -5,7 +5,6 @@ import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockWalk.BlockHome;
-import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.disk.Directory;
@@ -130,7 +129,7 @@ final class Disk implements AutoCloseable {
     renames.start();
     this.directReads = new DirectReads(nanoTime);
     this.watch = new DiskWatch(this);
-    this.pins = new DiskPins(this);
+    this.pins = new DiskPins(this, table);
     this.upkeep = new Upkeep(this, fileStore, disk.freeFloorBytes(), nanoTime, name + "-flush");
     this.scrub = new Scrub(this, name + "-scrub");
     upkeep.thread.start();
@@ -286,7 +285,6 @@ final class Disk implements AutoCloseable {
       return new StoreStatistics(
           table.blocks(),
           table.bytes,
-          capacity.budgetBytes(),
           table.bytesOf(Tenants.PINNED),
           table.leases(),
           table.usedBytes() + table.leftBytes(),
@@ -406,11 +404,7 @@ final class Disk implements AutoCloseable {
      * @param totalBytes the size of the file system
      */
     static Capacity of(DiskSettings disk, StoreSettings settings, long totalBytes) {
-      long budget =
-          switch (disk.budget()) {
-            case Budget.Bytes given -> given.bytes();
-            case Budget.Percent share -> totalBytes / 100 * share.percent();
-          };
+      long budget = disk.budget().applyAsLong(totalBytes);
       long perExtent = ExtentFiles.FULL_ROOM;
       long inMemory =
           blocksWithin(settings.indexMemoryBytes() / settings.disks().size(), budget / perExtent);

@@ -16,16 +16,8 @@ import java.util.concurrent.TimeoutException;
  * its share. A block in a region is rewritten into a region of the other share, so that its
  * neighbours are not pinned with it.
  */
-final class DiskPins {
+record DiskPins(Disk disk, BlockTable table) {
   private static final int EXTENTS_PER_BATCH = 64;
-
-  private final Disk disk;
-  private final BlockTable table;
-
-  DiskPins(Disk disk) {
-    this.disk = disk;
-    this.table = disk.table;
-  }
 
   KeepCounts pin(BlockKey key, long fingerprint) {
     return table.isCopy(fingerprint)

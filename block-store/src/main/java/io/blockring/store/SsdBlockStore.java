@@ -324,11 +324,6 @@ public final class SsdBlockStore implements BlockStore {
     return counters;
   }
 
-  /** Makes everything written so far durable now, not within the next interval. */
-  public void flush() {
-    disks.forEach(disk -> disk.upkeep.tend());
-  }
-
   @Override
   public void close() {
     watch.stop();

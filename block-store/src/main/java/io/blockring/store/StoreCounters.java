@@ -12,9 +12,6 @@ public final class StoreCounters {
   /** The size of the evicted blocks as readers saw them. */
   public final LongAdder evictedBytes = new LongAdder();
 
-  /** The blocks that outlived their volume's TTL. */
-  public final LongAdder expiredBlocks = new LongAdder();
-
   public final LongAdder corruptBlocks = new LongAdder();
 
   /** The blocks that were not kept: no room could be taken, or the disk failed. */

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongUnaryOperator;
 
 /**
  * The settings of a block store.
@@ -109,17 +110,8 @@ public record StoreSettings(
   /**
    * The settings of one disk, on which the store uses one directory.
    *
-   * @param budget how much of the disk may be used, index included
+   * @param budget gives the bytes that may be used, index included, for the file system's size
    * @param freeFloorBytes what should stay free for others; the store shrinks when they take it
    */
-  public record DiskSettings(Path path, Budget budget, long freeFloorBytes) {}
-
-  /** How much of a disk the store may use. */
-  public sealed interface Budget {
-    /** A number of bytes. */
-    record Bytes(long bytes) implements Budget {}
-
-    /** A share of the file system's size. */
-    record Percent(int percent) implements Budget {}
-  }
+  public record DiskSettings(Path path, LongUnaryOperator budget, long freeFloorBytes) {}
 }

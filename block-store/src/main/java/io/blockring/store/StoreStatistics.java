@@ -17,7 +17,6 @@ import java.util.List;
 public record StoreStatistics(
     long blocks,
     long bytes,
-    long budgetBytes,
     long pinnedBytes,
     long activeLeases,
     long capacityBytes,
@@ -67,7 +66,7 @@ public record StoreStatistics(
   /** Returns the statistics of one disk that is down, and so has no blocks and no room. */
   static StoreStatistics ofDiskThatIsDown(String path, String trouble) {
     Disk down = new Disk(path, DiskState.DOWN, trouble, 0, 0, 0, 0, false, false, 0, 0);
-    return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, List.of(down));
+    return new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, List.of(down));
   }
 
   /** Returns the sum of both statistics. */
@@ -77,7 +76,6 @@ public record StoreStatistics(
     return new StoreStatistics(
         blocks + other.blocks,
         bytes + other.bytes,
-        budgetBytes + other.budgetBytes,
         pinnedBytes + other.pinnedBytes,
         activeLeases + other.activeLeases,
         capacityBytes + other.capacityBytes,

@@ -32,7 +32,7 @@ class BlockWalkTest {
   }
 
   private static List<KeptBlock> walk(BlockStore store) {
-    return walk(store, BlockWalk.Filter.ALL);
+    return walk(store, (_, _, _) -> true);
   }
 
   private static List<KeptBlock> walk(BlockStore store, BlockWalk.Filter filter) {
@@ -173,7 +173,7 @@ class BlockWalkTest {
       for (int i = 0; i < 9; i++) {
         TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES);
       }
-      BlockWalk walk = store.walk(BlockWalk.Filter.ALL);
+      BlockWalk walk = store.walk((_, _, _) -> true);
       assertThat(walk.next()).isNotNull();
       for (int i = 0; i < 9; i++) {
         store.drop(TestBlocks.key(i), DropReason.ASKED);

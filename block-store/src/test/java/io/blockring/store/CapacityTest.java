@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.store.BlockStore.Reservation;
 import io.blockring.store.Disk.Capacity;
-import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,7 +77,7 @@ class CapacityTest {
         }
         assertThat(TestBlocks.allocatedBytes(directory)).isLessThanOrEqualTo(BUDGET);
       }
-      store.flush();
+      TestBlocks.flush(store);
       StoreStatistics now = store.statistics();
       double ssd = (double) TestBlocks.allocatedBytes(directory) / now.bytes();
       double budget = (double) BUDGET / now.bytes();
@@ -110,7 +109,7 @@ class CapacityTest {
 
   private SsdBlockStore open() throws IOException {
     return SsdBlockStore.open(
-        TestBlocks.settings(0.25, new DiskSettings(directory, new Budget.Bytes(BUDGET), 0)));
+        TestBlocks.settings(0.25, new DiskSettings(directory, _ -> BUDGET, 0)));
   }
 
   private static long leftBytes(StoreStatistics store) {
@@ -119,8 +118,8 @@ class CapacityTest {
 
   @Test
   void the_index_is_bounded_by_its_memory_and_by_its_room_on_the_disk() {
-    DiskSettings small = new DiskSettings(directory, new Budget.Bytes(3200L * MIB), 0);
-    DiskSettings large = new DiskSettings(directory.resolve("b"), new Budget.Bytes(1L << 40), 0);
+    DiskSettings small = new DiskSettings(directory, _ -> 3200L * MIB, 0);
+    DiskSettings large = new DiskSettings(directory.resolve("b"), _ -> 1L << 40, 0);
     StoreSettings settings = StoreSettings.of(List.of(small, large), 1, 1, 0, 128 * MIB);
     Capacity capacity = Capacity.of(small, settings, 0);
     assertThat(capacity).isEqualTo(new Capacity(3200L * MIB, 100 * MIB, 3100L * MIB, 773, MIB));

@@ -42,7 +42,7 @@ class CopyMarkTest {
       assertThat(store.statistics().copyBytes()).isEqualTo(store.statistics().usedBytes());
       TestBlocks.put(store, owned, length);
       TestBlocks.put(store, demoted, length);
-      store.flush();
+      TestBlocks.flush(store);
       store.setCopy(promoted, false);
       store.setCopy(demoted, true);
       before = store.statistics();
@@ -51,7 +51,7 @@ class CopyMarkTest {
       assertThat(store.statistics().copyBlocks()).isEqualTo(2);
       assertThat(store.statistics().copyBytes()).isEqualTo(before.copyBytes());
       assertThat(store.statistics().usedBytes()).isEqualTo(before.usedBytes());
-      BlockWalk walk = store.walk(BlockWalk.Filter.ALL);
+      BlockWalk walk = store.walk((_, _, _) -> true);
       for (int i = 0; i < 4; i++) {
         BlockWalk.KeptBlock block = Objects.requireNonNull(walk.next());
         assertThat(block.isCopy())

@@ -120,7 +120,7 @@ class DamageTest {
       for (int i = 0; i < first; i++) {
         TestBlocks.put(store, TestBlocks.key(i), 1000);
       }
-      store.flush();
+      TestBlocks.flush(store);
       TestBlocks.put(store, TestBlocks.key(first), 1000);
     }
     flip(directory.resolve(DiskFormat.INDEX), 100);
@@ -169,7 +169,7 @@ class DamageTest {
         TestBlocks.put(store, TestBlocks.anyKey(i), length(i));
       }
     }
-    store.flush();
+    TestBlocks.flush(store);
   }
 
   private static int countMisses(SsdBlockStore store) {

@@ -78,7 +78,7 @@ class DiskBayTest {
       assertThat(first.lease(key(1), FingerprintMap.of(key(1)))).isNull();
       assertThat(first.reserve(key(2), VOLUME, 0, 100, false)).isNull();
       assertThat(first.table.leases()).isOne();
-      BlockWalk walk = new BlockWalk(List.of(first), true, BlockWalk.Filter.ALL);
+      BlockWalk walk = new BlockWalk(List.of(first), true, (_, _, _) -> true);
       assertThat(walk.next()).isNull();
       assertThat(walk.hasReadAll()).isFalse();
       bay.attend();

@@ -5,7 +5,6 @@ import static io.blockring.store.TestBlocks.packedKey;
 import static io.blockring.store.TestBlocks.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.VolumeKeeping.Priority;
@@ -43,12 +42,7 @@ class DiskFormatTest {
     VolumeKeeping packing =
         new VolumeKeeping(Compression.LZ4, 0.1, 1, Duration.ZERO, Priority.NORMAL);
     StoreSettings settings =
-        StoreSettings.of(
-                List.of(new DiskSettings(path, new Budget.Bytes(64 << 20), 0)),
-                4,
-                2,
-                0.25,
-                512L << 20)
+        StoreSettings.of(List.of(new DiskSettings(path, _ -> 64 << 20, 0)), 4, 2, 0.25, 512L << 20)
             .withVolumes(Map.of(TestBlocks.PACKING_VOLUME, packing));
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       put(store, key(0), 1 << 20);

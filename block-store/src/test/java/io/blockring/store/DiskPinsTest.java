@@ -59,7 +59,7 @@ class DiskPinsTest {
         assertThat(TestBlocks.put(store, pinned(i), length(i))).isTrue();
         assertThat(TestBlocks.put(store, TestBlocks.key(500 + i), SMALL)).isTrue();
       }
-      store.flush();
+      TestBlocks.flush(store);
       for (int i = 0; i < blocks; i++) {
         assertThat(keep(store, KeepAction.PIN, pinned(i))).isEqualTo(KeepCounts.ofDone(length(i)));
       }
@@ -130,7 +130,7 @@ class DiskPinsTest {
         TestBlocks.put(store, pinned(i), length(i));
         keep(store, KeepAction.PIN, pinned(i));
       }
-      store.flush();
+      TestBlocks.flush(store);
       assertThat(store.statistics().pinnedBytes()).isPositive();
       KeepCounts unpinned = store.unpinAll();
       assertThat(unpinned.done()).isEqualTo(blocks);

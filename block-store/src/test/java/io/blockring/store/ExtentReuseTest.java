@@ -36,7 +36,7 @@ class ExtentReuseTest {
             SsdBlockStore.open(TestBlocks.settings(TestBlocks.disk(directory, 4)));
         Connection connection = Connection.open()) {
       assertThat(TestBlocks.put(store, old, BLOCK_BYTES)).isTrue();
-      store.flush();
+      TestBlocks.flush(store);
 
       long position;
       int queued;
@@ -49,7 +49,7 @@ class ExtentReuseTest {
       try (BlockLease lease = TestBlocks.lease(store, fresh)) {
         assertThat(lease.position()).as("the same extent was taken").isEqualTo(position);
       }
-      store.flush();
+      TestBlocks.flush(store);
 
       assertThat(queued).isGreaterThan(64 * 1024);
       assertThat(connection.receive(queued))

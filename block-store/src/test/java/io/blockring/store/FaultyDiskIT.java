@@ -82,7 +82,7 @@ class FaultyDiskIT {
   void read_only_disk_is_read_and_takes_blocks_again_when_it_is_writable() throws Exception {
     try (SsdBlockStore store = open()) {
       fill(store);
-      store.flush();
+      TestBlocks.flush(store);
       disk.refuseWrites();
       Iterator<BlockKey> others =
           IntStream.range(BLOCKS, 2 * BLOCKS).mapToObj(TestBlocks::key).iterator();
@@ -117,7 +117,7 @@ class FaultyDiskIT {
         assertThat(TestBlocks.put(store, TestBlocks.key(blocks++), TestBlocks.EXTENT_BYTES))
             .isTrue();
       }
-      store.flush();
+      TestBlocks.flush(store);
       disk.cutOff(48 << 20);
       StoreStatistics.Disk seen = store.statistics().disks().getFirst();
       for (int i = 0; i < blocks && seen.state() == DiskState.HEALTHY; i++) {
@@ -141,7 +141,7 @@ class FaultyDiskIT {
       throws Exception {
     try (SsdBlockStore store = open()) {
       fill(store);
-      store.flush();
+      TestBlocks.flush(store);
       long there = store.statistics().blocks();
       disk.pullOut();
       await(store, () -> state(store) == DiskState.DOWN && !disk.isInUse());

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.store.BlockStore.Reservation;
-import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.StoreStatistics.DiskState;
 import java.io.IOException;
@@ -41,7 +40,7 @@ class FullDiskIT {
 
   /** The budget says 64 MB, the file system has 24: also the one without ZERO_RANGE. */
   private SsdBlockStore open() throws IOException {
-    DiskSettings disk = new DiskSettings(directory, new Budget.Bytes(64 << 20), 0);
+    DiskSettings disk = new DiskSettings(directory, _ -> 64 << 20, 0);
     return SsdBlockStore.open(TestBlocks.settings(disk));
   }
 
@@ -86,7 +85,7 @@ class FullDiskIT {
 
       assertThat(store.statistics().disks()).allMatch(disk -> disk.isFull() && disk.isHealthy());
       Files.delete(others);
-      store.flush();
+      TestBlocks.flush(store);
       assertThat(TestBlocks.put(store, TestBlocks.key(2), TestBlocks.EXTENT_BYTES)).isTrue();
       assertThat(store.statistics().blocks()).isEqualTo(2);
       assertAllRight(store, TestBlocks.EXTENT_BYTES);
@@ -106,12 +105,12 @@ class FullDiskIT {
       }
       for (int i = 0; i < 10; i++) {
         assertThat(TestBlocks.put(store, TestBlocks.key(i), TestBlocks.EXTENT_BYTES)).isFalse();
-        store.flush();
+        TestBlocks.flush(store);
       }
       assertThat(store.statistics().disks().getFirst().state()).isEqualTo(DiskState.HEALTHY);
 
       Files.delete(others.getFirst());
-      store.flush();
+      TestBlocks.flush(store);
       assertThat(TestBlocks.put(store, TestBlocks.key(1), TestBlocks.EXTENT_BYTES)).isTrue();
       assertAllRight(store, TestBlocks.EXTENT_BYTES);
     }

@@ -108,7 +108,7 @@ class KilledWriterIT {
         }
         flushed.append("committed ").append(number).append(' ').append(length).append('\n');
         if (number % BATCH == 0) {
-          store.flush();
+          TestBlocks.flush(store);
           System.out.print(flushed);
           System.out.flush();
           flushed.setLength(0);

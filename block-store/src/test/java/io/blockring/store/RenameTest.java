@@ -32,7 +32,7 @@ class RenameTest {
       TestBlocks.put(store, old, length);
       TestBlocks.put(store, key(8), 500);
       if (isFlushed) {
-        store.flush();
+        TestBlocks.flush(store);
       }
       assertThat(store.rename(old, key(9), length - 1).join()).as("another length").isFalse();
       assertThat(store.rename(old, key(8), length).join()).as("a key in use").isFalse();

@@ -2,7 +2,6 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
@@ -118,8 +117,7 @@ class RestartTest {
       assertThat(LARGE_DISK_BYTES / EXTENT_BYTES / large.segmentExtents()).isBetween(128L, 255L);
     }
     StoreSettings settings =
-        TestBlocks.settings(
-            0, new DiskSettings(directory.resolve("fresh"), new Budget.Bytes(1L << 30), 0));
+        TestBlocks.settings(0, new DiskSettings(directory.resolve("fresh"), _ -> 1L << 30, 0));
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       assertThat(TestBlocks.put(store, TestBlocks.key(1), EXTENT_BYTES)).isTrue();
     }
@@ -153,7 +151,7 @@ class RestartTest {
   }
 
   private StoreSettings settings(long indexMemoryBytes, long budgetBytes) {
-    DiskSettings disk = new DiskSettings(directory, new Budget.Bytes(budgetBytes), 0);
+    DiskSettings disk = new DiskSettings(directory, _ -> budgetBytes, 0);
     return StoreSettings.of(List.of(disk), 1, 1, 0.25, indexMemoryBytes);
   }
 

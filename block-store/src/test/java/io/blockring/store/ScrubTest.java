@@ -30,7 +30,7 @@ class ScrubTest {
     for (int number = 10; number < 20; number++) {
       TestBlocks.put(store, TestBlocks.key(number), SMALL);
     }
-    store.flush();
+    TestBlocks.flush(store);
   }
 
   @AfterEach
@@ -87,7 +87,7 @@ class ScrubTest {
     int plainBlocks = 13;
     TestBlocks.put(store, TestBlocks.packedKey(30), LENGTH);
     TestBlocks.put(store, TestBlocks.packedKey(31), LENGTH);
-    store.flush();
+    TestBlocks.flush(store);
     long bad;
     try (BlockLease lease = TestBlocks.lease(store, TestBlocks.packedKey(30))) {
       bad = lease.position() + 100_000;

@@ -118,7 +118,7 @@ class SlowDiskIT {
     // A long deadline: the build machine's own disk may really be slow.
     try (SsdBlockStore store = open(SOON)) {
       fill(store);
-      store.flush();
+      TestBlocks.flush(store);
       forgetPages();
       assertThat(readersOf(store, 16)).isEqualTo(BLOCKS);
       assertThat(state(store)).isEqualTo(DiskState.HEALTHY);

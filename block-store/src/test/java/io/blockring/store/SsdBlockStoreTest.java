@@ -14,7 +14,6 @@ import io.blockring.store.BlockStore.DropReason;
 import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockStore.KeepCounts;
 import io.blockring.store.BlockStore.Reservation;
-import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.VolumeKeeping.Priority;
@@ -146,7 +145,7 @@ class SsdBlockStoreTest {
 
   @Test
   void budget_too_small_for_four_extents_is_refused_with_both_numbers() {
-    DiskSettings disk = new DiskSettings(directory, new Budget.Bytes(5_000_000), 0);
+    DiskSettings disk = new DiskSettings(directory, _ -> 5_000_000, 0);
     assertThatThrownBy(() -> SsdBlockStore.open(TestBlocks.settings(disk)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("5000000")
@@ -162,10 +161,10 @@ class SsdBlockStoreTest {
     }
     DiskSettings smaller = TestBlocks.disk(directory, 6);
     try (SsdBlockStore store = SsdBlockStore.open(TestBlocks.settings(smaller), () -> 0)) {
-      store.flush();
+      TestBlocks.flush(store);
       assertThat(store.statistics().blocks()).isEqualTo(6);
       assertThat(TestBlocks.allocatedBytes(directory))
-          .isLessThanOrEqualTo(((Budget.Bytes) smaller.budget()).bytes());
+          .isLessThanOrEqualTo(smaller.budget().applyAsLong(0));
     }
   }
 
@@ -296,12 +295,12 @@ class SsdBlockStoreTest {
         .hasMessageContaining("each path once");
     assertThatThrownBy(() -> SsdBlockStore.open(TestBlocks.settings(broken)))
         .isInstanceOf(IOException.class);
-    DiskSettings well = new DiskSettings(directory.resolve("well"), new Budget.Percent(50), 0);
+    DiskSettings well = new DiskSettings(directory.resolve("well"), size -> size / 100 * 50, 0);
     try (SsdBlockStore store = SsdBlockStore.open(TestBlocks.settings(broken, well))) {
       assertThat(store.statistics().disks().getFirst().trouble()).contains("file");
-      assertThat(store.statistics().budgetBytes())
+      assertThat(store.statistics().disks().getLast().budgetBytes())
           .isEqualTo(Files.getFileStore(directory).getTotalSpace() / 100 * 50);
-      assertThat(store.walk(BlockWalk.Filter.ALL).hasReadAll()).isFalse();
+      assertThat(store.walk((_, _, _) -> true).hasReadAll()).isFalse();
       assertThat(put(store, key(1), 100)).isTrue();
     }
   }
@@ -314,7 +313,7 @@ class SsdBlockStoreTest {
       assertThat(store.isWritable()).isTrue();
       assertThat(store.keepsCopies()).isTrue();
       assertThat(store.awaitedDisk(key(1))).isNull();
-      assertThat(store.walk(BlockWalk.Filter.ALL).hasReadAll()).isTrue();
+      assertThat(store.walk((_, _, _) -> true).hasReadAll()).isTrue();
       DiskHealth health = store.disks.getFirst().health;
       for (DiskHealth.Side side : List.of(health.writes, health.reads)) {
         assertThat(store.contains(key(1))).isTrue();
@@ -373,11 +372,11 @@ class SsdBlockStoreTest {
       store.drop(key(2), DropReason.CORRUPT);
       store.drop(key(3), DropReason.ASKED);
       now.set(Duration.ofHours(1).toNanos());
-      store.flush();
+      TestBlocks.flush(store);
       assertThat(store.statistics().blocks()).isEqualTo(2);
       now.set(Duration.ofHours(3).toNanos());
-      store.flush();
-      assertThat(store.counters().expiredBlocks.sum()).isEqualTo(2);
+      TestBlocks.flush(store);
+      assertThat(store.statistics().blocks()).isZero();
       assertThat(store.counters().corruptBlocks.sum()).isOne();
       assertThat(store.counters().evictedBytes.sum()).isEqualTo(SMALL_LIMIT);
       assertThat(store.counters().writtenBytes.sum()).isEqualTo(5L * SMALL_LIMIT);
@@ -423,9 +422,8 @@ class SsdBlockStoreTest {
 
   @Test
   void the_figures_of_disks_add_up() {
-    StoreStatistics one = new StoreStatistics(1, 2, 3, 4, 5, 6, 7, 8, 9, List.of());
-    assertThat(one.plus(one))
-        .isEqualTo(new StoreStatistics(2, 4, 6, 8, 10, 12, 14, 16, 18, List.of()));
+    StoreStatistics one = new StoreStatistics(1, 2, 3, 4, 5, 6, 7, 8, List.of());
+    assertThat(one.plus(one)).isEqualTo(new StoreStatistics(2, 4, 6, 8, 10, 12, 14, 16, List.of()));
     assertThat(new KeepCounts(1, 2, 3, 4, "first").plus(new KeepCounts(1, 2, 3, 4, "second")))
         .isEqualTo(new KeepCounts(2, 4, 6, 8, "first"));
   }

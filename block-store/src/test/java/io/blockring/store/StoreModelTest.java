@@ -72,14 +72,16 @@ class StoreModelTest {
       store.drop(key, DropReason.ASKED);
       assertThat(store.contains(key)).isFalse();
     } else if (dice < 96) {
-      store.flush();
+      TestBlocks.flush(store);
       rememberCommitted(store);
     } else if (dice < 98) {
       return crash(store);
     } else {
       return restart(store);
     }
-    assertThat(plainBytes(store)).isLessThan(store.statistics().budgetBytes());
+    assertThat(plainBytes(store))
+        .isLessThan(
+            store.statistics().disks().stream().mapToLong(StoreStatistics.Disk::budgetBytes).sum());
     return store;
   }
 

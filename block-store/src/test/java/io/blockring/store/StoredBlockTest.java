@@ -55,7 +55,7 @@ class StoredBlockTest {
 
   private BlockLease cold(BlockKey key, int length) throws Exception {
     put(store, key, length);
-    store.flush();
+    TestBlocks.flush(store);
     PageCache.dropPages(file());
     long first = store.disks.getFirst().files.dataPosition(Place.large(0, length));
     assumeFalse(file().isCounted(first, 1), "the pages stay in memory here");
@@ -144,7 +144,7 @@ class StoredBlockTest {
   @Test
   void the_scrub_reads_a_header_that_readers_remember() throws Exception {
     put(store, key(1), LENGTH);
-    store.flush();
+    TestBlocks.flush(store);
     assertThat(TestBlocks.read(store, key(1))).isNotNull();
     file().write(ByteBuffer.allocateDirect(8), BlockHeader.FIXED_BYTES);
     store.disks.getFirst().scrub.step();

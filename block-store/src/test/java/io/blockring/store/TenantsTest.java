@@ -234,9 +234,9 @@ class TenantsTest {
     // As after a restart of a node that was down: the age is in the index.
     Disk restarted = restarted(disk, Map.of(OWN, keeping(Duration.ofHours(16))));
     for (Disk one : List.of(disk, restarted)) {
+      assertThat(one.table.blocks()).isEqualTo(201);
       expire(one);
       assertThat(one.table.blocks()).isEqualTo(101);
-      assertThat(one.counters.expiredBlocks.sum()).isEqualTo(100);
       assertThat(one.isHit(OWN, 100, length)).as("filled later").isTrue();
       assertThat(one.isHit(OTHER, FOREIGN, length)).as("has no ttl").isTrue();
     }
@@ -265,8 +265,9 @@ class TenantsTest {
     disk.isHit(OWN, false, 1, 10_000);
     disk.isHit(OWN, true, 2, 10_000);
     seconds.addAndGet(Duration.ofHours(18).toSeconds());
+    assertThat(disk.table.blocks()).isEqualTo(2);
     expire(disk);
-    assertThat(disk.counters.expiredBlocks.sum()).isEqualTo(2);
+    assertThat(disk.table.blocks()).isZero();
     assertThat(disk.table.usedBytes()).isZero();
   }
 

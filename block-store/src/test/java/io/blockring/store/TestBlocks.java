@@ -4,7 +4,6 @@ import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.BlockStore.Reservation;
-import io.blockring.store.StoreSettings.Budget;
 import io.blockring.store.StoreSettings.DiskSettings;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -122,7 +121,7 @@ final class TestBlocks {
   static DiskSettings disk(Path path, int extents) {
     long room = extents * (EXTENT_BYTES + 8192L);
     long bytes = room + Math.max(1 << 20, room / 31); // The index takes a 32nd.
-    return new DiskSettings(path, new Budget.Bytes(bytes), 0);
+    return new DiskSettings(path, _ -> bytes, 0);
   }
 
   /** Flushes only when asked to. */
@@ -170,5 +169,10 @@ final class TestBlocks {
     try (BufferedReader lines = du.inputReader()) {
       return Long.parseLong(lines.readLine().replaceFirst("\\s.*", ""));
     }
+  }
+
+  /** Makes everything written so far durable now, not within the next interval. */
+  static void flush(SsdBlockStore store) {
+    store.disks.forEach(disk -> disk.upkeep.tend());
   }
 }

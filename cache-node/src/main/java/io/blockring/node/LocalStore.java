@@ -1,7 +1,6 @@
 package io.blockring.node;
 
 import io.blockring.client.names.VolumeId;
-import io.blockring.node.config.Amount;
 import io.blockring.node.config.LimitSettings.Pool;
 import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
@@ -25,7 +24,9 @@ final class LocalStore {
             .map(
                 disk ->
                     new StoreSettings.DiskSettings(
-                        disk.path(), budget(disk.budget()), disk.freeSpaceFloor().bytes()))
+                        disk.path(),
+                        size -> disk.budget().bytes(size, 0),
+                        disk.freeSpaceFloor().bytes()))
             .toList();
     try {
       return SsdBlockStore.open(
@@ -63,11 +64,5 @@ final class LocalStore {
         share.ceiling().fractionOf(budgetBytes),
         share.ttl(),
         share.priority());
-  }
-
-  private static StoreSettings.Budget budget(Amount budget) {
-    return budget.unit() == Amount.Unit.PERCENT
-        ? new StoreSettings.Budget.Percent((int) budget.number())
-        : new StoreSettings.Budget.Bytes(budget.number());
   }
 }

@@ -297,9 +297,7 @@ class LocalCopiesTest {
   }
 
   private BlockStore store(String name) throws Exception {
-    var disk =
-        new StoreSettings.DiskSettings(
-            folder.resolve(name), new StoreSettings.Budget.Bytes(64L << 20), 0);
+    var disk = new StoreSettings.DiskSettings(folder.resolve(name), _ -> 64L << 20, 0);
     BlockStore opened = SsdBlockStore.open(StoreSettings.of(List.of(disk), 4, 2, 0.25, 512L << 20));
     parts.push(opened);
     return opened;

@@ -67,9 +67,7 @@ class StoreSourceTest {
     store =
         SsdBlockStore.open(
             StoreSettings.of(
-                List.of(
-                    new StoreSettings.DiskSettings(
-                        disk, new StoreSettings.Budget.Bytes(64 << 20), 0)),
+                List.of(new StoreSettings.DiskSettings(disk, _ -> 64 << 20, 0)),
                 4,
                 2,
                 0.25,

@@ -29,7 +29,7 @@ class DiskChecksTest {
             isIndexFull,
             0,
             0);
-    StoreStatistics store = new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0, List.of(disk));
+    StoreStatistics store = new StoreStatistics(0, 0, 0, 0, 0, 0, 0, 0, List.of(disk));
 
     assertThat(DiskChecks.run(store, directory))
         .filteredOn(finding -> finding.getCode().equals("index_full"))

@@ -37,9 +37,7 @@ class LocalProblemsTest {
   private BlockStore store(long freeFloorBytes) throws IOException {
     return SsdBlockStore.open(
         StoreSettings.of(
-            List.of(
-                new StoreSettings.DiskSettings(
-                    directory, new StoreSettings.Budget.Bytes(64 << 20), freeFloorBytes)),
+            List.of(new StoreSettings.DiskSettings(directory, _ -> 64 << 20, freeFloorBytes)),
             4,
             2,
             0.25,

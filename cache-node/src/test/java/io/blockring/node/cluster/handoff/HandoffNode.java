@@ -153,9 +153,7 @@ final class HandoffNode implements AutoCloseable {
 
   private StoreSettings storeSettings() {
     return StoreSettings.of(
-            List.of(
-                new StoreSettings.DiskSettings(
-                    folder.resolve("disk"), new StoreSettings.Budget.Bytes(256L << 20), 0)),
+            List.of(new StoreSettings.DiskSettings(folder.resolve("disk"), _ -> 256L << 20, 0)),
             4,
             2,
             0.25,

@@ -277,7 +277,7 @@ class HandoffTest {
     awaitAllAtTheirOwners(blocks);
     assertThat(nodes.stream().skip(1).mapToLong(n -> n.store.statistics().pinnedBytes()).sum())
         .isPositive();
-    BlockWalk kept = leaving.store.walk(BlockWalk.Filter.ALL);
+    BlockWalk kept = leaving.store.walk((_, _, _) -> true);
     for (KeptBlock one = kept.next(); one != null; one = kept.next()) {
       assertThat(one.isPinned()).as("one pin in the cluster is enough").isFalse();
     }
