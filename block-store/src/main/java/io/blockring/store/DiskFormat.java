@@ -63,7 +63,7 @@ record DiskFormat(long diskId, int segmentExtents) {
             .findFirst()
             .orElse(SEGMENT_EXTENTS.getLast());
     DiskFormat fresh = new DiskFormat(new SecureRandom().nextLong(), segmentExtents);
-    fresh.write(directory);
+    DurableFile.replace(file, fresh.text().getBytes(StandardCharsets.ISO_8859_1));
     return fresh;
   }
 
@@ -98,11 +98,6 @@ record DiskFormat(long diskId, int segmentExtents) {
             .formatted(BlockHeader.VERSION, diskId, EXTENT_BYTES, segmentExtents);
     int crc = BlockHeader.crc(StandardCharsets.ISO_8859_1.encode(head), head.length());
     return head + "crc32c %08x\n".formatted(crc);
-  }
-
-  private void write(Directory directory) throws IOException {
-    DurableFile.replace(
-        directory.path().resolve(FILE), text().getBytes(StandardCharsets.ISO_8859_1));
   }
 
   /** Removes the store's own files; whatever else lies there is not ours. */

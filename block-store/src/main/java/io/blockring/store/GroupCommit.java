@@ -1,9 +1,10 @@
 package io.blockring.store;
 
+import com.google.common.collect.Iterables;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -72,10 +73,7 @@ final class GroupCommit {
         file.sync();
         spilledBytes.set(0);
       }
-      Iterator<Map.Entry<Long, Place>> blocks = flushed.entrySet().iterator();
-      while (blocks.hasNext()) {
-        addSomeToIndex(blocks);
-      }
+      Iterables.partition(flushed.entrySet(), ADDED_PER_BATCH).forEach(this::addToIndex);
     } catch (IOException e) {
       synchronized (table) {
         flushed.forEach(table::remove);
@@ -89,10 +87,9 @@ final class GroupCommit {
     return isAnythingAdded;
   }
 
-  private void addSomeToIndex(Iterator<Map.Entry<Long, Place>> flushed) {
+  private void addToIndex(List<Map.Entry<Long, Place>> flushed) {
     synchronized (table) {
-      for (int i = 0; i < ADDED_PER_BATCH && flushed.hasNext(); i++) {
-        Map.Entry<Long, Place> block = flushed.next();
+      for (Map.Entry<Long, Place> block : flushed) {
         // A block that was evicted and written again during the flush is not durable yet.
         if (!batch.containsKey(block.getKey())) {
           table.commit(block.getKey(), block.getValue());

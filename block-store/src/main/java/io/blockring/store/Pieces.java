@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * so that a small range decodes a piece and not the block. A piece that does not shrink is stored
  * as it is. Nothing here is trusted: what comes out is verified by the block's cell checksums.
  */
-final class Pieces {
+record Pieces(int length, int[] ends) {
   /** The uncompressed size of a piece, a multiple of a cell. The last piece may be shorter. */
   static final int BYTES = 64 * 1024;
 
@@ -24,14 +24,6 @@ final class Pieces {
   /** Each write thread's buffer for compressing, allocated on first use. */
   private static final ThreadLocal<ByteBuffer> PACKED =
       ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(EXTENT_BYTES / 2));
-
-  private final int length;
-  private final int[] ends;
-
-  private Pieces(int length, int[] ends) {
-    this.length = length;
-    this.ends = ends;
-  }
 
   static int count(int length) {
     return (length + BYTES - 1) / BYTES;

@@ -14,19 +14,13 @@ import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A directory that belongs to one process at a time, from {@link #take} to {@link #close}. */
-public final class Directory implements AutoCloseable {
-  private final Path path;
-  private final FileChannel lockFile;
-
-  /** The lock file as its file system knows it: device and inode. */
-  private final @Nullable Object identity;
-
-  private Directory(Path path, FileChannel lockFile) throws IOException {
-    this.path = path;
-    this.lockFile = lockFile;
-    this.identity = identity(path);
-  }
+/**
+ * A directory that belongs to one process at a time, from {@link #take} to {@link #close}.
+ *
+ * @param identity the lock file as its file system knows it: device and inode
+ */
+public record Directory(Path path, FileChannel lockFile, @Nullable Object identity)
+    implements AutoCloseable {
 
   /**
    * Makes the directory if need be and takes its lock, which the kernel releases when the process
@@ -44,15 +38,11 @@ public final class Directory implements AutoCloseable {
     }
     try {
       requireReusableRanges(path);
-      return new Directory(path, lockFile);
+      return new Directory(path, lockFile, identity(path));
     } catch (IOException e) {
       lockFile.close();
       throw e;
     }
-  }
-
-  public Path path() {
-    return path;
   }
 
   /**
