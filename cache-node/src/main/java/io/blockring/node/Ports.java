@@ -217,17 +217,11 @@ final class Ports {
     AdminServer server =
         node.closing(
             new AdminServer(
-                host,
-                port,
-                node.security.tls(),
-                access,
-                routes,
-                node.metrics::scrape,
-                node.audit::add));
+                node.security.tls(), access, routes, node.metrics::scrape, node.audit::add));
     admin.watch(server.connectionLimit(), server.pools());
     try {
       health.start();
-      return server.start(health);
+      return server.start(host, port, health);
     } catch (IOException e) {
       throw StartException.port("admin port", "ports.admin", host, port, e);
     }

@@ -12,18 +12,6 @@ public final class AdminLimits {
 
   public static final int MAX_CONNECTIONS = LimitSettings.ADMIN_CONNECTIONS;
 
-  /** The number of concurrent requests to the API. */
-  public static final int MAX_REQUESTS = 64;
-
-  /** The number of concurrent downloads. */
-  public static final int MAX_STREAMS = 16;
-
-  /** The number of concurrent requests from gates. */
-  public static final int MAX_GATES = 32;
-
-  /** The number of concurrent requests for metrics and readiness. */
-  public static final int MAX_PROBES = 8;
-
   /** How far back the history goes. */
   public static final Duration MAX_HISTORY = Duration.ofHours(1);
 

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the admin API on one address. Event loops only move bytes; every request runs on a thread
- * of its own, within the limits of {@link AdminLimits}. Safe for many threads.
+ * of its own, within the limits of {@link AdminLimits} and {@link RequestKind}. Safe for many
+ * threads.
  */
 public final class AdminServer implements AutoCloseable {
   private static final long START_SECONDS = 10;
@@ -46,24 +47,18 @@ public final class AdminServer implements AutoCloseable {
   private final @Nullable TlsIdentity tls;
   private final AdminAccess access;
   private final Consumer<AuditEntry.Builder> audit;
-  private final String host;
-  private final int port;
   private final Map<RequestKind, Permits> pools = new EnumMap<>(RequestKind.class);
   private final List<Route> routes;
   private final ConnectionLimit connections =
       new ConnectionLimit("admin", AdminLimits.MAX_CONNECTIONS, new LongAdder());
 
   /**
-   * @param host address to listen on
-   * @param port 0 for any free one
    * @param tls null for plain HTTP
    * @param access who may ask what
    * @param api the endpoints, besides those for probes
    * @param metrics the text of {@code /metrics}, in Prometheus' format
    */
   public AdminServer(
-      String host,
-      int port,
       @Nullable TlsIdentity tls,
       AdminAccess access,
       List<Route> api,
@@ -73,8 +68,6 @@ public final class AdminServer implements AutoCloseable {
     this.tls = tls;
     this.access = access;
     this.vertx = HttpServers.start(connections);
-    this.host = host;
-    this.port = port;
     this.routes = new ArrayList<>(api);
     addConsole();
     routes.add(
@@ -102,11 +95,12 @@ public final class AdminServer implements AutoCloseable {
   /**
    * Begins to listen.
    *
+   * @param port 0 for any free one
    * @param health what {@code /healthz} reports
    * @return the port
    * @throws IOException when the address cannot be listened on; names it and why
    */
-  public int start(ReadHealth health) throws IOException {
+  public int start(String host, int port, ReadHealth health) throws IOException {
     HttpServer starting =
         vertx.createHttpServer(HttpServers.options(tls).setHost(host).setPort(port));
 
@@ -140,7 +134,7 @@ public final class AdminServer implements AutoCloseable {
       vertx.close().await(STOP_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "admin port " + port + " did not close within " + STOP_SECONDS + " s", e);
+          "the admin port did not close within " + STOP_SECONDS + " s", e);
     }
   }
 

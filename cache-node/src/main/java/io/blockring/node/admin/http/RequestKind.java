@@ -5,14 +5,15 @@ package io.blockring.node.admin.http;
  * keep out a scrape of metrics. A request beyond the limit waits until its deadline.
  */
 public enum RequestKind {
-  REQUESTS("admin-requests", AdminLimits.MAX_REQUESTS),
-  OBJECTS("admin-streams", AdminLimits.MAX_STREAMS),
-  GATES("admin-gates", AdminLimits.MAX_GATES),
-  PROBES("admin-probes", AdminLimits.MAX_PROBES);
+  REQUESTS("admin-requests", 64),
+  OBJECTS("admin-streams", 16),
+  GATES("admin-gates", 32),
+  PROBES("admin-probes", 8);
 
   /** The name in metrics and messages. */
   final String label;
 
+  /** The number of concurrent requests. */
   final int limit;
 
   RequestKind(String label, int limit) {

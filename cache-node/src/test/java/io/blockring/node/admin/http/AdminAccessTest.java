@@ -76,14 +76,12 @@ class AdminAccessTest {
   private void start() throws IOException {
     server =
         new AdminServer(
-            "127.0.0.1",
-            0,
             tls,
             new AdminAccess(() -> keys, new HostNames(List.of("cache.example.org"))),
             node.routes,
             () -> "reads_total 42\n",
             recorded::add);
-    port = server.start(health);
+    port = server.start("127.0.0.1", 0, health);
   }
 
   @AfterEach
@@ -349,8 +347,8 @@ class AdminAccessTest {
   @Test
   void an_operators_request_does_not_run_on_the_carriers_of_readers() throws Exception {
     server.close();
-    server = node.server(0, Route.of("GET", "is-virtual", _ -> Thread.currentThread().isVirtual()));
-    port = server.start(health);
+    server = node.server(Route.of("GET", "is-virtual", _ -> Thread.currentThread().isVirtual()));
+    port = server.start("127.0.0.1", 0, health);
     assertThat(ask("GET", "/api/v1/is-virtual").body()).isEqualTo("false");
   }
 

@@ -70,10 +70,9 @@ class AdminServerTest {
     namespace = node.namespace;
     server =
         node.server(
-            0,
             Route.of("GET", "stuck", call -> awaitInterrupt()),
             Route.of("GET", "fails/{kind}", AdminServerTest::fail));
-    port = server.start(new ReadHealth(Runnable::run));
+    port = server.start("127.0.0.1", 0, new ReadHealth(Runnable::run));
   }
 
   @AfterEach
@@ -506,7 +505,7 @@ class AdminServerTest {
     List<Socket> sockets = new ArrayList<>();
     try {
       // Without keys all callers have one credential, whose share is all but one.
-      for (int i = 0; i < AdminLimits.MAX_STREAMS; i++) {
+      for (int i = 0; i < RequestKind.OBJECTS.limit; i++) {
         Socket socket = new Socket();
         sockets.add(socket);
         socket.setReceiveBufferSize(4096);
@@ -559,7 +558,7 @@ class AdminServerTest {
   @Test
   void requests_beyond_a_share_wait_until_their_deadline_and_metrics_do_not() throws Exception {
     var waiting =
-        java.util.stream.IntStream.range(0, AdminLimits.MAX_REQUESTS)
+        java.util.stream.IntStream.range(0, RequestKind.REQUESTS.limit)
             .mapToObj(
                 i ->
                     client.sendAsync(
@@ -607,8 +606,10 @@ class AdminServerTest {
   @Test
   void a_port_in_use_is_named() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      try (AdminServer blocked = node.server(taken.getLocalPort())) {
-        assertThatThrownBy(() -> blocked.start(new ReadHealth(Runnable::run)))
+      try (AdminServer blocked = node.server()) {
+        assertThatThrownBy(
+                () ->
+                    blocked.start("127.0.0.1", taken.getLocalPort(), new ReadHealth(Runnable::run)))
             .isInstanceOf(IOException.class)
             .hasMessageStartingWith(
                 "admin port " + taken.getLocalPort() + " on 127.0.0.1 cannot be opened: ");

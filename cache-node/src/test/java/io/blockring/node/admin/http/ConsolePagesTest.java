@@ -27,14 +27,12 @@ class ConsolePagesTest {
   void start() throws IOException {
     server =
         new AdminServer(
-            "127.0.0.1",
-            0,
             null,
             new AdminAccess(ApiKeys::none, new HostNames(List.of())),
             List.of(),
             () -> "",
             _ -> {});
-    port = server.start(new ReadHealth(Runnable::run));
+    port = server.start("127.0.0.1", 0, new ReadHealth(Runnable::run));
   }
 
   @AfterEach

@@ -210,12 +210,10 @@ final class LoneNode implements AutoCloseable {
   }
 
   /** A server of this API and of more endpoints, open to anyone; not yet started. */
-  AdminServer server(int port, Route... more) {
+  AdminServer server(Route... more) {
     List<Route> all = new ArrayList<>(routes);
     all.addAll(List.of(more));
     return new AdminServer(
-        "127.0.0.1",
-        port,
         null,
         new AdminAccess(ApiKeys::none, new HostNames(List.of())),
         all,

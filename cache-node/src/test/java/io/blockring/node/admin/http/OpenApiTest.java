@@ -73,10 +73,8 @@ class OpenApiTest {
                 key(READER_WITH_PATHS, RoleName.READER, "/models")));
     AdminAccess access = new AdminAccess(() -> keys, new HostNames(List.of()));
     node = new LoneNode(folder);
-    server =
-        new AdminServer(
-            "127.0.0.1", 0, null, access, node.routes, () -> "reads_total 42\n", _ -> {});
-    port = server.start(new ReadHealth(Runnable::run));
+    server = new AdminServer(null, access, node.routes, () -> "reads_total 42\n", _ -> {});
+    port = server.start("127.0.0.1", 0, new ReadHealth(Runnable::run));
   }
 
   private static ApiKey key(String token, RoleName role, String... paths) {
@@ -270,10 +268,10 @@ class OpenApiTest {
             "| request line; headers | " + AdminLimits.MAX_HEADER_BYTES + " bytes each |",
             "| a path | " + VolumePath.MAX_BYTES + " bytes |",
             "| connections to one node | " + AdminLimits.MAX_CONNECTIONS + " |",
-            "| requests under way | " + AdminLimits.MAX_REQUESTS + " |",
-            "| objects being read | " + AdminLimits.MAX_STREAMS + " |",
-            "| requests of gates under way | " + AdminLimits.MAX_GATES + " |",
-            "| requests for metrics under way | " + AdminLimits.MAX_PROBES + " |");
+            "| requests under way | " + RequestKind.REQUESTS.limit + " |",
+            "| objects being read | " + RequestKind.OBJECTS.limit + " |",
+            "| requests of gates under way | " + RequestKind.GATES.limit + " |",
+            "| requests for metrics under way | " + RequestKind.PROBES.limit + " |");
     assertThat(OpenApi.FILE.at("/paths/~1api~1v1~1object/get/description").asText())
         .contains(
             (ObjectStream.WINDOW_BYTES >> 20)
