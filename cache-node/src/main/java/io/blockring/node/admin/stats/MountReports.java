@@ -1,18 +1,19 @@
 package io.blockring.node.admin.stats;
 
+import com.google.common.collect.EvictingQueue;
+import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.Problem;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -60,7 +61,7 @@ public final class MountReports {
   private record Failure(Mount mount, long atMillis, String message) {}
 
   private static final class Log {
-    final Deque<Span> spans = new ArrayDeque<>();
+    final Queue<Span> spans = EvictingQueue.create(MAX_SPANS);
     @Nullable Failure lastFailure;
   }
 
@@ -125,10 +126,7 @@ public final class MountReports {
 
   private synchronized void keep(Mount mount, Span span, @Nullable Failure failure) {
     Log log = logs.computeIfAbsent(mount, _ -> new Log());
-    if (log.spans.size() == MAX_SPANS) {
-      log.spans.removeFirst();
-    }
-    log.spans.addLast(span);
+    log.spans.add(span);
     if (failure != null) {
       log.lastFailure = failure;
     }
@@ -159,14 +157,8 @@ public final class MountReports {
 
   /** Returns the reports of the wanted mounts, the oldest first. */
   public synchronized Map<Mount, List<Span>> spans(Predicate<Mount> isWanted) {
-    Map<Mount, List<Span>> spans = new HashMap<>();
-    logs.forEach(
-        (mount, log) -> {
-          if (isWanted.test(mount)) {
-            spans.put(mount, List.copyOf(log.spans));
-          }
-        });
-    return spans;
+    Map<Mount, Log> wanted = Maps.filterKeys(logs, isWanted::test);
+    return new HashMap<>(Maps.transformValues(wanted, log -> List.copyOf(log.spans)));
   }
 
   /** Returns the last errors of five mounts at most. */

@@ -1,13 +1,13 @@
 package io.blockring.node.admin.stats;
 
+import com.google.common.collect.EvictingQueue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
+import java.util.Queue;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
@@ -29,7 +29,7 @@ public final class SampleHistory implements AutoCloseable {
 
   // The oldest sample is first.
   @GuardedBy("this")
-  private final Deque<StatsSample> samples = new ArrayDeque<>(CAPACITY);
+  private final Queue<StatsSample> samples = EvictingQueue.create(CAPACITY);
 
   private final PeriodicTask task =
       PeriodicTask.onVirtualThread("stats-history", STEP, this::sample);
@@ -41,7 +41,7 @@ public final class SampleHistory implements AutoCloseable {
   public SampleHistory(LongFunction<StatsSample> counters, LongSupplier clockMillis) {
     this.counters = counters;
     this.clockMillis = clockMillis;
-    keep(StatsSample.newBuilder().setEpochMillis(clockMillis.getAsLong()).build());
+    samples.add(StatsSample.newBuilder().setEpochMillis(clockMillis.getAsLong()).build());
   }
 
   /** Begins to take samples by itself. */
@@ -56,14 +56,10 @@ public final class SampleHistory implements AutoCloseable {
 
   /** Takes a sample and keeps it in place of the oldest. */
   void sample() {
-    keep(now());
-  }
-
-  private synchronized void keep(StatsSample sample) {
-    if (samples.size() == CAPACITY) {
-      samples.removeFirst();
+    StatsSample now = now();
+    synchronized (this) {
+      samples.add(now);
     }
-    samples.addLast(sample);
   }
 
   /**
@@ -75,11 +71,11 @@ public final class SampleHistory implements AutoCloseable {
     long oldest = now.getEpochMillis() - window.toMillis();
     List<StatsSample> last = new ArrayList<>();
     synchronized (this) {
-      for (StatsSample sample : samples.reversed()) {
-        last.addFirst(sample);
+      for (StatsSample sample : samples) {
         if (sample.getEpochMillis() <= oldest) {
-          break;
+          last.clear();
         }
+        last.add(sample);
       }
     }
     last.add(now);

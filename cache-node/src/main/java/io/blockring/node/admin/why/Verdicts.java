@@ -1,5 +1,7 @@
 package io.blockring.node.admin.why;
 
+import com.google.common.collect.Multimap;
+import com.google.common.collect.MultimapBuilder;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.ReaderVerdict;
@@ -13,7 +15,6 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -184,7 +185,7 @@ final class Verdicts {
   /** Divides each tick equally among its waits. */
   private List<TimeShare> shares(
       Map<String, SampledReader> atNodes, List<SampledMount> own, BitSet ticks, boolean isCold) {
-    Map<Wait, List<Charge>> charges = new LinkedHashMap<>();
+    Multimap<Wait, Charge> charges = MultimapBuilder.linkedHashKeys().arrayListValues().build();
     for (int tick : ticks.stream().toArray()) {
       List<Seen> waits = waitsAt(atNodes, tick);
       for (Seen seen : waits) {
@@ -192,13 +193,11 @@ final class Verdicts {
         boolean isFetch =
             seen.what.cause() == ReadCause.SLOW_OPENS
                 && (isCold || seen.readMillis >= SLOW_BUCKET_MILLIS);
-        charges
-            .computeIfAbsent(isFetch ? Wait.BUCKET : seen.what, _ -> new ArrayList<>())
-            .add(new Charge(seen, 1.0 / waits.size()));
+        charges.put(isFetch ? Wait.BUCKET : seen.what, new Charge(seen, 1.0 / waits.size()));
       }
     }
     chargeMounts(own, ticks, isCold, charges);
-    return charges.entrySet().stream()
+    return charges.asMap().entrySet().stream()
         .map(one -> share(one.getKey(), one.getValue(), ticks.cardinality()))
         .sorted(Comparator.comparingDouble(TimeShare::getPercent).reversed())
         .toList();
@@ -209,7 +208,7 @@ final class Verdicts {
    * saw do not explain that.
    */
   private static void chargeMounts(
-      List<SampledMount> own, BitSet ticks, boolean isCold, Map<Wait, List<Charge>> charges) {
+      List<SampledMount> own, BitSet ticks, boolean isCold, Multimap<Wait, Charge> charges) {
     double names = 0;
     double bytes = 0;
     double waited = 0;
@@ -222,27 +221,24 @@ final class Verdicts {
       }
       waited += Math.min(1, all);
     }
-    double unexplained =
-        charges.getOrDefault(Wait.READER, List.of()).stream().mapToDouble(Charge::ticks).sum();
+    double unexplained = charges.get(Wait.READER).stream().mapToDouble(Charge::ticks).sum();
     double idle = ticks.cardinality() - waited;
     if (waited > 0 && unexplained > idle) {
       double scale = (unexplained - idle) / (names + bytes);
-      charges.remove(Wait.READER);
+      charges.removeAll(Wait.READER);
       charge(Wait.READER, idle, charges);
       charge(isCold ? Wait.BUCKET : Wait.MOUNT_NAMES, names * scale, charges);
       charge(Wait.MOUNT_BYTES, bytes * scale, charges);
     }
   }
 
-  private static void charge(Wait wait, double ticks, Map<Wait, List<Charge>> charges) {
+  private static void charge(Wait wait, double ticks, Multimap<Wait, Charge> charges) {
     if (ticks > 0) {
-      charges
-          .computeIfAbsent(wait, _ -> new ArrayList<>())
-          .add(new Charge(new Seen(wait, 0), ticks));
+      charges.put(wait, new Charge(new Seen(wait, 0), ticks));
     }
   }
 
-  private static TimeShare share(Wait wait, List<Charge> charges, int allTicks) {
+  private static TimeShare share(Wait wait, Collection<Charge> charges, int allTicks) {
     double ticks = charges.stream().mapToDouble(Charge::ticks).sum();
     double readMillis =
         charges.stream()
