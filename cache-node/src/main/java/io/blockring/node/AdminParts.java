@@ -133,7 +133,7 @@ final class AdminParts {
     ReadCounters reads = node.readCounters;
     WriteProgress.All writes = node.writes.progress();
     StoreStatistics stored = node.store.statistics();
-    TierCounts bytes = reads.bytes();
+    TierCounts bytes = reads.bytes;
     long mountErrors = mounts.errors();
     long failed =
         Arrays.stream(ReadException.Kind.values())
@@ -149,7 +149,7 @@ final class AdminParts {
         .setPeerBytes(bytes.forReaders(TierName.PEER))
         .setOriginBytes(bytes.forReaders(TierName.ORIGIN))
         .setSourceRegionBytes(bytes.forReaders(TierName.SOURCE_REGION))
-        .setOriginBytesForReaders(reads.originBytesForReaders(node.fillCounters.fetched()))
+        .setOriginBytesForReaders(reads.originBytesForReaders(node.fillCounters.fetched))
         .setStoreBlocks(stored.blocks())
         .setStoreBytes(stored.bytes())
         .setStoreCapacityBytes(stored.capacityBytes())

@@ -82,18 +82,18 @@ final class NodeMeters {
 
   private static void reads(Metrics page, NodeParts node, MountReports mounts) {
     ReadCounters reads = node.readCounters;
-    TierCounts fetched = node.fillCounters.fetched();
+    TierCounts fetched = node.fillCounters.fetched;
     for (TierName tier : TierName.values()) {
       for (TrafficClass traffic : TrafficClass.values()) {
         Metrics one = page.with("tier", tier).with("class", traffic);
         one.counter(
             "reads",
             "Reads that ended well, by the deepest tier they needed.",
-            () -> reads.reads().sum(tier, traffic));
+            () -> reads.reads.sum(tier, traffic));
         one.counter(
             "read_bytes",
             "Bytes of the reads that ended well.",
-            () -> reads.bytes().sum(tier, traffic));
+            () -> reads.bytes.sum(tier, traffic));
         one.counter(
             "fill_bytes",
             "Bytes brought in, by where they came from.",
@@ -110,7 +110,7 @@ final class NodeMeters {
     page.counter(
         "delivered_bytes",
         "Bytes delivered to readers (classes read and read-ahead).",
-        () -> reads.bytes().forReaders(TierName.values()));
+        () -> reads.bytes.forReaders(TierName.values()));
     page.counter(
         "reader_origin_bytes",
         "Bytes fetched from buckets because readers wanted them; warm-up, handoff and repair never count. Hit rate = 1 - blockring_reader_origin_bytes_total / blockring_delivered_bytes_total, over the whole cluster.",
@@ -379,15 +379,15 @@ final class NodeMeters {
         "state_exchanges",
         "Talks with peers about the cluster state: ok, failed.",
         "outcome",
-        Map.of("ok", cluster::exchanges, "failed", cluster::failedExchanges));
+        Map.of("ok", cluster.exchanger.exchanges::sum, "failed", cluster.exchanger.failures::sum));
     page.counter(
         "state_refused_records",
         "Records that were not valid, or had no room.",
-        state::refusedRecords);
+        state.refusedRecords::sum);
     page.counter(
         "state_failed_saves",
         "Times the cluster state could not be written to disk.",
-        state::failedSaves);
+        state.failedSaves::sum);
     page.gauge(
         "declared_drift",
         "Declared volumes that are not as their owner's document declared last: changed or removed by hand.",
@@ -409,7 +409,7 @@ final class NodeMeters {
     page.gauge(
         "members_reported",
         "Members that Hazelcast reports to this node, which calls each of the others. 0 without Hazelcast or a second member.",
-        cluster::reportedMembers);
+        () -> cluster.membership.present().size());
     page.gauge(
         "peers_unreachable",
         "Addresses of cluster.join that have never answered; 0 while the known members outnumber them.",

@@ -54,7 +54,7 @@ class NodeMetersTest {
       AdminParts admin = new AdminParts(node);
       node.liveVolumes.start();
       new Ports(node, admin).open(new AtomicBoolean());
-      TierCounts fetched = node.fillCounters.fetched();
+      TierCounts fetched = node.fillCounters.fetched;
       fetched.add(TierName.ORIGIN, TrafficClass.READ, 5);
       fetched.add(TierName.SOURCE_REGION, TrafficClass.READ_AHEAD, 7);
       fetched.add(TierName.ORIGIN, TrafficClass.WARM_UP, 1000);

@@ -183,7 +183,7 @@ public final class MemberHost {
             .map(ThreadInfo::getThreadId)
             .toList();
     return new Report(
-        members.stream().map(one -> one.cluster().reportedMembers()).toList(),
+        members.stream().map(one -> one.cluster().membership.present().size()).toList(),
         members.stream()
             .map(one -> one.cluster().view().members().stream().filter(Member::isAlive).toList())
             .map(List::size)

@@ -111,11 +111,7 @@ public record Listings(
 
   private Loaded load(VolumeInfo info, Query query, boolean mayBeStale, ReadScope scope)
       throws ReadException {
-    Volume volume = volumes.byId(info.id());
-    if (volume == null) {
-      throw new ReadException(
-          ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
-    }
+    Volume volume = volumes.require(info);
     if (!volume.listsAll(Folder.ofKey(info.id(), query.prefix()))) {
       // Only the pages know which names have been asked for.
       ListPage page =

@@ -112,7 +112,13 @@ public final class NodeNamespace implements ServedObjects {
       TierName tier =
           version == null
               ? readThrough(
-                  bound(object.volume()), object, offset, length, counted, scope, counters)
+                  volumes.require(object.volume()),
+                  object,
+                  offset,
+                  length,
+                  counted,
+                  scope,
+                  counters)
               : reads.stream(version, offset, length, counted, scope);
       counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
       return tier;
@@ -184,7 +190,7 @@ public final class NodeNamespace implements ServedObjects {
               ReadException.Kind.CHANGED, object.name() + " is shorter than it was when opened");
         }
         if (at >= offset) {
-          counters.readThrough().add(tier, scope.trafficClass(), count);
+          counters.readThrough.add(tier, scope.trafficClass(), count);
           sink.commit(count, tier);
         }
         at += count;
@@ -193,14 +199,5 @@ public final class NodeNamespace implements ServedObjects {
     } catch (OriginException e) {
       throw MetadataClient.refusal(object.volume(), object.name().key(), e);
     }
-  }
-
-  private Volume bound(VolumeInfo volume) throws ReadException {
-    Volume bound = volumes.byId(volume.id());
-    if (bound == null) {
-      throw new ReadException(
-          ReadException.Kind.NOT_FOUND, "this node has no volume " + volume.name());
-    }
-    return bound;
   }
 }

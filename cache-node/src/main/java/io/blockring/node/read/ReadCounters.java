@@ -19,9 +19,15 @@ public final class ReadCounters {
   /** A read that ended with an error to its reader, on {@link System#nanoTime}'s clock. */
   public record Failure(String message, long atNanos) {}
 
-  private final TierCounts reads = new TierCounts();
-  private final TierCounts bytes = new TierCounts();
-  private final TierCounts readThrough = new TierCounts();
+  /** Reads that ended well, by the deepest tier they needed. */
+  public final TierCounts reads = new TierCounts();
+
+  /** Bytes delivered, by the deepest tier of their read. */
+  public final TierCounts bytes = new TierCounts();
+
+  /** Bytes of objects without an identity. They come from the bucket without a fill. */
+  final TierCounts readThrough = new TierCounts();
+
   private final LongAdder[] failures = new LongAdder[ReadException.Kind.values().length];
   private final List<Consumer<Duration>> latencies;
   private volatile @Nullable Failure lastFailure;
@@ -63,21 +69,6 @@ public final class ReadCounters {
   /** The last read that failed for another reason than the object's own; null when none did. */
   public @Nullable Failure lastFailure() {
     return lastFailure;
-  }
-
-  /** Reads that ended well, by the deepest tier they needed. */
-  public TierCounts reads() {
-    return reads;
-  }
-
-  /** Bytes delivered, by the deepest tier of their read. */
-  public TierCounts bytes() {
-    return bytes;
-  }
-
-  /** Bytes of objects without an identity. They come from the bucket without a fill. */
-  TierCounts readThrough() {
-    return readThrough;
   }
 
   /** What buckets sent for the sake of readers: the misses of the hit rate. */

@@ -6,6 +6,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.Tier;
 import io.blockring.node.config.security.ApiKey;
 import java.time.Duration;
@@ -125,6 +126,15 @@ public final class VolumeTable {
 
   public @Nullable Volume byId(VolumeId id) {
     return contents.byId().get(id);
+  }
+
+  public Volume require(VolumeInfo info) throws ReadException {
+    Volume volume = byId(info.id());
+    if (volume == null) {
+      throw new ReadException(
+          ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
+    }
+    return volume;
   }
 
   public int replicasOf(Version version) {

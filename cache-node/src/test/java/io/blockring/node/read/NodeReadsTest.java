@@ -275,9 +275,9 @@ class NodeReadsTest {
     read.sent(20);
     blocks.delivered(TierName.SSD, TrafficClass.READ, 100);
 
-    assertThat(counters.reads().forReaders(TierName.ORIGIN)).isOne();
-    assertThat(counters.bytes().forReaders(TierName.ORIGIN)).isEqualTo(10);
-    assertThat(counters.bytes().forReaders(TierName.SSD)).isEqualTo(120);
+    assertThat(counters.reads.forReaders(TierName.ORIGIN)).isOne();
+    assertThat(counters.bytes.forReaders(TierName.ORIGIN)).isEqualTo(10);
+    assertThat(counters.bytes.forReaders(TierName.SSD)).isEqualTo(120);
     assertThat(latencies)
         .singleElement()
         .matches(time -> time.toNanos() <= System.nanoTime() - start);

@@ -11,7 +11,6 @@ import io.blockring.node.config.ClusterSettings;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.wire.v1.MemberRecord;
-import io.blockring.wire.v1.StateExchange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,9 +57,9 @@ public final class Cluster implements AutoCloseable {
   private final String nodeId;
   private final MemberRecords records;
   private final ClusterState clusterState;
-  private final Membership membership;
+  public final Membership membership;
   private final Supplier<Collection<ControlAddress>> seeds;
-  final StateExchanger exchanger;
+  public final StateExchanger exchanger;
   private final Probes probes;
   private final Presence presence;
   private final RingHistory rings;
@@ -134,7 +133,7 @@ public final class Cluster implements AutoCloseable {
             nanoTime);
     this.probes = new Probes(exchanger::heardNanos, nanoTime);
     List<Member> members = observeMembers(nanoTime.getAsLong());
-    this.held = new HeldRecords(clusterState, nodeId);
+    this.held = new HeldRecords(clusterState);
     this.tombstones = new Tombstones(clusterState, exchanger::isInTouch);
     this.rings =
         new RingHistory(nodeId, slotBits.parameters(), ringMembers(members), nanoTime.getAsLong());
@@ -166,7 +165,7 @@ public final class Cluster implements AutoCloseable {
   /** Does the part of {@link #start} that needs no threads. */
   void join(IntSupplier weight, String zone, MemberAddress address) {
     synchronized (updateLock) {
-      ownRecord = new LocalRecord(clusterState, nodeId, weight, zone, address);
+      ownRecord = new LocalRecord(clusterState, weight, zone, address);
     }
     update();
   }
@@ -243,16 +242,6 @@ public final class Cluster implements AutoCloseable {
         : Math.max(0, now - presence.of(memberId, now).seenNanos()) / 1_000_000;
   }
 
-  /** Returns how many members Hazelcast reports, this node included; 0 until it has joined. */
-  public int reportedMembers() {
-    return membership.present().size();
-  }
-
-  /** See {@link Membership#admit}. */
-  public boolean admit(String challenge) {
-    return membership.admit(challenge);
-  }
-
   /** Waits, in the first seconds after the start, until the view has what the seeds answered. */
   public void awaitSeeds() throws InterruptedException {
     if (exchanger.awaitFirstTalks(seeds.get())) {
@@ -279,25 +268,6 @@ public final class Cluster implements AutoCloseable {
   public Map<ControlAddress, String> unreachableSeeds() {
     Map<ControlAddress, String> silent = silentSeeds();
     return silent.size() < view.members().size() ? Map.of() : silent;
-  }
-
-  /** The number of exchanges of the cluster state that succeeded. */
-  public long exchanges() {
-    return exchanger.exchanges();
-  }
-
-  /** The number of exchanges of the cluster state that failed. */
-  public long failedExchanges() {
-    return exchanger.failures();
-  }
-
-  /**
-   * Answers a peer's message about the cluster state.
-   *
-   * @throws IllegalArgumentException when it comes from another cluster or is malformed
-   */
-  public StateExchange answer(StateExchange request) {
-    return exchanger.answer(request);
   }
 
   /**

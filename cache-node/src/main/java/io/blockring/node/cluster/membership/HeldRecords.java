@@ -53,9 +53,9 @@ final class HeldRecords {
   private List<StateRecord> records = List.of();
   private volatile SortedMap<String, RoaringBitmap> byMember = new TreeMap<>();
 
-  HeldRecords(ClusterState clusterState, String nodeId) {
+  HeldRecords(ClusterState clusterState) {
     this.clusterState = clusterState;
-    this.nodeId = nodeId;
+    this.nodeId = clusterState.nodeId();
     this.ringFile = clusterState.beside(".ring");
   }
 

@@ -30,14 +30,10 @@ final class LocalRecord {
   private @Nullable StateRecord checked;
   private int checkedUnits;
 
-  LocalRecord(
-      ClusterState clusterState,
-      String nodeId,
-      IntSupplier weight,
-      String zone,
-      MemberAddress address) {
+  LocalRecord(ClusterState clusterState, IntSupplier weight, String zone, MemberAddress address) {
+
     this.clusterState = clusterState;
-    this.nodeId = nodeId;
+    this.nodeId = clusterState.nodeId();
     this.weight = weight;
     this.zone = zone;
     this.address = address;

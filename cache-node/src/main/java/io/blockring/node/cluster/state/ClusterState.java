@@ -75,8 +75,13 @@ public final class ClusterState implements AutoCloseable {
   private final String author;
 
   private final List<Consumer<Set<RecordKey>>> listeners = new CopyOnWriteArrayList<>();
-  private final LongAdder refusedRecords = new LongAdder();
-  private final LongAdder failedSaves = new LongAdder();
+
+  /** The records that were refused because they were malformed or did not fit. */
+  public final LongAdder refusedRecords = new LongAdder();
+
+  /** The times that the file could not be written. */
+  public final LongAdder failedSaves = new LongAdder();
+
   private final LongSupplier nanoTime;
   private final Object writeLock = new Object();
 
@@ -208,16 +213,6 @@ public final class ClusterState implements AutoCloseable {
   /** Returns a hash of 64 bits that is equal on two nodes when all their records' stamps are. */
   public String fingerprint() {
     return contents.hashes.fingerprint();
-  }
-
-  /** The number of records that were refused because they were malformed or did not fit. */
-  public long refusedRecords() {
-    return refusedRecords.sum();
-  }
-
-  /** The number of times that the file could not be written. */
-  public long failedSaves() {
-    return failedSaves.sum();
   }
 
   /**
@@ -499,7 +494,7 @@ public final class ClusterState implements AutoCloseable {
   void refuse(String reason) {
     refusedRecords.increment();
     if (warnings.isDue()) {
-      LOG.warn("a record is refused ({} so far; one line a minute): {}", refusedRecords(), reason);
+      LOG.warn("a record is refused ({} so far; one line a minute): {}", refusedRecords, reason);
     }
   }
 

@@ -57,8 +57,11 @@ public final class StateExchanger implements AutoCloseable {
   private final Map<ControlAddress, AtomicInteger> wantedTalks = new ConcurrentHashMap<>();
   private final Map<String, Long> heardNanos = new ConcurrentHashMap<>();
   private final Map<ControlAddress, Long> talkedNanos = new ConcurrentHashMap<>();
-  private final LongAdder exchanges = new LongAdder();
-  private final LongAdder failures = new LongAdder();
+
+  // These count the talks that succeeded, and those that failed.
+  public final LongAdder exchanges = new LongAdder();
+  public final LongAdder failures = new LongAdder();
+
   private final PeriodicTask rounds;
 
   /** Each peer's last error, or an empty text once it has answered. */
@@ -192,20 +195,10 @@ public final class StateExchanger implements AutoCloseable {
     return neighbours.isEmpty() || 2 * reached > neighbours.size();
   }
 
-  /** The number of talks that succeeded. */
-  public long exchanges() {
-    return exchanges.sum();
-  }
-
-  /** The number of talks that failed. */
-  public long failures() {
-    return failures.sum();
-  }
-
   /**
    * Answers a peer's message.
    *
-   * @throws IllegalArgumentException when it comes from another cluster
+   * @throws IllegalArgumentException when it comes from another cluster or is malformed
    */
   public StateExchange answer(StateExchange request) {
     StateExchange answer = messages.answer(request);

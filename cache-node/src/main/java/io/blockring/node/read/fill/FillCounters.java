@@ -4,7 +4,8 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** Counts what fills did since the process started. */
 public final class FillCounters {
-  private final TierCounts fetched = new TierCounts();
+  /** The bytes that were fetched, stored or not, by the deepest tier of their block. */
+  public final TierCounts fetched = new TierCounts();
 
   /** Fills whose every byte arrived. */
   public final LongAdder completed = new LongAdder();
@@ -29,9 +30,4 @@ public final class FillCounters {
 
   /** Fills from the bucket while the block's first candidate is alive but was skipped. */
   public final LongAdder besideOwner = new LongAdder();
-
-  /** Returns the bytes that were fetched, stored or not, by the deepest tier of their block. */
-  public TierCounts fetched() {
-    return fetched;
-  }
 }

@@ -588,7 +588,7 @@ public final class Fills {
 
   private void count(Fill fill, Answer answer, ReadScope scope) {
     if (!fill.isDuplicate) {
-      counters.fetched().add(fill.ownTier(), scope.trafficClass(), fill.arriving.arrived());
+      counters.fetched.add(fill.ownTier(), scope.trafficClass(), fill.arriving.arrived());
     }
     switch (answer) {
       case Answer.Complete _ -> counters.completed.increment();

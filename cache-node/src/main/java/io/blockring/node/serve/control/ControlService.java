@@ -133,7 +133,8 @@ public final class ControlService extends Service {
 
   static StateExchange exchange(Cluster cluster, StateExchange request) {
     checkVersion("the node", request.getWireVersion());
-    return cluster.answer(request).toBuilder().setWireVersion(WireVersion.CURRENT).build();
+    StateExchange answer = cluster.exchanger.answer(request);
+    return answer.toBuilder().setWireVersion(WireVersion.CURRENT).build();
   }
 
   /** Refuses a caller of another version. Version 0.2 may hide the refusal, so it is logged too. */
@@ -150,7 +151,7 @@ public final class ControlService extends Service {
   }
 
   static AdmitReply admit(Cluster cluster, AdmitRequest request) {
-    if (!cluster.admit(request.getChallenge())) {
+    if (!cluster.membership.admit(request.getChallenge())) {
       throw new IllegalArgumentException("no connection waits with this challenge");
     }
     return AdmitReply.getDefaultInstance();

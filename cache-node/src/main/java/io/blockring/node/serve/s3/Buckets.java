@@ -35,11 +35,7 @@ public interface Buckets {
 
       @Override
       public @Nullable BucketDetails details(VolumeInfo info) throws ReadException {
-        var volume = volumes.byId(info.id());
-        if (volume == null) {
-          throw new ReadException(
-              ReadException.Kind.NOT_FOUND, "this node has no volume " + info.name());
-        }
+        var volume = volumes.require(info);
         S3Origin bucket = volume.origin().unwrap(S3Origin.class);
         OriginException outage = bucket == null ? null : volume.health().totalOutage();
         if (outage != null) {

@@ -130,7 +130,9 @@ class ClusterGroupTest {
       challenges.add(challenge(silent.getLast()));
     }
     assertThat(challenges).doesNotHaveDuplicates();
-    assertThat(nodes.getFirst().cluster().admit(challenges.getFirst())).as("pushed out").isFalse();
+    assertThat(nodes.getFirst().cluster().membership.admit(challenges.getFirst()))
+        .as("pushed out")
+        .isFalse();
 
     // The intruder has our code and a reader's token, and goes on after the refusal.
     List<Socket> tries = new CopyOnWriteArrayList<>();

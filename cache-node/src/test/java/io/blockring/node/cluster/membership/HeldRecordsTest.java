@@ -28,7 +28,7 @@ class HeldRecordsTest {
   @BeforeEach
   void open() {
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
-    held = new HeldRecords(clusterState, "a");
+    held = new HeldRecords(clusterState);
   }
 
   @Test
@@ -90,7 +90,7 @@ class HeldRecordsTest {
     Ring alone = Ring.of(SMALL, List.of(member("a", 1)));
     held.ringChanged(alone, Ring.of(SMALL, List.of(member("b", 1))));
     ClusterState again = ClusterState.open(directory.resolve("cluster-state"), "b");
-    assertThat(new HeldRecords(again, "b").all())
+    assertThat(new HeldRecords(again).all())
         .containsOnlyKeys("a")
         .containsValue(RoaringBitmap.bitmapOfRange(0, 4096));
   }

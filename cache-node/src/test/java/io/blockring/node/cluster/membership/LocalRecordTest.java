@@ -31,7 +31,7 @@ class LocalRecordTest {
   @Test
   void a_new_weight_is_written_although_the_record_was_found_true() {
     int[] weight = {7};
-    own = new LocalRecord(clusterState, "a", () -> weight[0], "zone", HERE);
+    own = new LocalRecord(clusterState, () -> weight[0], "zone", HERE);
     own.assertIt(0);
     weight[0] = 3;
     own.assertIt(0);
@@ -39,7 +39,7 @@ class LocalRecordTest {
   }
 
   private LocalRecord started() {
-    return new LocalRecord(clusterState, "a", () -> 7, "zone", HERE);
+    return new LocalRecord(clusterState, () -> 7, "zone", HERE);
   }
 
   @Test

@@ -155,7 +155,7 @@ final class SimulatedCluster {
     if (!peer.isRunning || cut.contains(new Link(from, peer.number))) {
       throw new IOException("the message is lost");
     }
-    StateExchange answer = peer.cluster.answer(message);
+    StateExchange answer = peer.cluster.exchanger.answer(message);
     if (cut.contains(new Link(peer.number, from))) {
       throw new IOException("the answer is lost");
     }

@@ -29,7 +29,7 @@ class SlotBitsRecordTest {
   }
 
   private static void join(ClusterState state) {
-    new LocalRecord(state, "a", () -> 1, "", new MemberAddress("node", 1, 2, 3, 4, 0)).assertIt(0);
+    new LocalRecord(state, () -> 1, "", new MemberAddress("node", 1, 2, 3, 4, 0)).assertIt(0);
   }
 
   @Test

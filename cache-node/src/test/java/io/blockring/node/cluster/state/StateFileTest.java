@@ -92,7 +92,7 @@ class StateFileTest {
         ClusterState.open(directory.resolve("no/such/directory/cluster-state"), "a");
     clusterState.put(KEY, ByteString.copyFromUtf8("one"));
     assertThat(clusterState.size()).isEqualTo(1);
-    assertThat(clusterState.failedSaves()).isEqualTo(1);
+    assertThat(clusterState.failedSaves.sum()).isEqualTo(1);
   }
 
   @Test
@@ -104,7 +104,7 @@ class StateFileTest {
       RecordKey key = new RecordKey("note", "n" + i);
       clusterState.merge(Map.of(), List.of(new StateRecord(key, 1, "b", false, ByteString.EMPTY)));
     }
-    assertThat(clusterState.failedSaves()).isBetween(1L, 200L);
+    assertThat(clusterState.failedSaves.sum()).isBetween(1L, 200L);
 
     assertThat(Objects.requireNonNull(missing.getParent()).toFile().mkdir()).isTrue();
     nanos.addAndGet(1_000_000_000);
@@ -131,7 +131,7 @@ class StateFileTest {
     clusterState.put(KEY, ByteString.copyFromUtf8("last"));
     assertThat(Thread.interrupted()).as("the flag stays for the caller").isTrue();
 
-    assertThat(clusterState.failedSaves()).isZero();
+    assertThat(clusterState.failedSaves.sum()).isZero();
     assertThat(Objects.requireNonNull(ClusterState.open(file, "a").get(KEY)).body().toStringUtf8())
         .isEqualTo("last");
   }

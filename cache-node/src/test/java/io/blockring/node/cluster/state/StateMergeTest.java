@@ -140,7 +140,7 @@ class StateMergeTest {
     answers(other).answer(broken);
 
     assertThat(other.size()).isEqualTo(1);
-    assertThat(other.refusedRecords()).isEqualTo(1);
+    assertThat(other.refusedRecords.sum()).isEqualTo(1);
   }
 
   @Test

@@ -154,8 +154,8 @@ class FillsTest {
       assertThat(relayed.tier()).as("is passed on").isEqualTo(TierName.ORIGIN);
     }
     await(() -> counters.completed.sum() == 2);
-    assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
-    assertThat(counters.fetched().sum(TierName.PEER, TrafficClass.READ)).isEqualTo(BLOCK);
+    assertThat(counters.fetched.sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
+    assertThat(counters.fetched.sum(TierName.PEER, TrafficClass.READ)).isEqualTo(BLOCK);
   }
 
   @Test
@@ -185,7 +185,7 @@ class FillsTest {
     assertThat(notified).hasValue(1);
     assertThat(counters.besideOwner.sum()).isOne();
     assertThat(store.commits).hasValue(1);
-    assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
+    assertThat(counters.fetched.sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
     assertThat(store.contains(version.block(0))).isTrue();
     assertThat(store.openReservations).hasValue(0);
     await(() -> budget.bytesInFlight() == 0);
@@ -275,7 +275,7 @@ class FillsTest {
         await(() -> joined.outcome() instanceof Answer.Complete);
       }
     }
-    assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
+    assertThat(counters.fetched.sum(TierName.ORIGIN, TrafficClass.READ)).isEqualTo(BLOCK);
   }
 
   @Test
@@ -332,7 +332,7 @@ class FillsTest {
     await(() -> fills.inFlight() == 0);
     assertThat(read(0, 0, BLOCK)).isEqualTo(slice(0, BLOCK));
     assertThat(origin.gets).hasValue(1);
-    assertThat(counters.fetched().sum(TierName.ORIGIN, scope.trafficClass())).isEqualTo(BLOCK);
+    assertThat(counters.fetched.sum(TierName.ORIGIN, scope.trafficClass())).isEqualTo(BLOCK);
   }
 
   @Test

@@ -259,7 +259,7 @@ class FollowersTest {
     FillsTest.await(() -> fills.inFlight() == 0 && budget.bytesInFlight() == 0);
     assertThat(store.contains(large.block(2))).isTrue();
     assertThat(fills.tierOfResident(large.block(2))).as("no hit").isEqualTo(TierName.ORIGIN);
-    assertThat(counters.fetched().sum(TierName.ORIGIN, TrafficClass.READ_AHEAD))
+    assertThat(counters.fetched.sum(TierName.ORIGIN, TrafficClass.READ_AHEAD))
         .as("block 1 was lifted")
         .isEqualTo(BLOCK);
     assertThat(origin.gets).hasValue(3);
