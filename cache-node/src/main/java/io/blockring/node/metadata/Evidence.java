@@ -28,7 +28,7 @@ final class Evidence {
 
   static Listed list(Volume volume, Query query, ReadScope scope, EvidenceClock clock)
       throws OriginException {
-    String after = query.startAfter().isEmpty() ? null : query.startAfter();
+    String after = query.startAfter();
     var origin = volume.origin().askedFor(scope);
     long sent = clock.now();
     ListPage page =

@@ -1,7 +1,6 @@
 package io.blockring.node.volumes;
 
 import io.blockring.client.metadata.Folder;
-import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.BlockSource;
@@ -147,14 +146,6 @@ public final class Volume implements AutoCloseable {
 
   static TierName tierOf(VolumeSettings settings) {
     return settings.isMirror() ? TierName.SOURCE_REGION : TierName.ORIGIN;
-  }
-
-  /** Asks the origin for one page of names: see {@link Origin#list}. */
-  public ListPage list(
-      String prefix, String delimiter, String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    return origin.list(
-        prefix, delimiter, startAfter.isEmpty() ? null : startAfter, maxKeys, deadlineNanos);
   }
 
   /** Says where {@link #origin} is. */

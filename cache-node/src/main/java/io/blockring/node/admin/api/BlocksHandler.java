@@ -340,6 +340,7 @@ public record BlocksHandler(
     try {
       return volumes
           .of(volume.name(), volume.id())
+          .origin()
           .list(query.prefix(), "", query.startAfter(), PAGE, scope.deadlineNanos());
     } catch (OriginException e) {
       throw MetadataClient.refusal(volume, query.prefix(), e);
