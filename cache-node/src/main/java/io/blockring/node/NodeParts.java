@@ -173,7 +173,8 @@ final class NodeParts {
     // Bring blocks in, and find the versions of names.
     tiers = new BlockTiers(routes, peers, volumes, store, buffers);
     ReplicaCopies.Asking asking =
-        (node, version, some, scope, then) -> control.fill(node, version, some, false, scope, then);
+        (node, block, scope) ->
+            control.fill(node, block.version(), List.of(block.blockIndex()), false, scope, _ -> {});
     replicas = closing(new ReplicaCopies(volumes, routes, asking));
     fills = fills();
     metadata = closing(metadata());

@@ -4,17 +4,14 @@ import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockRange;
-import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.volumes.VolumeTable;
-import io.blockring.wire.v1.FillResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,13 +35,7 @@ public final class ReplicaCopies implements AutoCloseable {
   /** Asks a member to bring a block in, as {@link io.blockring.node.cluster.MemberClient#fill}. */
   @FunctionalInterface
   public interface Asking {
-    void fill(
-        ControlAddress node,
-        Version version,
-        List<Integer> blocks,
-        ReadScope scope,
-        Consumer<FillResult> onBlock)
-        throws ControlException;
+    void fill(ControlAddress node, BlockRange block, ReadScope scope) throws ControlException;
   }
 
   private final VolumeTable volumes;
@@ -92,8 +83,7 @@ public final class ReplicaCopies implements AutoCloseable {
     }
     ReadScope scope = ReadScope.of(TrafficClass.REPAIR, TIMEOUT);
     try {
-      asking.fill(
-          ControlAddress.of(owner), block.version(), List.of(block.blockIndex()), scope, _ -> {});
+      asking.fill(ControlAddress.of(owner), block, scope);
     } catch (ControlException e) {
       LOG.debug("{} did not copy {}", owner.id(), block, e);
     }

@@ -3,7 +3,6 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ControlException;
-import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectName;
@@ -16,7 +15,6 @@ import io.blockring.node.config.VolumeSettings.Freshness;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
-import io.blockring.wire.v1.FillResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -85,14 +83,13 @@ class ReplicaCopiesTest {
     return new ReplicaCopies(
         volumes,
         new TwoOwners(),
-        (node, version, blocks, scope, onBlock) -> {
+        (node, block, scope) -> {
           begun.incrementAndGet();
           if (node.port() == HUNG.controlPort()) {
             awaitUninterruptibly();
           } else {
             copied.incrementAndGet();
           }
-          onBlock.accept(ControlWire.filled(blocks.getFirst(), FillResult.Outcome.FETCHED, ""));
         });
   }
 
@@ -127,9 +124,7 @@ class ReplicaCopiesTest {
   void a_fill_that_outlives_its_volume_asks_nobody() {
     try (var copies =
         new ReplicaCopies(
-            new VolumeTable(List.of()),
-            new TwoOwners(),
-            (_, _, _, _, _) -> begun.incrementAndGet())) {
+            new VolumeTable(List.of()), new TwoOwners(), (_, _, _) -> begun.incrementAndGet())) {
       fill(copies);
       assertThat(begun).hasValue(0);
     }
@@ -138,13 +133,12 @@ class ReplicaCopiesTest {
   @Test
   void a_full_queue_drops_copies_and_a_failure_holds_up_no_others() throws Exception {
     ReplicaCopies.Asking failing =
-        (_, _, blocks, _, onBlock) -> {
+        (_, block, _) -> {
           awaitUninterruptibly();
           begun.incrementAndGet();
-          if (blocks.getFirst() == 0) {
+          if (block.blockIndex() == 0) {
             throw new ControlException(ControlException.Kind.SILENT, "gone", new IOException());
           }
-          onBlock.accept(ControlWire.filled(1, FillResult.Outcome.NO_SPACE, ""));
         };
     try (var copies = new ReplicaCopies(volumes, new TwoOwners(), failing)) {
       for (int i = 0; i < 2_000; i++) {
