@@ -1,5 +1,6 @@
 package io.blockring.node.read;
 
+import com.github.benmanes.caffeine.cache.Cache;
 import io.blockring.client.flow.Backoff;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
@@ -58,16 +59,18 @@ public final class BlockTiers implements FillTiers {
   private final Map<BlockKey, String> asked = Caches.<BlockKey, String>bounded(4_096).asMap();
 
   /** The earlier names of renamed versions, the latest first. */
-  private final Map<Version, List<Version>> sources = expiring(20_000, Duration.ofHours(1));
+  private final Cache<Version, List<Version>> sources =
+      Caches.expiring(20_000, Duration.ofHours(1));
 
   /** The ends of the writes that have just sent a block here, by the block's placement hash. */
-  private final Map<Long, CompletableFuture<?>> commits = expiring(20_000, Duration.ofSeconds(15));
+  private final Cache<Long, CompletableFuture<?>> commits =
+      Caches.expiring(20_000, Duration.ofSeconds(15));
 
   /** A version whose reader has waited for a commit in vain is older than the running write. */
-  private final Map<Version, Boolean> older = expiring(20_000, Duration.ofHours(1));
+  private final Cache<Version, Boolean> older = Caches.expiring(20_000, Duration.ofHours(1));
 
   /** The versions that were just saved, whose owners may still be naming their blocks. */
-  private final Map<Version, Boolean> justSaved = expiring(20_000, Duration.ofSeconds(10));
+  private final Cache<Version, Boolean> justSaved = Caches.expiring(20_000, Duration.ofSeconds(10));
 
   public BlockTiers(
       Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store, ByteBudget budget) {
@@ -161,9 +164,9 @@ public final class BlockTiers implements FillTiers {
   }
 
   private Answer readOwnDisks(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
-    CompletableFuture<?> commit = commits.get(range.placementHash());
+    CompletableFuture<?> commit = commits.getIfPresent(range.placementHash());
     if (commit != null
-        && !older.containsKey(range.version())
+        && older.getIfPresent(range.version()) == null
         && !commit
             .thenApply(_ -> true)
             .completeOnTimeout(false, COMMIT_WAIT.toMillis(), TimeUnit.MILLISECONDS)
@@ -182,7 +185,7 @@ public final class BlockTiers implements FillTiers {
   public void copied(Version source, Version copy) {
     sources.put(
         copy,
-        Stream.concat(Stream.of(source), sources.getOrDefault(source, List.of()).stream())
+        Stream.concat(Stream.of(source), sources.asMap().getOrDefault(source, List.of()).stream())
             .limit(MAX_SOURCES)
             .toList());
   }
@@ -204,14 +207,14 @@ public final class BlockTiers implements FillTiers {
     do {
       answer = stored.read(old, sink, scope);
     } while (answer instanceof Answer.Absent
-        && justSaved.containsKey(source)
+        && justSaved.getIfPresent(source) != null
         && retry.pause(Duration.ZERO));
     return answer instanceof Answer.Changed gone ? new Answer.Failed(gone.reason()) : answer;
   }
 
   private List<Tier> sourceTiers(BlockRange block, boolean readsOwnDisks) {
     List<Tier> tiers = new ArrayList<>();
-    for (Version source : sources.getOrDefault(block.version(), List.of())) {
+    for (Version source : sources.asMap().getOrDefault(block.version(), List.of())) {
       for (Routes.Member owner : owners(BlockRange.whole(source, block.blockIndex()))) {
         BlockSource stored =
             owner.isSelf() && readsOwnDisks

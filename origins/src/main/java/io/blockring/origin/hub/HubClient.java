@@ -44,6 +44,7 @@ final class HubClient implements AutoCloseable {
       JsonMapper.builder()
           .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
+          .registerSubtypes(Question.class.getPermittedSubclasses())
           .build();
 
   private static final Logger log = LoggerFactory.getLogger(HubClient.class);

@@ -1,8 +1,8 @@
 package io.blockring.origin.hub;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.OncePerMinute;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.Digest;
@@ -81,8 +81,7 @@ final class Keeper {
   private final ConcurrentMap<Object, Future<?>> loading = new ConcurrentHashMap<>();
   private final OncePerMinute hints = new OncePerMinute(System::nanoTime);
   private final Cache<Reader, Access> verdicts =
-      Caffeine.newBuilder()
-          .maximumSize(MAX_ENTRIES)
+      Caches.builder(MAX_ENTRIES)
           .expireAfter(
               Expiry.writing((Reader _, Access access) -> access.isYes() ? YES_FOR : NO_FOR))
           .build();
@@ -112,7 +111,7 @@ final class Keeper {
   }
 
   static <K, V> Cache<K, V> table(Duration life) {
-    return Caffeine.newBuilder().maximumSize(MAX_ENTRIES).expireAfterWrite(life).build();
+    return Caches.expiring(MAX_ENTRIES, life);
   }
 
   Answer answer(Repository repository, Question question, long deadlineNanos) {

@@ -1,6 +1,5 @@
 package io.blockring.origin.hub;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.read.OriginException;
@@ -15,12 +14,6 @@ import org.jspecify.annotations.Nullable;
  * may hold tokens. A question that {@code isRestricted} comes from the view of that name.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.SIMPLE_NAME)
-@JsonSubTypes({
-  @JsonSubTypes.Type(Question.MayRead.class),
-  @JsonSubTypes.Type(Question.Relay.class),
-  @JsonSubTypes.Type(Question.Listing.class),
-  @JsonSubTypes.Type(Question.Where.class)
-})
 sealed interface Question {
   /** Returns a key or a prefix in the folder of the repository. */
   String key();

@@ -1,7 +1,7 @@
 package io.blockring.node.serve.hub;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.OriginException;
@@ -48,10 +48,8 @@ final class HubAccess {
 
   private final Notes notes;
   private final BiConsumer<Volume, Repository> onClosed;
-  private final Cache<Digest, Verdict> recent =
-      Caffeine.newBuilder().maximumSize(MAX_READERS).expireAfterWrite(REUSED_FOR).build();
-  private final Cache<Digest, Boolean> noted =
-      Caffeine.newBuilder().maximumSize(MAX_READERS).expireAfterWrite(NOTED_FOR).build();
+  private final Cache<Digest, Verdict> recent = Caches.expiring(MAX_READERS, REUSED_FOR);
+  private final Cache<Digest, Boolean> noted = Caches.expiring(MAX_READERS, NOTED_FOR);
 
   /**
    * @param onClosed hears of a repository that was public, and is not any more; it must not block

@@ -1,7 +1,7 @@
 package io.blockring.node.serve.hub;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.OriginException;
@@ -49,7 +49,7 @@ public final class Repositories {
   private final MetadataCache metadata;
   private final HubAccess access;
   private final Cache<ObjectName, Boolean> remembered =
-      Caffeine.newBuilder().maximumSize(MAX_REMEMBERED).expireAfterWrite(REMEMBERED_FOR).build();
+      Caches.expiring(MAX_REMEMBERED, REMEMBERED_FOR);
 
   public Repositories(VolumeTable volumes, MetadataCache metadata) {
     this.volumes = volumes;
