@@ -292,9 +292,8 @@ class MirrorIT {
   }
 
   private static boolean isCopied(Json status, long since) throws CommandFailure {
-    Json lag = status.objectOrNull("lag");
-    return lag != null
-        && lag.number("objects") == 0
+    return status.has("lag")
+        && status.object("lag").number("objects") == 0
         && status.text("state").equals("waiting")
         && status.number("comparedEpochMillis") > since;
   }

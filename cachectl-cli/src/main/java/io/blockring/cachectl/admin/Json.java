@@ -77,14 +77,13 @@ public record Json(Map<String, @Nullable Object> fields, String source) {
    *     these
    */
   public static String object(Object... namesAndValues) {
+    Map<Object, Object> fields = new LinkedHashMap<>();
+    for (int i = 0; i < namesAndValues.length; i += 2) {
+      fields.put(namesAndValues[i], namesAndValues[i + 1]);
+    }
     StringWriter text = new StringWriter();
     try (JsonGenerator generator = FACTORY.createGenerator(text)) {
-      generator.writeStartObject();
-      for (int i = 0; i < namesAndValues.length; i += 2) {
-        generator.writeFieldName((String) namesAndValues[i]);
-        writeValue(generator, namesAndValues[i + 1]);
-      }
-      generator.writeEndObject();
+      writeValue(generator, fields);
     } catch (IOException e) {
       throw new IllegalStateException("writing to memory cannot fail", e);
     }
@@ -134,18 +133,8 @@ public record Json(Map<String, @Nullable Object> fields, String source) {
     return fields.get(name) == null ? null : (Double) required(name, Number.class).doubleValue();
   }
 
-  /** Returns a whole number; null when the field is null or missing. */
-  public @Nullable Long numberOrNull(String name) throws CommandFailure {
-    return fields.get(name) == null ? null : (Long) number(name);
-  }
-
   public Json object(String name) throws CommandFailure {
     return required(name, Json.class);
-  }
-
-  /** Returns a nested object; null when the field is null or missing. */
-  public @Nullable Json objectOrNull(String name) throws CommandFailure {
-    return has(name) ? object(name) : null;
   }
 
   public List<Json> objects(String name) throws CommandFailure {

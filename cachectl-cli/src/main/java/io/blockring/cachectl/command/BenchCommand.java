@@ -135,8 +135,8 @@ final class BenchCommand extends Subcommand {
   private long room() throws CommandFailure {
     List<Long> free = new ArrayList<>();
     for (Json node : invocation.client().ask(Request.get("nodes")).objects("nodes")) {
-      Json stats = node.objectOrNull("stats");
-      if (stats != null && node.number("weight") > 0) {
+      if (node.has("stats") && node.number("weight") > 0) {
+        Json stats = node.object("stats");
         free.add(stats.number("storeCapacityBytes") - stats.number("storeUsedBytes"));
       }
     }

@@ -149,7 +149,6 @@ final class DrainCommand extends Subcommand {
   }
 
   private static String line(Json handoff) throws CommandFailure {
-    Long eta = handoff.numberOrNull("etaMillis");
     String phase = handoff.text("phase");
     return "%s %d %%, %s of %s, %s/s%s"
         .formatted(
@@ -158,6 +157,8 @@ final class DrainCommand extends Subcommand {
             Human.bytes(handoff.number("doneBytes")),
             Human.bytes(handoff.number("expectedBytes")),
             Human.bytes(handoff.number("bytesPerSecond")),
-            eta == null ? "" : ", " + Human.millis(eta) + " left");
+            handoff.has("etaMillis")
+                ? ", " + Human.millis(handoff.number("etaMillis")) + " left"
+                : "");
   }
 }

@@ -43,8 +43,8 @@ abstract class Listing extends Subcommand {
   Json page(AdminClient client, Request request, String startAfter) throws CommandFailure {
     Request first = request.with("from", place.name());
     Json page = client.ask(startAfter.isEmpty() ? first : first.with("start-after", startAfter));
-    Long asOf = page.numberOrNull("asOfEpochMillis");
-    if (asOf != null && asOf > 0 && !isPrinted) {
+    long asOf = page.has("asOfEpochMillis") ? page.number("asOfEpochMillis") : 0;
+    if (asOf > 0 && !isPrinted) {
       isPrinted = true;
       invocation.err().println("as of " + Human.instant(asOf) + "; --from bucket asks the bucket");
     }

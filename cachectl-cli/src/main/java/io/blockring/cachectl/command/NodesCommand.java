@@ -59,7 +59,7 @@ final class NodesCommand extends Subcommand {
     }
     if (!node.text("state").equals("alive")) {
       notes.add("unseen for " + Human.millis(node.number("unseenMillis")));
-    } else if (node.objectOrNull("stats") == null) {
+    } else if (!node.has("stats")) {
       notes.add("no answer");
     }
     if (!node.text("askedLast").isEmpty()) {

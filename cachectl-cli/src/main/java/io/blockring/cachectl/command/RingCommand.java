@@ -51,11 +51,11 @@ final class RingCommand extends Subcommand {
    * bytes.
    */
   private static String toMove(Json member) throws CommandFailure {
-    Json handoff = member.objectOrNull("handoff");
+    Json handoff = member.has("handoff") ? member.object("handoff") : null;
     long left = handoff == null ? 0 : handoff.number("expectedBytes") - handoff.number("doneBytes");
     if (handoff != null && left > 0) {
-      Long eta = handoff.numberOrNull("etaMillis");
-      return Human.bytes(left) + (eta == null ? "" : ", " + Human.millis(eta));
+      String eta = handoff.has("etaMillis") ? ", " + Human.millis(handoff.number("etaMillis")) : "";
+      return Human.bytes(left) + eta;
     }
     long held = member.number("heldSlots");
     return held == 0 ? "-" : held + " slots";

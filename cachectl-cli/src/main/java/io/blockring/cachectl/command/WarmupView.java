@@ -10,14 +10,7 @@ import java.io.PrintStream;
 import java.util.List;
 
 /** Shows the progress and the result of warm-ups. */
-final class WarmupView {
-  private final Invocation invocation;
-  private final ProgressLine progress;
-
-  WarmupView(Invocation invocation) {
-    this.invocation = invocation;
-    this.progress = new ProgressLine(invocation);
-  }
+record WarmupView(Invocation invocation) {
 
   static boolean isRunning(Json warmup) throws CommandFailure {
     return switch (warmup.text("state")) {
@@ -33,17 +26,18 @@ final class WarmupView {
   Json follow(AdminClient client, Waiting waiting, Json first)
       throws CommandFailure, InterruptedException {
     String name = first.object("set").text("name");
+    ProgressLine progress = new ProgressLine(invocation);
     Json answer = first;
     while (isRunning(answer) && !waiting.isOver()) {
       progress.show(answer, answer.text("state"), fraction(answer), line(answer));
       answer = waiting.nextOrEnd(client, Request.get("warmups", name));
     }
+    progress.clear();
     return answer;
   }
 
   /** Shows the end, and returns the exit status. */
   ExitCode end(Json answer) throws CommandFailure {
-    progress.clear();
     if (answer.text("state").equals("not_found") && !invocation.isJson()) {
       List<Json> why = answer.objects("firstFailures");
       throw new CommandFailure(
@@ -109,8 +103,8 @@ final class WarmupView {
     long failures = warmup.number("failures");
     // This is the average rate, because the rate of one second says little about the rest.
     String rate = Human.speed(bytes.number("fetched"), warmup.number("elapsedMillis"));
-    Long eta = warmup.numberOrNull("etaMillis");
-    String left = eta == null ? "" : ", " + Human.millis(eta) + " left";
+    String left =
+        warmup.has("etaMillis") ? ", " + Human.millis(warmup.number("etaMillis")) + " left" : "";
     return "%s %d %%, %s of %s%s, %s%s%s"
         .formatted(
             warmup.text("state"),

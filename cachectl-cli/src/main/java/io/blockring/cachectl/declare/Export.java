@@ -38,15 +38,10 @@ public final class Export {
         }
       }
     }
-    StringBuilder text = new StringBuilder();
     DumperOptions block = new DumperOptions();
     block.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
-    for (var document : documents.entrySet()) {
-      text.append(text.isEmpty() ? "" : "---\n");
-      text.append(new Yaml(block).dump(Map.of("owner", document.getKey())));
-      text.append(new Yaml(block).dump(document.getValue()));
-    }
-    return text.toString();
+    documents.forEach((owner, document) -> document.put("owner", owner)); // It sorts first.
+    return new Yaml(block).dumpAll(documents.values().iterator());
   }
 
   private static Map<String, Object> tree(Json settings) throws CommandFailure {
