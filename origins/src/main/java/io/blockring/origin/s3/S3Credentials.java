@@ -26,7 +26,8 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
  * A provider that is built when first needed (so that a missing file is an answer to a request and
  * not a node that does not start) and that says where keys were sought when there are none.
  */
-final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
+record S3Credentials(String source, boolean isLocal, Lazy<AwsCredentialsProvider> provider)
+    implements AwsCredentialsProvider, SdkAutoCloseable {
   /** The default chain looks at these first, in this order. */
   private static final List<String> CHAIN_VARIABLES =
       List.of("AWS_ACCESS_KEY_ID", "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_PROFILE");
@@ -34,14 +35,8 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private static final String NOTHING_IN_CHAIN =
       "no variable, profile, sign-in, container or instance role gives any. `aws sts get-caller-identity` as the node's user says more";
 
-  private final String source;
-  private final boolean isLocal;
-  private final Lazy<AwsCredentialsProvider> provider;
-
   private S3Credentials(String source, boolean isLocal, Supplier<AwsCredentialsProvider> factory) {
-    this.source = source;
-    this.isLocal = isLocal;
-    this.provider = new Lazy<>(factory);
+    this(source, isLocal, new Lazy<>(factory));
   }
 
   /** Returns the first source that the keys of {@code credentials.yaml} name. */

@@ -25,8 +25,13 @@ import java.util.stream.DoubleStream;
 /**
  * The page of a node's meters. A name gets the prefix {@code blockring_}, unless it describes the
  * JVM or the process. Safe for many threads.
+ *
+ * @param sources Micrometer holds what it reads by weak references only, and warns of a second
+ *     source
  */
-public final class Metrics implements AutoCloseable {
+public record Metrics(
+    PrometheusMeterRegistry registry, Tags tags, Map<String, DoubleSupplier> sources)
+    implements AutoCloseable {
   /** The upper bounds of a histogram's buckets: 50 microseconds to 30 seconds. */
   private static final Duration[] BOUNDS =
       DoubleStream.of(
@@ -34,19 +39,6 @@ public final class Metrics implements AutoCloseable {
               30_000)
           .mapToObj(millis -> Duration.ofNanos(Math.round(millis * 1e6)))
           .toArray(Duration[]::new);
-
-  private final PrometheusMeterRegistry registry;
-  private final Tags tags;
-
-  /** Micrometer holds what it reads by weak references only, and warns of a second source. */
-  private final Map<String, DoubleSupplier> sources;
-
-  private Metrics(
-      PrometheusMeterRegistry registry, Tags tags, Map<String, DoubleSupplier> sources) {
-    this.registry = registry;
-    this.tags = tags;
-    this.sources = sources;
-  }
 
   /** Begins with the meters of the process. */
   public Metrics() {

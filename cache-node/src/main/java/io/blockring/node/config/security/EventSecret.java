@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.function.Supplier;
 
 /** The secret that senders of bucket notifications prove themselves with. */
-public final class EventSecret {
+public record EventSecret(Supplier<String> secret) {
   /** Marks a proof that is the secret itself. */
   public static final String PLAIN = "secret=";
 
@@ -23,12 +23,6 @@ public final class EventSecret {
 
   /** The secret of a node without such a file. No body counts as signed. */
   public static final EventSecret NONE = new EventSecret(() -> "");
-
-  private final Supplier<String> secret;
-
-  private EventSecret(Supplier<String> secret) {
-    this.secret = secret;
-  }
 
   /**
    * Reads the secret, and again when the file changes.

@@ -14,24 +14,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** The threads that move the bytes of one port, and the kind of socket that fits them. */
-public final class EventLoops implements AutoCloseable {
-  private final EventLoopGroup group;
-  private final boolean isEpoll;
-
+public record EventLoops(EventLoopGroup group, boolean isEpoll) implements AutoCloseable {
   /**
    * @param count 0 for Netty's default, which a node sets to the size of the control port's pool
    */
   public EventLoops(String name, int count, boolean isEpoll) {
-    this.isEpoll = isEpoll;
-    this.group =
+    this(
         new MultiThreadIoEventLoopGroup(
             count,
             new DefaultThreadFactory(name, true),
-            isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
-  }
-
-  public EventLoopGroup group() {
-    return group;
+            isEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory()),
+        isEpoll);
   }
 
   public ServerChannel newListener() {

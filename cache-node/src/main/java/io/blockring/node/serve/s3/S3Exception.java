@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class S3Exception extends Exception {
   private static final long serialVersionUID = 1L;
 
-  private final S3Code code;
-  private final transient Map<String, String> details = new LinkedHashMap<>();
-  private final transient Map<String, String> headers = new LinkedHashMap<>();
+  final S3Code code;
+  final transient Map<String, String> details = new LinkedHashMap<>();
+  final transient Map<String, String> headers = new LinkedHashMap<>();
 
   /**
    * @param message for people: what happened, to what, with values and limits; no secrets
@@ -89,17 +89,5 @@ final class S3Exception extends Exception {
   /** {@code Retry-After} in whole seconds, at least 1. */
   S3Exception retryAfter(Duration wait) {
     return header("Retry-After", Long.toString(Math.max(1, wait.plusMillis(999).toSeconds())));
-  }
-
-  S3Code code() {
-    return code;
-  }
-
-  Map<String, String> details() {
-    return details;
-  }
-
-  Map<String, String> headers() {
-    return headers;
   }
 }

@@ -73,15 +73,15 @@ final class S3Reply extends HttpReply {
                   S3Code.INTERNAL_ERROR,
                   "We encountered an internal error. Please try again. Trace " + traceId());
         };
-    counters.errors(error.code()).increment();
-    begin(error.code().status());
-    error.headers().forEach(this::header);
+    counters.errors(error.code).increment();
+    begin(error.code.status());
+    error.headers.forEach(this::header);
     Xml xml =
         new Xml()
             .open("Error")
-            .element("Code", error.code().text())
+            .element("Code", error.code.text())
             .element("Message", String.valueOf(error.getMessage()));
-    error.details().forEach(xml::element);
+    error.details.forEach(xml::element);
     xml.element("Resource", resource());
     xml.element("RequestId", requestId).element("TraceId", traceId());
     end(isHead() ? new byte[0] : xml.toBytes());

@@ -62,8 +62,8 @@ final class WriteHandler {
       WriteResult result = write(request, asker, reply, entries, progress);
       outcome = result.isSuccess() ? Outcome.OK : Outcome.ofError(result.status());
     } catch (S3Exception e) {
-      entries.error = e.code();
-      outcome = Outcome.ofError(e.code().status());
+      entries.error = e.code;
+      outcome = Outcome.ofError(e.code.status());
       throw e;
     } finally {
       progress.end(all.ofS3, outcome);

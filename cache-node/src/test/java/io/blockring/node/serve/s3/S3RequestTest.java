@@ -89,7 +89,6 @@ class S3RequestTest {
 
   private static void assertRefused(String uri, S3Code code) {
     assertThatThrownBy(() -> parse(uri))
-        .isInstanceOfSatisfying(
-            S3Exception.class, e -> assertThat(e.code()).as(uri).isEqualTo(code));
+        .isInstanceOfSatisfying(S3Exception.class, e -> assertThat(e.code).as(uri).isEqualTo(code));
   }
 }

@@ -104,7 +104,7 @@ class SigV4Test {
 
   private void assertRefused(S3Request request, S3Code code) {
     assertThatThrownBy(() -> signatures.check(request, KEYS))
-        .isInstanceOfSatisfying(S3Exception.class, e -> assertThat(e.code()).isEqualTo(code));
+        .isInstanceOfSatisfying(S3Exception.class, e -> assertThat(e.code).isEqualTo(code));
   }
 
   @Test
