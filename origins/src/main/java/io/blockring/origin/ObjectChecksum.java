@@ -86,15 +86,11 @@ public record ObjectChecksum(Algorithm algorithm, String value) {
     static {
       for (int value = 0; value < 256; value++) {
         long crc = value;
-        for (int bit = 0; bit < 8; bit++) {
-          crc = (crc & 1) == 0 ? crc >>> 1 : crc >>> 1 ^ POLYNOMIAL;
-        }
-        TABLE[0][value] = crc;
-      }
-      for (int behind = 1; behind < Long.BYTES; behind++) {
-        for (int value = 0; value < 256; value++) {
-          long before = TABLE[behind - 1][value];
-          TABLE[behind][value] = TABLE[0][(int) before & 0xFF] ^ before >>> 8;
+        for (int behind = 0; behind < Long.BYTES; behind++) {
+          for (int bit = 0; bit < 8; bit++) {
+            crc = (crc & 1) == 0 ? crc >>> 1 : crc >>> 1 ^ POLYNOMIAL;
+          }
+          TABLE[behind][value] = crc;
         }
       }
     }

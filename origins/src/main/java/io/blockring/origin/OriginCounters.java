@@ -1,9 +1,9 @@
 package io.blockring.origin;
 
+import com.google.common.collect.Maps;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.read.OriginException.Kind;
-import java.util.Arrays;
-import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -43,18 +43,14 @@ public final class OriginCounters {
   /** The bucket's own clock at its last listing, in whole seconds; 0 when it is not known. */
   public final AtomicLong lastListingEpochMillis = new AtomicLong();
 
-  private final Map<Kind, LongAdder> failed = new EnumMap<>(Kind.class);
+  private final Map<Kind, LongAdder> failed =
+      Maps.toMap(List.of(Kind.values()), _ -> new LongAdder());
 
   /** The pool of the origin that was opened last. */
   volatile @Nullable Permits pool;
 
-  public OriginCounters() {
-    Arrays.stream(Kind.values()).forEach(kind -> failed.put(kind, new LongAdder()));
-  }
-
   /** Requests that failed in this way; each attempt counts. */
   public LongAdder failed(Kind kind) {
-    // Every kind was put there by the constructor.
     return Objects.requireNonNull(failed.get(kind));
   }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.CaseFormat;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.ListPage;
@@ -400,9 +401,7 @@ final class GcsOrigin extends CloudOrigin {
     headers.forEach(
         (name, value) -> {
           if (STANDARD.contains(name)) { // The field of content-type is contentType.
-            int dash = name.indexOf('-');
-            char capital = Character.toUpperCase(name.charAt(dash + 1));
-            resource.put(name.substring(0, dash) + capital + name.substring(dash + 2), value);
+            resource.put(CaseFormat.LOWER_HYPHEN.to(CaseFormat.LOWER_CAMEL, name), value);
           } else if (name.startsWith(USER)) {
             user.put(name.substring(USER.length()), value);
           }

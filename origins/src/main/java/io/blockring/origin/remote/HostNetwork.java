@@ -36,7 +36,7 @@ public class HostNetwork {
   private static final ExecutorService PREPARER =
       Executors.newSingleThreadExecutor(Thread.ofVirtual().name("origin-tls").factory());
 
-  private final Proxies proxies;
+  final Proxies proxies;
   private final Authorities authorities;
   private final Map<String, String> environment;
   private final @Nullable OriginSettings origin;
@@ -138,11 +138,6 @@ public class HostNetwork {
     return names.isEmpty()
         ? "the node's environment or profile"
         : "the node's variable " + String.join(" and ", names);
-  }
-
-  /** See {@link Proxies#of}. */
-  @Nullable URI proxy(URI server) {
-    return proxies.of(server);
   }
 
   /** Returns a host's addresses in a new list. Tests have their own. */

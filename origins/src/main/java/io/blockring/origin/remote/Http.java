@@ -225,7 +225,7 @@ public final class Http implements AutoCloseable {
     Channel channel = null;
     try {
       URI uri = URI.create(server);
-      URI proxy = network.proxy(uri);
+      URI proxy = network.proxies.of(uri);
       URI first = proxy == null ? uri : proxy;
       List<InetAddress> addresses = network.addresses(first.getHost());
       if (fence != null && proxy == null) {
