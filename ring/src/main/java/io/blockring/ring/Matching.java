@@ -137,7 +137,6 @@ final class Matching {
    * @param refusesAfter per racer, the time of the latest slot it owns if it is at its cap: it
    *     would refuse later ones; {@link Race#NEVER} below the cap
    */
-  @SuppressWarnings("ArrayRecordComponent") // Never compared; the arrays are the point.
   record Assignment(char[] owners, int[] counts, int[] caps, long[] refusesAfter) {
 
     /** Without any racer: every entry of the table is 0. */

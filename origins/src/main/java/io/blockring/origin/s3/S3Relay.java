@@ -67,7 +67,6 @@ public record S3Relay(S3Connection connection) {
    *
    * @param headers by lower-case names
    */
-  @SuppressWarnings("ArrayRecordComponent") // Responses are not compared.
   public record Response(int status, Map<String, String> headers, byte[] body) {}
 
   /** Returns an id that tells a write from every other write of its key: 16 hex digits. */

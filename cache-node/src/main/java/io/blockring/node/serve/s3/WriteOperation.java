@@ -65,11 +65,7 @@ enum WriteOperation {
   private static final String UNPACK = "x-amz-meta-snowball-auto-extract";
 
   private final String method;
-
-  @SuppressWarnings("ImmutableEnumChecker")
   private final List<String> required;
-
-  @SuppressWarnings("ImmutableEnumChecker")
   private final List<String> allowed;
 
   WriteOperation(String method, List<String> required, String... optional) {
