@@ -81,11 +81,6 @@ public final class BlockTiers implements FillTiers {
     this.ownDisks = new StoreSource(store, budget);
   }
 
-  /** Returns a bounded table that forgets old entries, and has no thread. */
-  public static <K, V> Map<K, V> expiring(int maxEntries, Duration lifetime) {
-    return Caches.<K, V>expiring(maxEntries, lifetime).asMap();
-  }
-
   /**
    * Returns the members that should fill a block before this node does: those ahead of it in the
    * block's order. A node whose store takes no blocks also asks those behind it, because otherwise

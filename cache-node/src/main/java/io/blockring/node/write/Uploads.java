@@ -1,8 +1,8 @@
 package io.blockring.node.write;
 
-import static io.blockring.node.read.BlockTiers.expiring;
 import static io.blockring.node.write.PendingBlocks.ABANDONED_AFTER;
 
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
@@ -55,11 +55,14 @@ public final class Uploads {
       new ByteBudget((long) Writes.MAX_WRITES * SPARE_BYTES, SPARE_BYTES);
 
   /** The keys give the order in which the bucket has answered. */
-  private final Map<Long, Part> parts = expiring(MAX_PARTS, ABANDONED_AFTER);
+  private final Map<Long, Part> parts =
+      Caches.<Long, Part>expiring(MAX_PARTS, ABANDONED_AFTER).asMap();
 
   private final AtomicLong partCount = new AtomicLong();
-  private final Map<UploadName, String> writeIds = expiring(MAX_UPLOADS, ABANDONED_AFTER);
-  private final Map<UploadName, Long> partBytes = expiring(MAX_UPLOADS, ABANDONED_AFTER);
+  private final Map<UploadName, String> writeIds =
+      Caches.<UploadName, String>expiring(MAX_UPLOADS, ABANDONED_AFTER).asMap();
+  private final Map<UploadName, Long> partBytes =
+      Caches.<UploadName, Long>expiring(MAX_UPLOADS, ABANDONED_AFTER).asMap();
 
   public Uploads(ByteBudget buffers, Routes routes, PeerClient peers, PendingBlocks own) {
     this.buffers = buffers;
