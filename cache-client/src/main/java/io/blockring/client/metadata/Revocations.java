@@ -39,7 +39,7 @@ public final class Revocations {
   /** When the last lease of each owner ends. Each of these owners has a thread that listens. */
   private final ConcurrentMap<Routes.Member, Long> leasedUntilNanos = new ConcurrentHashMap<>();
 
-  private final Set<String> volumesWithWrites = ConcurrentHashMap.newKeySet();
+  private final Set<String> volumesWithoutWrites = ConcurrentHashMap.newKeySet();
 
   Revocations(PageCopies copies, Source source) {
     this.copies = copies;
@@ -50,21 +50,19 @@ public final class Revocations {
   void note(Routes.Member owner, PageReply reply) {
     reply.getRenewalsList().forEach(renewal -> note(owner, renewal));
     if (!reply.getShowsWrites()) {
-      if (!volumesWithWrites.isEmpty()) {
-        volumesWithWrites.remove(reply.getVolumeName());
-      }
+      volumesWithoutWrites.add(reply.getVolumeName());
       return;
     }
-    volumesWithWrites.add(reply.getVolumeName());
+    volumesWithoutWrites.remove(reply.getVolumeName());
     long until = System.nanoTime() + Validity.REVOCABLE_LEASE.toNanos();
     if (reply.getLeaseMicros() > 0 && leasedUntilNanos.put(owner, until) == null) {
       Thread.ofVirtual().name("revocations").start(() -> listen(owner));
     }
   }
 
-  /** Whether the last reply about a volume said that it shows writes. */
+  /** Goes by the last reply. Before the first one, as after a takeover, true is the safe answer. */
   boolean showsWrites(VolumeInfo volume) {
-    return volumesWithWrites.contains(volume.name());
+    return !volumesWithoutWrites.contains(volume.name());
   }
 
   private void listen(Routes.Member owner) {

@@ -196,6 +196,7 @@ class MetadataClientTest {
 
   @Test
   void a_revocation_ends_the_lease_before_it_is_confirmed() throws Exception {
+    assertThat(client.showsWrites(VOLUME)).as("before the first reply").isTrue();
     terms = one -> one.setShowsWrites(true);
     open("d/a");
     assertThat(listening.take().getHolder()).isEqualTo(client.holder());

@@ -81,6 +81,7 @@ final class Directories {
         && inode instanceof Inode.Directory directory
         && isWritten(directory)) {
       shown = pending.mayBlock ? bucketTimes.current(directory, pending.scope()) : null;
+      shown = isWritten(directory) ? shown : last(inode); // The first reply has just told that.
     }
     if (shown != null) {
       pending.answer(pending.replies().attributes(shown.attributes(), shown.valid()));
