@@ -249,6 +249,15 @@ def an_idle_writer_hides_no_change_of_another_host():
     assert seen("final/moved") == b"newer" and seen("final/read") == b"last"
 
 
+def a_save_dates_a_folder_that_a_late_commit_has_brought_back():
+    for name in "step-1", "step-2":
+        os.mkdir(name)
+    with open(f"{there}/step-2/late", "wb"):
+        os.rmdir("step-2")
+    save("step-2/weights", b"new")
+    assert sorted(["step-2", "step-1"], key=os.path.getmtime) == ["step-1", "step-2"]
+
+
 def a_rename_saves_an_open_file():
     save("model", b"old")
     descriptor = os.open(".tmpAbC", os.O_RDWR | os.O_CREAT | os.O_EXCL)

@@ -156,7 +156,7 @@ final class Daemon {
     if (options.prefix().isEmpty()) {
       return;
     }
-    ReadScope scope = ReadScope.forReader(options.timeout.toMillis());
+    ReadScope scope = ReadScope.forReader(options.briefTimeout().toMillis());
     try {
       if (cluster.folders().find(volume, options.prefix(), scope).entry() == null) {
         throw new MountFailure(
@@ -220,7 +220,7 @@ final class Daemon {
     ReadAhead readAhead = options.readAhead(cluster);
     BackingFiles backing = null;
     if (cache != null) {
-      var cacheOptions = new FileCache.Options(cache, readAhead, options.timeout);
+      var cacheOptions = new FileCache.Options(cache, readAhead, options.briefTimeout());
       backing = new BackingFiles(cluster, cacheOptions, device, settings.stateDirectory());
       log.info("{}", backing.describe());
       tell(backing.describe());
@@ -257,7 +257,7 @@ final class Daemon {
     return new FileSystem.Options(
         options.volume(),
         options.prefix(),
-        options.timeout,
+        options.timeout(),
         options.freshness,
         options.memory.bytes(),
         options.ownership(),

@@ -2,6 +2,7 @@ package io.blockring.mount;
 
 import static io.blockring.mount.MountFailure.wrong;
 
+import com.google.common.collect.Comparators;
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.read.ReadAhead;
@@ -21,6 +22,7 @@ import picocli.CommandLine.Parameters;
 /** The command line of {@code cachectl mount}. */
 final class MountOptions {
   private static final long MAX_ID = 0xFFFF_FFFEL;
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
   private static final long MIN_MEMORY = 16L << 20;
   private static final long MAX_MEMORY = 32L << 30;
 
@@ -109,9 +111,11 @@ final class MountOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      defaultValue = "30s",
-      description = "Longest time a program's request may take; then it gets EIO. Default: 30s.")
-  Duration timeout = Duration.ZERO;
+      description = {
+        "Longest time a program's request may take; then it gets EIO.",
+        "Default: 30s, or 5m with --writable."
+      })
+  private @Nullable Duration givenTimeout;
 
   @Option(
       names = "--freshness",
@@ -156,6 +160,17 @@ final class MountOptions {
   /** The command that mounts reads this daemon's standard output. */
   @Option(names = "--in-background", hidden = true)
   boolean isInBackground;
+
+  /** An error ends a training run, and its ranks wait 10 minutes for each other by default. */
+  Duration timeout() {
+    return Objects.requireNonNullElse(
+        givenTimeout, staging.isWritable ? Duration.ofMinutes(5) : READ_TIMEOUT);
+  }
+
+  /** Returns the time for a step that the mount can do without. */
+  Duration briefTimeout() {
+    return Comparators.min(timeout(), READ_TIMEOUT);
+  }
 
   /** Returns the name of the volume to mount; empty for all volumes. */
   String volume() {
@@ -220,6 +235,7 @@ final class MountOptions {
     if (!path.startsWith("/") || path.contains("//")) {
       throw wrong("what to mount is a path as /models or /models/sd, not '" + path + "'");
     }
+    Duration timeout = timeout();
     if (timeout.compareTo(Duration.ofSeconds(1)) < 0 || timeout.toMinutes() > 10) {
       throw wrong("--timeout is " + timeout.toMillis() + " ms, but must be from 1s to 10m");
     }

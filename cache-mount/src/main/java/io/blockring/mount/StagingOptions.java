@@ -84,9 +84,9 @@ final class StagingOptions {
       User everyUser =
           User.newBuilder().setHost(ThisProcess.host()).setIsConfined(mount.isConfined).build();
       Bucket bucket =
-          new Bucket(cluster.writes(token()), everyUser, mount.timeout, Bucket.MAX_LATE);
+          new Bucket(cluster.writes(token()), everyUser, mount.timeout(), Bucket.MAX_LATE);
       StagedFiles files =
-          new StagedFiles(new StagingDirectory(path), cluster, bucket, mount.timeout, isTakeover);
+          new StagedFiles(new StagingDirectory(path), cluster, bucket, mount.timeout(), isTakeover);
       Commits commits = new Commits(files, bucket);
       return new FileSystem.Writing(bucket, files, commits, new Journal(files, commits, bucket));
     } catch (IOException e) {

@@ -157,4 +157,12 @@ class MountOptionsTest {
     assertThatThrownBy(() -> nodes(parse("/m", "/mnt", "--node=a:b"), Map.of()))
         .hasMessageContaining("not 'a:b'");
   }
+
+  @ParameterizedTest
+  @CsvSource({"--allow-other,30,30", "--writable,300,30", "--writable --timeout=2s,2,2"})
+  void a_writable_mount_waits_through_a_short_outage(String given, int seconds, int brief) {
+    MountOptions options = parse(("/m /mnt " + given).split(" "));
+    assertThat(options.timeout()).hasSeconds(seconds);
+    assertThat(options.briefTimeout()).hasSeconds(brief);
+  }
 }

@@ -155,6 +155,7 @@ class MountWritesIT {
         "a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced",
         "an_idle_writer_follows_renames_after_the_save_of_another_host",
         "an_idle_writer_hides_no_change_of_another_host",
+        "a_save_dates_a_folder_that_a_late_commit_has_brought_back",
         "locks_meet_by_name",
         "open_files_follow_the_rename_of_their_folder",
         "a_rename_saves_an_open_file",

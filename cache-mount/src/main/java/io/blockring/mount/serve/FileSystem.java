@@ -311,8 +311,11 @@ public final class FileSystem {
         Inode.Directory parent = changing(id);
         String key = NameChanges.key(parent, asked.name());
         Links.requirePlain(key);
-        lookups.expectNewNames(lookups.volume(parent.volume()), parent.prefix(), scope());
-        writes.create(lookups.volume(parent.volume()), key, asked, pending);
+        VolumeInfo volume = lookups.volume(parent.volume());
+        if (lookups.expectNewNames(volume, parent.prefix(), scope()) && id != InodeTable.ROOT) {
+          names.giveTime(pending.user(), volume, parent.prefix());
+        }
+        writes.create(volume, key, asked, pending);
       }
       case FuseRequest.SetAttributes asked -> {
         if (asked.size() >= 0 && inode(asked) instanceof Inode.File file) {

@@ -160,13 +160,14 @@ final class Lookups {
 
   /**
    * Notes that a program makes a name. From the second name on, a listing of the folder answers the
-   * look-ups of the next ones, which would cost three requests each.
+   * look-ups of the next ones, which would cost three requests each. Returns true for the first.
    */
-  void expectNewNames(VolumeInfo volume, String prefix, ReadScope scope) {
-    if (!volume.freshness().isZero()
-        && newNames.asMap().merge(new Folder(volume.id(), prefix), 1, Integer::sum) == 2) {
+  boolean expectNewNames(VolumeInfo volume, String prefix, ReadScope scope) {
+    int count = newNames.asMap().merge(new Folder(volume.id(), prefix), 1, Integer::sum);
+    if (count == 2 && !volume.freshness().isZero()) {
       tryToList(volume, prefix, "", FolderTimes.brief(scope));
     }
+    return count == 1;
   }
 
   /**

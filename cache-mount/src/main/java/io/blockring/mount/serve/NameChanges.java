@@ -5,6 +5,7 @@ import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -269,6 +270,22 @@ final class NameChanges {
         && !lookups.knowsOtherName(volume, prefix, leaving, files.scope())
         && firstEntries(volume, prefix).stream().allMatch(entry -> entry.name().equals(leaving))) {
       bucket.putMarker(user, volume, prefix, null, "", "");
+    }
+  }
+
+  /** Marks a folder that gets a new file. Otherwise a rotation would take it for the oldest. */
+  void giveTime(User user, VolumeInfo volume, String prefix) throws ErrnoException {
+    try {
+      if (!prefix.isEmpty()
+          && lookups.marker(volume, prefix, FolderTimes.brief(files.scope())) == null) {
+        bucket.putMarker(user, volume, prefix, null, "", "");
+      }
+    } catch (ReadException e) {
+      // A program can still begin its file in an outage.
+    } catch (ErrnoException e) {
+      if (e.errno() == Errno.EIO) { // The file itself may be allowed where a marker is not.
+        throw e;
+      }
     }
   }
 

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Bucket {
   /** The first check of a store takes many requests, and no program waits for it. */
-  private static final Duration PROBE_TIME = Duration.ofSeconds(30);
+  private static final Duration PROBE_TIME = Duration.ofMinutes(1);
 
   /** How long a store may still carry out a request that has failed. None promises a limit. */
   public static final Duration MAX_LATE = Duration.ofSeconds(5);
@@ -103,7 +103,7 @@ public final class Bucket {
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
-    new Bucket(nodes, everyUser, timeout.plus(PROBE_TIME), maxLate)
+    new Bucket(nodes, everyUser, PROBE_TIME, maxLate)
         .send(
             change(
                 User.getDefaultInstance(),

@@ -77,7 +77,7 @@ public final class Commits {
     this.files = files;
     this.bucket = bucket;
     this.objects = new ObjectWrites(files, bucket);
-    this.failed = new FailedSaves(files::scope);
+    this.failed = new FailedSaves(files.timeout);
     files.all().stream().filter(file -> file.state.isFailed()).forEach(failed::add);
   }
 

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,19 +24,21 @@ public final class FailedSaves {
   /**
    * A folder that was not made has no name to remove, so it holds deletions back only this long.
    */
-  private static final Duration AFTER_FOLDER = Duration.ofMinutes(1);
+  private final Duration afterFolder;
 
   /** The last folder that each user has failed to make in each top-level folder. */
-  private final Cache<String, String> folders = Caches.expiring(10_000, AFTER_FOLDER);
+  private final Cache<String, String> folders;
 
   /** The new prefix of each folder whose rename has broken off, by its volume and old prefix. */
   private final Cache<String, String> renames = Caches.expiring(10_000, Duration.ofHours(1));
 
   private final Set<StagedFile> files = ConcurrentHashMap.newKeySet();
-  private final Supplier<ReadScope> scopes;
+  private final Duration timeout;
 
-  FailedSaves(Supplier<ReadScope> scopes) {
-    this.scopes = scopes;
+  FailedSaves(Duration timeout) {
+    this.timeout = timeout;
+    this.afterFolder = timeout.plusMinutes(1); // The deletion's look-up may wait for a timeout.
+    this.folders = Caches.expiring(10_000, afterFolder);
   }
 
   void add(StagedFile file) {
@@ -105,7 +106,7 @@ public final class FailedSaves {
         throw new ErrnoException(
             Errno.EIO,
             "this change is held back, because %s could not be made. Save a file in %s, or wait %d s"
-                .formatted(folder, near, AFTER_FOLDER.toSeconds()));
+                .formatted(folder, near, afterFolder.toSeconds()));
       }
       awaitNone(
           file ->
@@ -126,7 +127,7 @@ public final class FailedSaves {
   }
 
   private void awaitNone(Predicate<StagedFile> counts) throws ErrnoException {
-    Retry retry = ErrnoException.pauses(scopes.get());
+    Retry retry = ErrnoException.pauses(ReadScope.forReader(timeout.toMillis()));
     while (true) {
       List<StagedFile> found = files.stream().filter(counts.and(file -> file.holdsBack)).toList();
       if (found.isEmpty()) {

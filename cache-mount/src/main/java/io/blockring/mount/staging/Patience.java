@@ -20,6 +20,8 @@ public final class Patience {
   /** Even the last attempt gets the time to hear what its node waits for. */
   private static final Duration SHORTEST_ATTEMPT = Duration.ofSeconds(1);
 
+  private static final Duration LONGEST_OVERTAKEN = Duration.ofSeconds(15);
+
   /** When the call began that a thread works for. The threads of its parts inherit this. */
   private static final ThreadLocal<Long> CALLED_NANOS = new InheritableThreadLocal<>();
 
@@ -118,9 +120,9 @@ public final class Patience {
     public long remainingNanos() {
       long now = nanoTime.getAsLong();
       if (isOvertaken && !isRepeated && !change.hasSource()) {
-        // The bucket works, so this part's connection may be dead. Another one gets half of the
-        // time.
-        return deadlineNanos - now - timeout.toNanos() / 2;
+        // The bucket works, so this part's connection may be dead. Another one gets the rest.
+        long grace = Math.min(timeout.toNanos() / 2, LONGEST_OVERTAKEN.toNanos());
+        return deadlineNanos - now - timeout.toNanos() + grace;
       }
       return Math.max(deadlineNanos - now, advancedNanos + attemptNanos - now);
     }

@@ -86,4 +86,12 @@ class PatienceTest {
     Patience.endCall();
     assertThat(patience.leftNanos()).isEqualTo(30 * SECOND);
   }
+
+  @Test
+  void a_long_timeout_does_not_prolong_the_wait_for_a_dead_connection() throws Exception {
+    Patience patient = new Patience(Duration.ofMinutes(5), () -> now);
+    Patience.Wait sibling = patient.begin(PART);
+    patient.begin(PART).succeeded();
+    assertThat(sibling.remainingNanos()).isEqualTo(15 * SECOND);
+  }
 }
