@@ -36,11 +36,15 @@ final class PageCopies {
   /** Shuffled readers come back to a page after several leases. */
   private static final long RENEWED_UNUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** Owners whose clocks differ by less than this keep each other's times. */
+  private static final long SKEW_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
+
   /** A page with the terms on which an owner gave it. */
   static final class Copy {
     final Page page;
     final Validity validity;
     private final long askedNanos;
+    private long keptNanos;
 
     /** The owner that knows all that this copy has; empty when it has more than any one knows. */
     private final String owner;
@@ -82,6 +86,16 @@ final class PageCopies {
 
     long ageMicros(long nowNanos) {
       return (nowNanos - askedNanos) / 1_000;
+    }
+
+    /**
+     * Returns the page on the clock of a later reply, so that no fact from a clock that is ahead
+     * beats a newer write. The two round trips bound the clocks' difference (Cristian, 1989).
+     */
+    private Page pageBeside(PageReply later, long laterAskedNanos, long nowNanos) {
+      long least = terms().getNow() - later.getSince() + (laterAskedNanos - keptNanos) / 1_000;
+      long most = terms().getSince() - later.getNow() + ageMicros(nowNanos);
+      return least > SKEW_MICROS ? page.retimed(at -> Math.max(1, at - most)) : page;
     }
 
     void noteUse(String name) {
@@ -274,11 +288,12 @@ final class PageCopies {
     }
     List<Page> pages = List.of(page);
     boolean knowsMore = false;
+    long now = nanoTime.getAsLong();
     for (Copy old : overlapped) {
       // An owner's pages only get newer, but two of its replies may overtake each other.
       if (!old.owner.equals(owner) || old.terms().getNow() >= validity.terms().getSince()) {
         PageMerge merge = new PageMerge();
-        pages = merge.into(pages, old.page);
+        pages = merge.into(pages, old.pageBeside(validity.terms(), askedNanos, now));
         knowsMore |= merge.changes().getSerializedSize() > 0;
       }
     }
@@ -287,6 +302,7 @@ final class PageCopies {
     overlapped.forEach(old -> old.isGone = true);
     for (Page one : pages) {
       Copy copy = new Copy(one, validity, askedNanos, knowsMore ? "" : owner);
+      copy.keptNanos = now;
       overlapped.forEach(copy::takeOverFrom);
       ofFolder.put(one.after(), copy);
       oldestFirst.add(copy);

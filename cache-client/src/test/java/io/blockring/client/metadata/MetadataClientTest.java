@@ -39,6 +39,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** One process and its copies, with a scripted owner and a clock that only the test moves. */
 @Timeout(60)
@@ -433,5 +435,19 @@ class MetadataClientTest {
                 .addPages(page.slice("d/a", Folder.END).data());
 
     assertThat(client.pageAfter(VOLUME, "d/", "d/b", scope).after()).isEqualTo("d/a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a, 2, 2", "b, 2, 2", "b, -2, 1"})
+  void the_newer_fact_wins_although_the_next_owners_clock_is_behind(
+      String owner, int secondsLater, int size) throws Exception {
+    open("d/a");
+    micros += 4 * SECOND;
+    long behind = 60 * SECOND;
+    long learnt = T + secondsLater * SECOND - behind;
+    owners.set(0, member(owner));
+    terms = one -> one.setSince(micros - behind).setNow(micros - behind);
+    page = listing(learnt, headed("d/a", 2, learnt));
+    assertThat(open("d/a")).isEqualTo(size);
   }
 }
