@@ -486,6 +486,17 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringWarmupNotDone"}'
             value: 1
+  - name: BlockringCertificatesExpiring
+    interval: 1m
+    input_series:
+      - series: 'blockring_certificates_due{cluster="c",instance="n1"}'
+        values: '2x200'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringCertificatesExpiring"}'
+            value: 1
   - name: BlockringMirrorBehind
     interval: 1m
     input_series:

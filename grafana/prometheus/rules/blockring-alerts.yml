@@ -322,6 +322,16 @@ groups:
           summary: '{{ $value }} kept warm sets of {{ $labels.cluster }} are not complete'
           description: 'Something could not be brought in, or does not fit.'
           runbook_url: docs/operate/runbook.md#blockringwarmupnotdone
+      - alert: BlockringCertificatesExpiring
+        expr: >-
+          count by (cluster) (blockring_certificates_due > 0)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The certificates of {{ $value }} nodes expire soon'
+          description: 'Nobody can open a connection to a node whose certificate has expired.'
+          runbook_url: docs/operate/runbook.md#blockringcertificatesexpiring
       - alert: BlockringMirrorBehind
         expr: >-
           max by (cluster, volume) (blockring_mirror_lag_seconds) > 3600

@@ -7,6 +7,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.node.admin.doctor.CertificateChecks;
 import io.blockring.node.admin.metrics.Metrics;
 import io.blockring.node.admin.stats.LocalStats;
 import io.blockring.node.admin.stats.MountReports;
@@ -38,6 +39,7 @@ import io.blockring.wire.v1.UnsavedRecord;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -388,6 +390,10 @@ final class NodeMeters {
         "state_failed_saves",
         "Times the cluster state could not be written to disk.",
         state.failedSaves::sum);
+    page.gauge(
+        "certificates_due",
+        "Certificates of this node that expire soon, or are not valid now.",
+        () -> CertificateChecks.dueForRenewal(node.security, Instant.now()).size());
     page.gauge(
         "declared_drift",
         "Declared volumes that are not as their owner's document declared last: changed or removed by hand.",

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.blockring.cachectl.FakeNode.Reply;
+import io.blockring.client.credentials.CertificateAuthority;
+import io.blockring.client.credentials.Role;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -17,7 +19,9 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.security.spec.PKCS8EncodedKeySpec;
+import java.time.Instant;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.KeyManagerFactory;
@@ -310,10 +314,28 @@ class ReachingNodesTest {
     }
   }
 
+  @Test
+  void an_expired_certificate_is_named_and_the_next_node_is_tried() throws Exception {
+    Path files = directory.resolve("old");
+    CertificateAuthority authority = new CertificateAuthority(files);
+    String ca = "--ca-file=" + authority.init(Instant.now().plusSeconds(3_600));
+    authority.issue(Role.MEMBER, "node", List.of(), Instant.now().minusSeconds(5));
+    try (FakeNode expired = nodeWithTls(files);
+        FakeNode next = new FakeNode()) {
+      String address = "--address=https://" + expired.address();
+      assertThat(cli.run("nodes", ca, address).err()).contains("its certificate has expired");
+      assertThat(cli.run("nodes", ca, address + ",http://" + next.address()).code()).isZero();
+    }
+  }
+
   private FakeNode nodeWithTls(String cluster) throws Exception {
     Path files = directory.resolve(cluster);
     cli.run("ca", "init", "--dir=" + files);
     cli.run("ca", "issue", "--role=member", "--dir=" + files);
+    return nodeWithTls(files);
+  }
+
+  private FakeNode nodeWithTls(Path files) throws Exception {
     SSLContext tls = SSLContext.getInstance("TLS");
     KeyStore store = KeyStore.getInstance("JKS");
     store.load(null, null);

@@ -121,6 +121,7 @@ class InitTest {
     assertThat(init("--bucket s3://acme --members a,b")).isEqualTo(65);
     assertThat(init("--bucket s3://acme --trusted-network --members a,b")).isZero();
     assertThat(settings("b").security().cluster().isOn()).isTrue();
+    assertThat(printed.toString(UTF_8)).containsOnlyOnce("The others keep their own dates");
     assertThat(file("a", "node.yaml")).hasContent("edited");
     assertThat(file("b", "member.token")).hasSameTextualContentAs(file("a", "member.token"));
     assertThat(file("b", "keys.yaml")).hasSameTextualContentAs(file("a", "keys.yaml"));

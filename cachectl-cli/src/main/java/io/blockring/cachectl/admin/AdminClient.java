@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
 import java.time.Duration;
 import java.util.List;
 import javax.net.ssl.SSLException;
@@ -116,8 +117,8 @@ public final class AdminClient {
   }
 
   /**
-   * Starts TLS. A wrong certificate or scheme ends the command; after any other failure the next
-   * node is tried.
+   * Starts TLS. An untrusted certificate or a wrong scheme ends the command; after any other
+   * failure the next node is tried.
    */
   private Socket encrypted(Socket socket, Address address) throws IOException, CommandFailure {
     try {
@@ -130,6 +131,11 @@ public final class AdminClient {
       secure.startHandshake();
       return secure;
     } catch (SSLHandshakeException e) {
+      for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+        if (cause instanceof CertificateExpiredException) {
+          throw new IOException("its certificate has expired (" + cause.getMessage() + ")", e);
+        }
+      }
       if (e.getCause() instanceof CertificateException) {
         throw new CommandFailure(
             ExitCode.PROTOCOL,

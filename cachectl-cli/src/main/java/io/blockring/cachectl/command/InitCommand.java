@@ -284,6 +284,9 @@ final class InitCommand extends Subcommand {
     Installation installation = directory.installation();
     PrintStream out = invocation.out();
     out.printf("Wrote %s. Keep it secret, and renew its credentials before %s.%n", root, expiry);
+    if (servers.size() < installation.servers().size()) {
+      out.println("That date is for the new servers. The others keep their own dates.");
+    }
     if (!namespace.isEmpty()) {
       out.print(new ChartFiles(namespace).nextSteps(forShell(directory.folder(members))));
       return;

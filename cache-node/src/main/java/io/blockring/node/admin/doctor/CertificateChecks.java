@@ -32,18 +32,28 @@ public final class CertificateChecks {
    */
   public static List<Finding> run(NodeSecurity security, String host, Instant now)
       throws CertificateParsingException {
+    List<Finding> findings = dueForRenewal(security, now);
+    TlsIdentity tls = security.tls();
+    if (tls != null) {
+      checkHost(tls.getCertificateChain("")[0], host, findings);
+      checkEngine("security.tls", tls, findings);
+    }
+    if (security.admission() instanceof PeerAdmission.ByCertificate(PeerTls peers)) {
+      checkEngine("security.mtls", peers.identity(), findings);
+    }
+    return findings;
+  }
+
+  /** Returns a finding for each certificate that expires soon, or is not valid now. */
+  public static List<Finding> dueForRenewal(NodeSecurity security, Instant now) {
     List<Finding> findings = new ArrayList<>();
     TlsIdentity tls = security.tls();
     if (tls != null) {
-      X509Certificate[] chain = tls.getCertificateChain("");
-      checkDates(TLS, List.of(chain), now, findings);
-      checkHost(chain[0], host, findings);
-      checkEngine("security.tls", tls, findings);
+      checkDates(TLS, List.of(tls.getCertificateChain("")), now, findings);
     }
     if (security.admission() instanceof PeerAdmission.ByCertificate(PeerTls peers)) {
       List<X509Certificate> chain = List.of(peers.identity().getCertificateChain(""));
       checkDates("security.mtls.certificate", chain, now, findings);
-      checkEngine("security.mtls", peers.identity(), findings);
       // During a rotation the file has a second authority, which this node does not need.
       X500Principal issuer = chain.getLast().getIssuerX500Principal();
       Stream.of(peers.authority().getAcceptedIssuers())

@@ -98,12 +98,11 @@ enum Diagnosis {
           + " node."),
   CERTIFICATE_INVALID(
       Severity.FAILURE,
-      "Check the node's clock. Then replace the file (cachectl ca issue); the node needs no"
-          + " restart."),
+      "Check the node's clock. Then renew it and the readers' certificates, as docs/install.md says."),
   CERTIFICATE_EXPIRING(
       Severity.WARNING,
-      "Replace the file before then (cachectl ca issue); the node needs no restart. For an"
-          + " authority, see Rotation in docs/operate/security.md."),
+      "Renew it and the readers' certificates before then, as docs/install.md says. For an"
+          + " authority, see Rotate credentials in docs/operate/security.md."),
   CERTIFICATE_LACKS_HOST(
       Severity.NOTE,
       "Clients must use one of the certificate's names. Otherwise issue it again with"

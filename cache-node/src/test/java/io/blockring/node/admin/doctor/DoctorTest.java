@@ -183,7 +183,8 @@ class DoctorTest {
       Instant then = now.plus(Duration.ofDays(day.getKey()));
       assertThat(codes(CertificateChecks.run(security, "gpu-1", then)))
           .as("day %d", day.getKey())
-          .isEqualTo(day.getValue());
+          .isEqualTo(day.getValue())
+          .isEqualTo(codes(CertificateChecks.dueForRenewal(security, then)));
     }
     assertThat(codes(CertificateChecks.run(security, "fd00::1", now)))
         .containsExactly("certificate_lacks_host");
