@@ -247,6 +247,11 @@ def an_idle_writer_hides_no_change_of_another_host():
         read.write(b"last")
     assert os.listdir(there) == ["final"] and sorted(os.listdir("final")) == ["moved", "read"]
     assert seen("final/moved") == b"newer" and seen("final/read") == b"last"
+    with open("final/read", "r+b") as removed:
+        os.unlink(f"{there}/final/read")
+        save("final/read", b"best")
+        removed.truncate(0)
+    assert seen("final/read") == b"best"
 
 
 def a_save_dates_a_folder_that_a_late_commit_has_brought_back():

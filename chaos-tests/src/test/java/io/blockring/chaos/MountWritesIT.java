@@ -672,6 +672,26 @@ class MountWritesIT {
     assertThat(written).containsOnly("shard");
   }
 
+  @Test
+  @Tag("long")
+  void a_job_with_an_unsaved_file_dies_of_sigterm_in_an_outage() throws Exception {
+    Path file = Files.createDirectories(here.path("ended")).resolve("file");
+    String program = "import os, sys; f = open(sys.argv[1], 'wb'); os.kill(os.getpid(), 15)";
+    stage
+        .bucket()
+        .proxy()
+        .breakWith(
+            request ->
+                request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+    try {
+      Process job = new ProcessBuilder("python3", "-c", program, file.toString()).start();
+      assertThat(job.waitFor(Duration.ofMinutes(2))).as("it ends before the timeout").isTrue();
+    } finally {
+      stage.bucket().proxy().heal();
+    }
+    await("the file is saved", () -> Files.exists(there.path("ended/file")));
+  }
+
   private static OriginFault note(OriginRequest request, List<String> written) {
     if (request.method().equals("PUT") && request.target().contains("/outage/")) {
       written.add(request.target().replaceFirst(".*/", ""));

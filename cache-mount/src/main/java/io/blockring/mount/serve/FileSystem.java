@@ -364,7 +364,7 @@ public final class FileSystem {
 
   private void follow(String from, String to) {
     locks.rename(from, to);
-    Objects.requireNonNull(writes).commits.moveSuperseded(from, to);
+    Objects.requireNonNull(writes).commits.moveSuperseded(from, to, true);
   }
 
   /** The kernel lets nobody list a directory during a change, and then asks for its time again. */

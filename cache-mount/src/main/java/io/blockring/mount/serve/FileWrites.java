@@ -112,6 +112,8 @@ final class FileWrites {
       writing.bucket().check(pending.user(), volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
       files.requireShare(asked.header().userId(), 1);
+      requireAlive(pending);
+      commits.moveSuperseded("/" + volume.name() + "/" + key + "/", "", false);
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
     try {
@@ -133,6 +135,7 @@ final class FileWrites {
     writing.bucket().check(pending.user(), volume, key);
     files.requireShare(asked.header().userId(), 1);
     OpenObject current = files.current(volume, key);
+    requireAlive(pending);
 
     if (asked instanceof FuseRequest.Open open
         && open.isTruncating()
@@ -149,6 +152,13 @@ final class FileWrites {
       return;
     }
     throw new ErrnoException(Errno.ESTALE, key + " has a new inode");
+  }
+
+  /** An open that was killed while it waited must not empty its file afterwards. */
+  private static void requireAlive(PendingRequest pending) throws ErrnoException {
+    if (pending.isAnswered()) {
+      throw new ErrnoException(Errno.EINTR, "its program was killed");
+    }
   }
 
   private static boolean isAppend(FuseRequest asked) {
@@ -170,6 +180,7 @@ final class FileWrites {
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {
       commits.admit(asked.header().userId(), file.volume(), file.key(), false, null);
     }
+    requireAlive(pending);
     if (asked.isTruncating() && commits.leaveToReaders(file)) {
       throw new ErrnoException(Errno.ESTALE, file + " has a new inode");
     }

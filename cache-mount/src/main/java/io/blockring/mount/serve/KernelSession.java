@@ -35,6 +35,7 @@ public final class KernelSession {
   private static final long LOOK_AGAIN_MILLIS = 100;
   private static final long LAST_CLOSE_MILLIS = 3_000;
   private static final long SIGKILL_BIT = 1L << 8;
+  private static final long PF_SIGNALED = 0x400;
 
   private final FileSystem files;
   private final IntPredicate isDying;
@@ -127,7 +128,7 @@ public final class KernelSession {
   }
 
   private void handleInTurn(PendingRequest pending) {
-    Patience.beginCall(System.nanoTime());
+    Patience.beginCall(pending.call);
     // Some channels must go on, or a killed program could not leave. The kernel bounds the
     // waiting requests: one for each thread of a program, and its read-ahead.
     permits.acquireUninterruptibly();
@@ -182,6 +183,7 @@ public final class KernelSession {
       Thread.sleep(delayMillis);
       while (!target.isAnswered()) {
         if (isDying.test(target.request().header().processId())) {
+          target.call.isKilled = true;
           target.refuse(Errno.EINTR);
         }
         Thread.sleep(LOOK_AGAIN_MILLIS);
@@ -197,6 +199,12 @@ public final class KernelSession {
    */
   private static boolean isBeingKilled(int processId) {
     // If we cannot see the process, the request's own deadline ends it.
+    // Its flags follow its name, and tell of any other signal that it is dying of.
+    String[] stat =
+        FileWrites.text(processId, "stat", "").replaceFirst(".*\\) ", "").split(" ", -1);
+    if (stat.length > 20 && (Long.parseLong(stat[6]) & PF_SIGNALED) != 0) {
+      return true;
+    }
     return Stream.of("SigPnd:", "ShdPnd:")
         .map(field -> "0" + FileWrites.text(processId, "status", field))
         .anyMatch(signals -> (Long.parseUnsignedLong(signals, 16) & SIGKILL_BIT) != 0);
@@ -209,6 +217,7 @@ public final class KernelSession {
     private volatile FuseRequest request;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
+    private final Patience.Call call = new Patience.Call(System.nanoTime());
     private List<Integer> moreGroups = List.of();
 
     /** The owner of the request's top-level folder, as {@link Permissions} has found it. */
@@ -221,6 +230,7 @@ public final class KernelSession {
       this.files = files;
       this.channel = channel;
       this.request = request;
+      call.isAwaited = !(request instanceof FuseRequest.Release);
     }
 
     FuseRequest request() {
@@ -277,6 +287,7 @@ public final class KernelSession {
     }
 
     private boolean reply(int errno, ByteBuffer... pieces) {
+      call.isAwaited = false;
       try {
         return isAnswered.compareAndSet(false, true)
             && channel.reply(request.header().unique(), errno, pieces);

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Bucket {
   /** The first check of a store takes many requests, and no program waits for it. */
-  private static final Duration PROBE_TIME = Duration.ofMinutes(1);
+  private static final Duration PROBE_TIME = Duration.ofSeconds(30);
 
   /** How long a store may still carry out a request that has failed. None promises a limit. */
   public static final Duration MAX_LATE = Duration.ofSeconds(5);

@@ -381,10 +381,12 @@ public final class Commits {
   public void release(StagedFile file, long handle) throws ErrnoException {
     file.lock.acquireUninterruptibly();
     try {
-      file.handles.remove(handle);
+      // A program may have been killed between the two halves of its truncating open.
+      boolean wasReader = Boolean.FALSE.equals(file.handles.remove(handle));
       boolean hasNewGap = file.writeErrno != 0 && file.state != State.LOST && !file.isDeleted;
       boolean isJournaled = file.changes.isAppend() && file.journaledSize == file.size;
-      if (!file.hasWriters() && ((file.state == State.CHANGED && !isJournaled) || hasNewGap)) {
+      if (!file.hasWriters()
+          && ((file.state == State.CHANGED && !isJournaled && !wasReader) || hasNewGap)) {
         file.saveIfPossible();
         commitLocked(file, false);
       }
@@ -410,9 +412,11 @@ public final class Commits {
    *
    * @param to empty when the name is removed. Then their writers save nothing any more
    */
-  public void moveSuperseded(String from, String to) {
+  public void moveSuperseded(String from, String to, boolean includesLogs) {
     for (StagedFile file : files.all()) {
-      if (file.isSuperseded() && (file + "/").startsWith(from)) {
+      if (file.isSuperseded()
+          && (includesLogs || !file.changes.isAppending())
+          && (file + "/").startsWith(from)) {
         String path = to + (file + "/").substring(from.length());
         try (var _ = file.locked()) {
           if (to.isEmpty()) {

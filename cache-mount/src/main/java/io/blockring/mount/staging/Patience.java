@@ -1,5 +1,6 @@
 package io.blockring.mount.staging;
 
+import com.google.common.collect.Comparators;
 import io.blockring.client.peer.WriteClient;
 import io.blockring.client.units.Durations;
 import io.blockring.mount.kernel.Errno;
@@ -20,10 +21,28 @@ public final class Patience {
   /** Even the last attempt gets the time to hear what its node waits for. */
   private static final Duration SHORTEST_ATTEMPT = Duration.ofSeconds(1);
 
-  private static final Duration LONGEST_OVERTAKEN = Duration.ofSeconds(15);
+  /** The most that a first attempt stands still, or work for which no program waits. */
+  private static final Duration BRIEF = Duration.ofSeconds(30);
 
-  /** When the call began that a thread works for. The threads of its parts inherit this. */
-  private static final ThreadLocal<Long> CALLED_NANOS = new InheritableThreadLocal<>();
+  /** The call that a thread works for. The threads of its parts inherit this. */
+  private static final ThreadLocal<Call> CALL = new InheritableThreadLocal<>();
+
+  /** One request of the kernel, or one piece of work in the background. */
+  public static final class Call {
+    private final long beganNanos;
+    private volatile long advancedNanos;
+
+    /** Whether a program waits for the answer. */
+    public volatile boolean isAwaited;
+
+    /** A killed program's change must not arrive long after it, behind that of its successor. */
+    public volatile boolean isKilled;
+
+    public Call(long nowNanos) {
+      this.beganNanos = nowNanos;
+      this.advancedNanos = nowNanos;
+    }
+  }
 
   private record Stall(long endNanos, String error) {}
 
@@ -40,15 +59,19 @@ public final class Patience {
   }
 
   /** Notes that this thread works for one call until it ends, unless it has inherited a call. */
-  public static void beginCall(long nowNanos) {
-    if (CALLED_NANOS.get() == null) {
-      CALLED_NANOS.set(nowNanos);
+  public static void beginCall(Call call) {
+    if (CALL.get() == null) {
+      CALL.set(call);
     }
   }
 
   /** Lets a thread of a pool work for another call. */
   public static void endCall() {
-    CALLED_NANOS.remove();
+    CALL.remove();
+  }
+
+  private Duration limit(@Nullable Call call) {
+    return call != null && call.isAwaited ? timeout : Comparators.min(timeout, BRIEF);
   }
 
   /**
@@ -57,17 +80,20 @@ public final class Patience {
    * @throws ErrnoException EIO when its call has no time left
    */
   long leftNanos() throws ErrnoException {
-    Long called = CALLED_NANOS.get();
+    Call call = CALL.get();
+    long now = nanoTime.getAsLong();
+    if (call != null && call.isKilled && now - call.advancedNanos > BRIEF.toNanos()) {
+      throw new ErrnoException(Errno.EIO, "its program was killed while it waited");
+    }
     Stall stall = lastStall;
-    if (called == null || stall == null || stall.endNanos - called < 0) {
+    if (call == null || stall == null || stall.endNanos - call.beganNanos < 0) {
       return timeout.toNanos();
     }
-    long now = nanoTime.getAsLong();
-    long left = timeout.toNanos() - Math.min(now - called, now - storedNanos);
-    if (left <= 0) {
+    long waited = Math.min(now - call.beganNanos, now - storedNanos);
+    if (waited >= limit(call).toNanos()) {
       throw new ErrnoException(Errno.EIO, stall.error);
     }
-    return left;
+    return timeout.toNanos() - waited;
   }
 
   /** Starts the clock of one request. */
@@ -83,6 +109,7 @@ public final class Patience {
    */
   final class Wait implements WriteClient.Progress, AutoCloseable {
     private final Change change;
+    private final @Nullable Call call = CALL.get();
     private volatile long deadlineNanos;
     private volatile boolean isOvertaken;
     private boolean isRepeated;
@@ -101,7 +128,7 @@ public final class Patience {
     void repeat() {
       isRepeated = true;
       advancedNanos = nanoTime.getAsLong();
-      attemptNanos = Math.max(deadlineNanos - advancedNanos, SHORTEST_ATTEMPT.toNanos());
+      attemptNanos = Math.max(deadlineNanos() - advancedNanos, SHORTEST_ATTEMPT.toNanos());
     }
 
     @Override
@@ -119,21 +146,29 @@ public final class Patience {
     @Override
     public long remainingNanos() {
       long now = nanoTime.getAsLong();
-      if (isOvertaken && !isRepeated && !change.hasSource()) {
-        // The bucket works, so this part's connection may be dead. Another one gets the rest.
-        long grace = Math.min(timeout.toNanos() / 2, LONGEST_OVERTAKEN.toNanos());
-        return deadlineNanos - now - timeout.toNanos() + grace;
+      boolean mayTakeLong = change.hasSource() || change.getKind() == Change.Kind.COMPLETE_UPLOAD;
+      if (!isRepeated && !mayTakeLong) {
+        // The connection may be dead, the more so if other parts arrive. Another one gets the rest.
+        long first = limit(null).toNanos() / (isOvertaken ? 2 : 1);
+        return deadlineNanos - now - timeout.toNanos() + first;
       }
-      return Math.max(deadlineNanos - now, advancedNanos + attemptNanos - now);
+      long attempt =
+          mayTakeLong
+              ? attemptNanos
+              : Math.min(attemptNanos, Math.max(limit(call).toNanos(), BRIEF.toNanos()));
+      return Math.max(deadlineNanos() - now, advancedNanos + attempt - now);
     }
 
     /** Returns the time after which no attempt begins. */
     long deadlineNanos() {
-      return deadlineNanos;
+      return deadlineNanos - timeout.minus(limit(call)).toNanos();
     }
 
     /** Notes the request's success. A stored part is progress for all parts of its upload. */
     void succeeded() {
+      if (call != null) {
+        call.advancedNanos = nanoTime.getAsLong();
+      }
       if (change.getLength() > 0) {
         storedNanos = nanoTime.getAsLong();
       }
@@ -151,7 +186,9 @@ public final class Patience {
 
     /** Notes that the request is given up, and returns its error. */
     ErrnoException timedOut(String cause) {
-      String error = "no progress within --timeout of " + Durations.format(timeout) + ": " + cause;
+      Duration limit = limit(call);
+      String option = limit.equals(timeout) ? "--timeout of " : "";
+      String error = "no progress within " + option + Durations.format(limit) + ": " + cause;
       lastStall = new Stall(nanoTime.getAsLong(), error);
       return new ErrnoException(Errno.EIO, error);
     }

@@ -176,7 +176,7 @@ public final class StagedFiles {
     OpenObject current = current(file);
     // An earlier daemon may have removed the key in a rename. The appenders of a log share a file.
     if (current == null
-        ? !file.isInherited
+        ? !(file.isInherited && directory.hasRenames())
         : !current.etag().equals(file.baseEtag) && !file.changes.isAppending()) {
       try (var _ = file.locked()) {
         if (file.isSaved() && version.equals(file + file.baseEtag)) {
@@ -601,6 +601,9 @@ public final class StagedFiles {
       load(file, kept);
     }
     if (isFirst) {
+      if (file.isSuperseded() && file.changes.isAppending()) {
+        reclaim(file, true); // Its next commit makes the key again.
+      }
       State before = file.state;
       file.state = before == State.SAVED && !file.isDeleted ? State.CHANGED : before;
       file.changedNanos = System.nanoTime();

@@ -129,6 +129,15 @@ public final class StagingDirectory implements AutoCloseable {
     return path.resolve(RENAME + request);
   }
 
+  boolean hasRenames() throws ErrnoException {
+    return onDisk(
+        () -> {
+          try (var found = Files.newDirectoryStream(path, RENAME + "*")) {
+            return found.iterator().hasNext();
+          }
+        });
+  }
+
   /**
    * Returns the saved states by their names, and deletes what has no state.
    *

@@ -174,7 +174,7 @@ final class Upload {
         .name("upload-part")
         .start(
             () -> {
-              Patience.beginCall(System.nanoTime());
+              Patience.beginCall(new Patience.Call(System.nanoTime()));
               places.acquireUninterruptibly();
               try {
                 part.etag.complete(sendInTurn(part, index));

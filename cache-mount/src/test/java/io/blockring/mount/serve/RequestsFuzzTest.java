@@ -2,11 +2,13 @@ package io.blockring.mount.serve;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.mount.Fuzzer;
+import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FileLock;
 import io.blockring.mount.kernel.FuseRequest;
@@ -119,6 +121,24 @@ class RequestsFuzzTest {
       kernel.send(new FuseRequest.Rename(run, "tmp", run.inode(), "new", true));
       kernel.send(new FuseRequest.Unlink(run, "good"));
       assertThat(kernel.nodes.keys()).containsOnly("run/new/", "run/new/weights");
+    }
+  }
+
+  @Test
+  void an_open_that_was_killed_while_it_waited_leaves_its_file_alone(@TempDir Path folder)
+      throws IOException {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.nodes.put("last", "good");
+      kernel.lookUp(InodeTable.ROOT, "last");
+      var open =
+          new FuseRequest.Open(kernel.header(kernel.inodes.getLast()), /* flags= */ 01001, false);
+      var pending = new KernelSession.PendingRequest(kernel.files, kernel, open);
+      pending.mayBlock = true;
+      pending.refuse(Errno.EINTR);
+
+      assertThatThrownBy(() -> kernel.files.handle(pending)).hasMessageContaining("killed");
+      assertThat(kernel.journal.files().named("runs", "last")).isNull();
     }
   }
 

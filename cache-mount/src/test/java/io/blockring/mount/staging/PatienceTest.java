@@ -62,7 +62,7 @@ class PatienceTest {
     FutureTask<Long> call =
         new FutureTask<>(
             () -> {
-              Patience.beginCall(second * SECOND);
+              Patience.beginCall(new Patience.Call(second * SECOND));
               return patience.leftNanos() / SECOND;
             });
     Thread.startVirtualThread(call);
@@ -82,7 +82,7 @@ class PatienceTest {
     now = 37 * SECOND;
     assertThat(leftOfCallAt(10)).isEqualTo(28);
     assertThat(first.deadlineNanos()).isEqualTo(30 * SECOND);
-    Patience.beginCall(0);
+    Patience.beginCall(new Patience.Call(0));
     Patience.endCall();
     assertThat(patience.leftNanos()).isEqualTo(30 * SECOND);
   }
@@ -91,7 +91,31 @@ class PatienceTest {
   void a_long_timeout_does_not_prolong_the_wait_for_a_dead_connection() throws Exception {
     Patience patient = new Patience(Duration.ofMinutes(5), () -> now);
     Patience.Wait sibling = patient.begin(PART);
+    assertThat(sibling.remainingNanos()).isEqualTo(30 * SECOND);
     patient.begin(PART).succeeded();
     assertThat(sibling.remainingNanos()).isEqualTo(15 * SECOND);
+  }
+
+  @Test
+  void only_a_living_program_gets_a_long_timeout() throws Exception {
+    Patience patient = new Patience(Duration.ofMinutes(5), () -> now);
+    assertThat(patient.begin(PART).deadlineNanos()).as("the journal").isEqualTo(30 * SECOND);
+    Patience.Call call = new Patience.Call(0);
+    call.isAwaited = true;
+    Patience.beginCall(call);
+    try (Patience.Wait wait = patient.begin(PART)) {
+      wait.repeat();
+      now = 40 * SECOND;
+      assertThat(wait.remainingNanos()).isEqualTo(260 * SECOND);
+
+      call.isAwaited = false;
+      call.isKilled = true;
+      assertThat(wait.remainingNanos()).isNegative();
+      assertThatThrownBy(() -> patient.begin(PART)).hasMessageContaining("killed");
+      wait.succeeded();
+      assertThat(patient.leftNanos()).as("a rename that advances goes on").isPositive();
+    } finally {
+      Patience.endCall();
+    }
   }
 }

@@ -381,4 +381,31 @@ class StagedFilesTest extends TwoHosts {
   private boolean tryWrite(StagedFile file) throws ErrnoException {
     return here.files.write(file, 0, ISO_8859_1.encode("X"), false, false);
   }
+
+  @Test
+  void a_reader_does_not_commit_the_first_half_of_a_truncating_open() throws Exception {
+    put(KEY, "good");
+    StagedFile file =
+        here.files.stage(VOLUME, KEY, here.files.current(VOLUME, KEY), here.files::empty);
+    here.files.open(file, 7, false, Host.user(1));
+    here.commits.release(file, 7);
+    assertThat(bucket.text(KEY)).isEqualTo("good");
+  }
+
+  @Test
+  void an_inherited_log_loses_its_name_with_its_object_and_regains_it_with_a_line()
+      throws Exception {
+    put(KEY, "");
+    Handle log = open(Mode.APPEND);
+    here.files.beginRename(1);
+    here.restart(true);
+    bucket.objects.clear();
+    here.files.revalidate(log.file());
+    assertThat(log.file().isNamed()).as("a rename may have removed it").isTrue();
+
+    here.files.endRename(1);
+    here.files.revalidate(log.file());
+    assertThat(log.file().isNamed()).isFalse();
+    assertThat(log.write("line").file().isNamed()).isTrue();
+  }
 }
