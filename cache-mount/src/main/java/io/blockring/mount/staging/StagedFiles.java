@@ -601,8 +601,9 @@ public final class StagedFiles {
       load(file, kept);
     }
     if (isFirst) {
-      if (file.isSuperseded() && file.changes.isAppending()) {
-        reclaim(file, true); // Its next commit makes the key again.
+      if (file.isSuperseded()
+          && (file.changes.isAppending() || file.changes.mayReplace(file.size))) {
+        reclaim(file, true); // Its next commit wins, so further writers must share this file.
       }
       State before = file.state;
       file.state = before == State.SAVED && !file.isDeleted ? State.CHANGED : before;

@@ -408,4 +408,16 @@ class StagedFilesTest extends TwoHosts {
     assertThat(log.file().isNamed()).isFalse();
     assertThat(log.write("line").file().isNamed()).isTrue();
   }
+
+  @Test
+  void a_writer_that_goes_on_after_another_hosts_save_shares_its_file_again() throws Exception {
+    Handle first = open(Mode.TRUNCATE).write("old");
+    here.commits.commit(first.file());
+    put(KEY, "theirs");
+    here.files.revalidate(first.file());
+    first.write("er");
+    assertThat(open(Mode.TRUNCATE).write("newest").close()).isZero();
+    assertThat(first.close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("newest");
+  }
 }
