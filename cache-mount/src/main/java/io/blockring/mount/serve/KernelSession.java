@@ -199,7 +199,7 @@ public final class KernelSession {
    */
   private static boolean isBeingKilled(int processId) {
     // If we cannot see the process, the request's own deadline ends it.
-    // Its flags follow its name, and tell of any other signal that it is dying of.
+    // The process's flags follow its name. They show that it is dying of a signal such as SIGTERM.
     String[] stat =
         FileWrites.text(processId, "stat", "").replaceFirst(".*\\) ", "").split(" ", -1);
     if (stat.length > 20 && (Long.parseLong(stat[6]) & PF_SIGNALED) != 0) {

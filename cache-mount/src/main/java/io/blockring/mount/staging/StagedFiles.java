@@ -170,7 +170,9 @@ public final class StagedFiles {
   /** Leaves a saved file to its open handles if another host has replaced or removed its object. */
   public void revalidate(StagedFile file) throws ErrnoException {
     String version = file + file.baseEtag;
-    if (!file.isSaved()) {
+    // The kernel repeats an open only once, so its second half must find the file of its first.
+    boolean isOpening = !file.hasWriters() && System.nanoTime() - file.usedNanos < LINGER.toNanos();
+    if (!file.isSaved() || isOpening) {
       return;
     }
     OpenObject current = current(file);

@@ -420,4 +420,18 @@ class StagedFilesTest extends TwoHosts {
     assertThat(first.close()).isZero();
     assertThat(bucket.text(KEY)).isEqualTo("newest");
   }
+
+  @Test
+  void the_second_half_of_an_open_finds_its_file_while_other_hosts_append() throws Exception {
+    put(KEY, "a");
+    StagedFile file = here.files.stage(VOLUME, KEY, here.files.current(VOLUME, KEY), _ -> {});
+    put(KEY, "ab");
+    file.usedNanos = secondsAgo(-60);
+    here.files.revalidate(file);
+    assertThat(file.isNamed()).isTrue();
+
+    file.usedNanos = secondsAgo(60);
+    here.files.revalidate(file);
+    assertThat(file.isNamed()).isFalse();
+  }
 }
