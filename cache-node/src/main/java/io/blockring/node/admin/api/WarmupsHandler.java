@@ -4,7 +4,6 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
-import io.blockring.node.admin.http.MessageJson;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.RequestKind;
 import io.blockring.node.admin.http.Route;
@@ -92,7 +91,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
 
   private Reply post(Call call) throws OperationException {
     WarmSet.Builder sent = WarmSet.newBuilder();
-    MessageJson.read(Call.object("body", call.body()), sent);
+    call.read(sent);
     for (int i = 0; i < Math.min(sent.getPathsCount(), WarmSets.MAX_PATHS); i++) {
       sent.setPaths(i, call.readable(urls.pathOf(sent.getPaths(i), call.scope())));
       VolumePath.of(namespace, call.asker(), "paths", sent.getPaths(i));

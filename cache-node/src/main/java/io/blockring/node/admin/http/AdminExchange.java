@@ -1,7 +1,6 @@
 package io.blockring.node.admin.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.blockring.client.credentials.Role;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -10,13 +9,11 @@ import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.AuditEntry;
-import io.netty.channel.Channel;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.net.impl.ConnectionBase;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,13 +39,9 @@ final class AdminExchange {
   private final Vertx vertx;
   private final AdminAccess access;
   private final Consumer<AuditEntry.Builder> audit;
-  final Context eventLoop;
+  private final Context eventLoop;
   private final HttpServerRequest request;
-  final HttpServerResponse response;
-
-  /** Vert.x cannot reset a connection: its close first waits for queued bytes to be sent. */
-  private final Channel channel;
-
+  private final HttpServerResponse response;
   private final String traceId = ReadScope.newTraceId();
   private final Buffer body = Buffer.buffer();
   private boolean isAnswered;
@@ -67,7 +60,6 @@ final class AdminExchange {
     this.eventLoop = vertx.getOrCreateContext();
     this.request = request;
     this.response = request.response();
-    this.channel = ((ConnectionBase) request.connection()).channel();
   }
 
   /**
@@ -79,8 +71,8 @@ final class AdminExchange {
       Map<RequestKind, Permits> pools,
       ConnectionLimit connections,
       ReadHealth health) {
-    if (!channel.isWritable()) { // The caller does not read its earlier responses.
-      ConnectionLimit.reset(channel);
+    if (HttpServers.isBackedUp(request.connection())) {
+      HttpServers.reset(request.connection());
       return;
     }
     if (request.path() != null && request.path().equals("/healthz")) {
@@ -94,8 +86,7 @@ final class AdminExchange {
       ApiKey asker = access.admit(request, found.route);
       if (access.needsLogin(request, found.route)
           && found.route.kind() != RequestKind.PROBES
-          && !connections.admit(
-              channel.remoteAddress(), channel.localAddress(), Role.READER, asker.name())) {
+          && !HttpServers.admit(request.connection(), connections, asker.name())) {
         throw new OperationException(OperationException.Kind.BUSY, connections.refusal());
       }
       Duration deadline = deadline();
@@ -367,9 +358,17 @@ final class AdminExchange {
   void noteClient(boolean isSlow) {
     Permits.Permit held = Objects.requireNonNull(permit);
     if (isSlow) {
-      held.stalled(() -> ConnectionLimit.reset(channel));
+      held.stalled(() -> HttpServers.reset(request.connection()));
     } else {
       held.resumed();
     }
+  }
+
+  HttpServerResponse response() {
+    return response;
+  }
+
+  Context eventLoop() {
+    return eventLoop;
   }
 }

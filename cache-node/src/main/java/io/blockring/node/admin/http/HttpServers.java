@@ -1,18 +1,22 @@
 package io.blockring.node.admin.http;
 
+import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.node.serve.http.ConnectionLimit;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.file.FileSystemOptions;
+import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.impl.transports.EpollTransport;
 import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.internal.VertxBootstrap;
 import io.vertx.core.net.KeyCertOptions;
+import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.spi.transport.Transport;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -67,6 +71,29 @@ public final class HttpServers {
               }
             };
     return VertxBootstrap.create().options(oneLoop()).transport(transport).init().vertx();
+  }
+
+  /** See {@link ConnectionLimit#admit}. */
+  public static boolean admit(HttpConnection connection, ConnectionLimit limit, String key) {
+    Channel channel = channel(connection);
+    return limit.admit(channel.remoteAddress(), channel.localAddress(), Role.READER, key);
+  }
+
+  /**
+   * Drops a connection with a TCP reset, so that no reader takes what it has for a whole response.
+   * Vert.x's own close would first wait for queued bytes to be sent.
+   */
+  public static void reset(HttpConnection connection) {
+    ConnectionLimit.reset(channel(connection));
+  }
+
+  /** Whether earlier responses wait in memory because the caller does not read them. */
+  public static boolean isBackedUp(HttpConnection connection) {
+    return !channel(connection).isWritable();
+  }
+
+  private static Channel channel(HttpConnection connection) {
+    return ((ConnectionBase) connection).channel();
   }
 
   /** No files are served, so none are cached. */

@@ -72,7 +72,7 @@ final class ObjectStream implements ObjectResponse.Transport {
       LOG.info("reader left, trace {}: {}", scope.traceId(), e.getMessage());
     } finally {
       if (!isSettled) {
-        exchange.eventLoop.runOnContext(now -> exchange.response.reset());
+        exchange.eventLoop().runOnContext(now -> exchange.response().reset());
       }
     }
   }
@@ -96,7 +96,7 @@ final class ObjectStream implements ObjectResponse.Transport {
   public void finish() throws IOException {
     writeChunk();
     awaitLastWrite();
-    onLoop(() -> exchange.response.end());
+    onLoop(() -> exchange.response().end());
   }
 
   @Override
@@ -131,8 +131,9 @@ final class ObjectStream implements ObjectResponse.Transport {
               if (isFirst && !writeHead(tier)) {
                 return Future.failedFuture("the deadline was answered already");
               }
-              return exchange.response.write(
-                  Buffer.buffer(Arrays.copyOf(filled.array(), filled.limit())));
+              return exchange
+                  .response()
+                  .write(Buffer.buffer(Arrays.copyOf(filled.array(), filled.limit())));
             });
   }
 
@@ -141,7 +142,7 @@ final class ObjectStream implements ObjectResponse.Transport {
       return false;
     }
     OpenObject object = answer.object();
-    HttpServerResponse response = exchange.response;
+    HttpServerResponse response = exchange.response();
     response
         .setStatusCode(answer.status())
         .putHeader(AdminExchange.TRACE_HEADER, scope.traceId())
@@ -165,7 +166,7 @@ final class ObjectStream implements ObjectResponse.Transport {
 
   /** The response may be touched on its event loop only. */
   private CompletableFuture<Void> onLoop(Supplier<Future<Void>> action) {
-    Executor loop = task -> exchange.eventLoop.runOnContext(_ -> task.run());
+    Executor loop = task -> exchange.eventLoop().runOnContext(_ -> task.run());
     return CompletableFuture.supplyAsync(action, loop).thenCompose(Future::toCompletionStage);
   }
 
