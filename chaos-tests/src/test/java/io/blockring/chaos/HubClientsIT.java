@@ -17,6 +17,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -158,7 +159,14 @@ class HubClientsIT {
                   "model.safetensors"))
           .endsWith(WEIGHTS.hash());
       assertThat(mount.path("models--acme--none/blobs")).doesNotExist();
-      assertThat(mount.path("").toFile().list()).containsExactly("models--acme--bert");
+      // A listing also has the folders that the kernel still keeps from a look-up.
+      Await.until(
+          "only the model is listed",
+          Duration.ofMinutes(1),
+          () -> {
+            String names = String.join(" ", mount.path("").toFile().list());
+            return names.equals("models--acme--bert") ? null : names;
+          });
     }
   }
 
