@@ -198,7 +198,8 @@ final class ListObjects {
 
   private void writeObject(Entry entry, Owner owner, boolean hasBytes) throws S3Exception {
     name("Key", entry.name());
-    xml.element("LastModified", Instant.ofEpochMilli(entry.lastModifiedEpochMillis()));
+    // A time from a HEAD has whole seconds, and would sort before an older one with a fraction.
+    xml.element("LastModified", Instant.ofEpochSecond(entry.lastModifiedEpochMillis() / 1_000));
     if (!entry.etag().isEmpty()) {
       xml.element("ETag", entry.etag());
     }

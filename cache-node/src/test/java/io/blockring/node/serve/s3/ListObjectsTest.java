@@ -76,7 +76,7 @@ class ListObjectsTest {
     assertThat(texts(document, "Size", "Contents")).containsOnly("10");
     assertThat(texts(document, "ETag", "Contents")).containsOnly("\"v1\"");
     assertThat(texts(document, "LastModified", "Contents"))
-        .containsOnly("2026-10-21T07:28:00.123Z");
+        .containsOnly("2026-10-21T07:28:00.000Z");
     assertThat(text(document, "KeyCount")).isEqualTo("5");
     assertThat(text(document, "MaxKeys")).isEqualTo("1000");
     assertThat(text(document, "IsTruncated")).isEqualTo("false");
