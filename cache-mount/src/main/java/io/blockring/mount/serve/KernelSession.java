@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import io.blockring.client.flow.HostShare;
+import io.blockring.client.flow.Permits;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
@@ -12,11 +13,13 @@ import io.blockring.mount.staging.Patience;
 import io.blockring.wire.v1.User;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
@@ -31,7 +34,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class KernelSession {
   private static final Logger log = LoggerFactory.getLogger(KernelSession.class);
-  private static final int MAX_CONCURRENT = HostShare.scale(512, HostShare.current().processors());
+
+  /** A lone user gets 7/8 of these, which is 512 on a small host. */
+  private static final int MAX_CONCURRENT = HostShare.scale(586, HostShare.current().processors());
+
   private static final long LOOK_AGAIN_MILLIS = 100;
   private static final long LAST_CLOSE_MILLIS = 3_000;
   private static final long SIGKILL_BIT = 1L << 8;
@@ -39,7 +45,7 @@ public final class KernelSession {
 
   private final FileSystem files;
   private final IntPredicate isDying;
-  private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
+  private final Permits permits = new Permits("mount-requests", MAX_CONCURRENT);
   private final Map<Long, PendingRequest> waiting = new ConcurrentHashMap<>();
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private final MountWaits waits = new MountWaits(System::nanoTime);
@@ -131,16 +137,27 @@ public final class KernelSession {
     Patience.beginCall(pending.call);
     // Some channels must go on, or a killed program could not leave. The kernel bounds the
     // waiting requests: one for each thread of a program, and its read-ahead.
-    permits.acquireUninterruptibly();
-    try {
+    try (var _ = awaitTurn("user " + pending.request().header().userId())) {
       if (!pending.isAnswered()) {
         run(pending, true);
       }
+    } catch (InterruptedException e) {
+      pending.refuse(Errno.EINTR);
     } finally {
       waits.ended(pending.request());
       waiting.remove(pending.request().header().unique(), pending);
-      permits.release();
       Patience.endCall();
+    }
+  }
+
+  /** A program cannot retry, so a full queue only delays its request. */
+  private Permits.Permit awaitTurn(String user) throws InterruptedException {
+    while (true) {
+      try {
+        return permits.acquire(new Permits.Holder(user, "this host"), 1, Duration.ofHours(1));
+      } catch (TimeoutException e) {
+        Thread.sleep(LOOK_AGAIN_MILLIS);
+      }
     }
   }
 

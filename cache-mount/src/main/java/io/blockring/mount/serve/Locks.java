@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * method waits for a lock. Safe for many threads.
  */
 final class Locks {
-  private static final int MAX_LOCKS = 10_000;
+  /** A user may hold as many locks as are still free, so a lone user gets half. */
+  private static final int MAX_LOCKS = 20_000;
 
   /**
    * The kernel reports a handle's end after its close has returned, so a refusal waits for that.
@@ -39,7 +40,7 @@ final class Locks {
   /**
    * A lock and its file. The path ends with a slash, and is empty when the file has lost its name.
    */
-  private record Claim(long inode, String path, FileLock lock) {
+  private record Claim(long inode, String path, FileLock lock, int uid) {
     static final Gson JSON = new Gson();
 
     Claim { // Gson gives null for what a damaged file lacks.
@@ -53,7 +54,7 @@ final class Locks {
 
     Claim renamed(String from, String to) {
       return path.startsWith(from)
-          ? new Claim(inode, to.isEmpty() ? "" : to + path.substring(from.length()), lock)
+          ? new Claim(inode, to.isEmpty() ? "" : to + path.substring(from.length()), lock, uid)
           : this;
     }
   }
@@ -86,14 +87,15 @@ final class Locks {
   synchronized void handle(FuseRequest.Locking asked, String path, PendingRequest pending)
       throws ErrnoException {
     FileLock lock = asked.lock();
-    Claim wanted = new Claim(asked.header().inode(), path, lock);
+    Claim wanted = new Claim(asked.header().inode(), path, lock, asked.header().userId());
     if (asked.isTest()) {
       pending.answer(Replies.lock(obstacle(wanted)));
       return;
     }
-    if (held.size() >= MAX_LOCKS && lock.type() != FileLock.Type.NONE) {
+    long own = held.stream().filter(one -> one.uid == wanted.uid).count();
+    if (own >= MAX_LOCKS - held.size() && lock.type() != FileLock.Type.NONE) {
       throw new ErrnoException(
-          Errno.ENOLCK, path + ": the mount has " + MAX_LOCKS + " locks, which is its limit");
+          Errno.ENOLCK, path + ": user " + wanted.uid + " has its full share of " + own + " locks");
     }
     FileLock obstacle = obstacle(wanted);
     if (obstacle != null && lock.isFlock()) {
@@ -166,7 +168,7 @@ final class Locks {
         held.remove(one);
         one.lock
             .without(range.lock)
-            .forEach(rest -> held.add(new Claim(one.inode, one.path, rest)));
+            .forEach(rest -> held.add(new Claim(one.inode, one.path, rest, one.uid)));
       }
     }
   }

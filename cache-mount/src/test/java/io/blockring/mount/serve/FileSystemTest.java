@@ -380,4 +380,18 @@ class FileSystemTest {
       cluster.unanswered.set(0);
     }
   }
+
+  @Test
+  void a_user_whose_requests_hang_leaves_room_for_the_others() throws Exception {
+    restart(Duration.ofMinutes(5), _ -> false);
+    cluster.put("cold", 10, "1");
+    cluster.put("other", 10, "1");
+    long handle = openFile("cold");
+    cluster.hang = new CountDownLatch(1);
+    for (int i = 0; i < 900; i++) {
+      kernel.send(new FuseRequest.Read(kernel.header(0, 1001), handle, 0, 10));
+    }
+    assertThat(kernel.ask(new FuseRequest.Lookup(kernel.header(ROOT, 1002), "other")).inode())
+        .isPositive();
+  }
 }

@@ -111,7 +111,11 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   FuseRequest.Header header(long inode) {
-    return new FuseRequest.Header(0, unique.addAndGet(2), inode, PROCESS, 0, 0);
+    return header(inode, 0);
+  }
+
+  FuseRequest.Header header(long inode, int uid) {
+    return new FuseRequest.Header(0, unique.addAndGet(2), inode, PROCESS, uid, 0);
   }
 
   /** Asks without waiting. */
