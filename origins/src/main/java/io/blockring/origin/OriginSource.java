@@ -86,10 +86,12 @@ public record OriginSource(Origin origin, TierName tier) implements BlockSource 
   /** What an origin's refusal means to a reader of one version. */
   public static Answer answer(OriginException e) {
     String reason = e.getMessage() == null ? e.kind().toString() : e.getMessage();
-    return switch (e.kind()) {
+    // A refused key is an outage, which readers wait out.
+    OriginException.Kind kind = e.isOfCredentials() ? OriginException.Kind.UNAVAILABLE : e.kind();
+    return switch (kind) {
       case NOT_FOUND, CHANGED -> new Answer.Changed(reason);
       case NO_BUCKET, DENIED, ARCHIVED, THROTTLED, UNAVAILABLE, BROKEN ->
-          new Answer.OriginTrouble(e.kind(), reason, e.retryAfter());
+          new Answer.OriginTrouble(kind, reason, e.retryAfter());
     };
   }
 }

@@ -321,12 +321,7 @@ public final class BucketHealth {
         && System.currentTimeMillis() - old.asOfEpochMillis() < staleIfError.toMillis()) {
       return use(old);
     }
-    try {
-      verdict.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException | ExecutionException e) {
-      throw failure;
-    }
-    Outage now = outage;
+    Outage now = await(verdict, deadlineNanos - System.nanoTime());
     if (now == null || (isDenied && now.cause() != Cause.CREDENTIALS)) {
       throw failure;
     }
@@ -334,6 +329,21 @@ public final class BucketHealth {
       throw refusal(now);
     }
     return use(old);
+  }
+
+  /** Waits for a new probe. The 403 of a HEAD has no body that says whether a key is revoked. */
+  public boolean refusesCredentials() throws InterruptedException {
+    Outage now = await(nextVerdict(), LONG_PROBE_TIMEOUT.toNanos());
+    return now != null && now.cause() == Cause.CREDENTIALS;
+  }
+
+  private @Nullable Outage await(Future<?> verdict, long nanos) throws InterruptedException {
+    try {
+      verdict.get(nanos, TimeUnit.NANOSECONDS);
+      return outage;
+    } catch (TimeoutException | ExecutionException e) {
+      return null;
+    }
   }
 
   private <T> T use(LastKnown<T> old) {

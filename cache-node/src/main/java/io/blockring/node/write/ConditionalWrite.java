@@ -114,7 +114,10 @@ final class ConditionalWrite {
           switch (e.kind()) {
             case CHANGED -> Status.CONFLICT;
             case NOT_FOUND -> Status.UPLOAD_LOST;
-            case DENIED -> e.isOfCredentials() ? Status.TRY_AGAIN : Status.DENIED;
+            case DENIED ->
+                e.isOfCredentials() || volume.health().refusesCredentials()
+                    ? Status.TRY_AGAIN
+                    : Status.DENIED;
             case NO_BUCKET, ARCHIVED, BROKEN -> Status.REFUSED;
             case THROTTLED, UNAVAILABLE -> Status.TRY_AGAIN;
           };

@@ -7,6 +7,7 @@ import io.blockring.client.peer.HttpHead.MalformedHeadException;
 import io.blockring.client.peer.Refusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * method says otherwise.
  */
 public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
+  private static final int TCP_ESTABLISHED = 1;
+
   /** How long a closing side waits for the other side's end, so that its last reply is not lost. */
   private static final long LINGER_NANOS = 1_000_000_000;
 
@@ -199,6 +202,17 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
   /** Returns where replies note what they read. Any thread may call this. */
   public final ReadTrace trace() {
     return trace;
+  }
+
+  /** Asks the kernel, on any thread. After a freeze, the event loop may not have seen the end. */
+  public final boolean hasClientLeft() {
+    try {
+      return !channel.isActive()
+          || (channel instanceof EpollSocketChannel tcp
+              && tcp.tcpInfo().state() != TCP_ESTABLISHED);
+    } catch (ChannelException closedMeanwhile) {
+      return true;
+    }
   }
 
   /** Whether this process encrypts the bytes, so that the kernel cannot send files by itself. */

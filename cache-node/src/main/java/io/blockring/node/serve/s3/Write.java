@@ -39,7 +39,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -186,7 +185,7 @@ final class Write {
                   new Permits.Holder(writer.name(), "the S3 port"));
     }
     try {
-      WriteResult answer = send(body, document, progress, head -> keepAlive(head, reply));
+      WriteResult answer = send(body, document, progress, reply);
       if (addsCondition && (answer.status() == 409 || answer.status() == 412)) {
         throw unavailable("Nothing was written: another writer has just made this folder");
       }
@@ -256,12 +255,20 @@ final class Write {
   }
 
   /** A writer can hold its last byte back until the folder is somebody else's. */
-  private void beforeLastPiece(WriteMarks.Mark mark) throws S3Exception {
+  private void beforeLastPiece(WriteMarks.Mark mark, S3Reply reply) throws S3Exception {
     requireRights(act());
     try {
       mark.renew();
+      requireClient(reply);
     } catch (IOException e) {
       throw notDone(e);
+    }
+  }
+
+  /** A client that has given up goes on through another node, and this write could undo that. */
+  private static void requireClient(S3Reply reply) throws ConnectException {
+    if (reply.connection().hasClientLeft()) {
+      throw new ConnectException("the client has left");
     }
   }
 
@@ -324,11 +331,7 @@ final class Write {
     }
   }
 
-  private WriteResult send(
-      CheckedBody body,
-      byte[] document,
-      WriteProgress progress,
-      Consumer<S3Relay.Response> onKeepAlive)
+  private WriteResult send(CheckedBody body, byte[] document, WriteProgress progress, S3Reply reply)
       throws S3Exception {
     progress.awaits(ReadCause.SAVE_NODES);
     WriteMarks.Mark mark = mark();
@@ -336,15 +339,17 @@ final class Write {
 
     RelayedBody upload =
         request.isUpload()
-            ? new RelayedBody(body, () -> beforeLastPiece(mark), blocks, progress)
+            ? new RelayedBody(body, () -> beforeLastPiece(mark, reply), blocks, progress)
             : null;
     try {
+      requireClient(reply);
       long length = upload != null ? upload.prepare(headers) : document.length;
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
       String key = operation.isOfBucket() ? "" : volume.inBucket(request.key());
       var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
       S3Origin bucket = Objects.requireNonNull(volume.origin().unwrap(S3Origin.class));
-      WriteResult answer = WriteResult.of(bucket.relay().send(sent, onKeepAlive));
+      WriteResult answer =
+          WriteResult.of(bucket.relay().send(sent, head -> keepAlive(head, reply)));
       progress.awaits(ReadCause.SAVE_NODES);
       if (answer.isFinal()) {
         entries.answer = answer;

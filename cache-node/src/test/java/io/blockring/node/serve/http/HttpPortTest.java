@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class HttpPortTest {
   private static final int BYTES = 50_000;
@@ -52,6 +53,38 @@ class HttpPortTest {
     Buffers buffers = buffersFor(other.get());
     assertThat(buffers.sendBytes()).isNotEqualTo(2 * BYTES);
     assertThat(buffers.unsentBytes()).isEqualTo(BYTES);
+  }
+
+  @Test
+  @Timeout(60)
+  void the_end_of_a_client_shows_while_the_event_loop_stands_still() throws Exception {
+    assumeTrue(Epoll.isAvailable(), "only epoll tells a socket's state");
+    CompletableFuture<Silent> frozen = new CompletableFuture<>();
+    CompletableFuture<Boolean> thaw = new CompletableFuture<>();
+    HttpPort port =
+        new HttpPort("test", "reads", settings(true), null) {
+          @Override
+          protected HttpConnection accept(DuplexChannel socket) {
+            Silent connection = new Silent(this, socket);
+            connection.onLoop(
+                () -> {
+                  frozen.complete(connection);
+                  thaw.join();
+                });
+            return connection;
+          }
+        };
+    try (Socket client =
+        new Socket(InetAddress.getLoopbackAddress(), port.listen("127.0.0.1", 0))) {
+      assertThat(frozen.get().hasClientLeft()).isFalse();
+      client.shutdownOutput();
+      while (!frozen.get().hasClientLeft()) {
+        Thread.sleep(10);
+      }
+    } finally {
+      thaw.complete(true);
+      port.close(Duration.ZERO);
+    }
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -21,6 +22,9 @@ final class BucketLine implements AutoCloseable {
 
   /** Gets the start of each request, with its headers, before the bucket does. */
   volatile Consumer<String> beforeRequest = _ -> {};
+
+  /** Changes each piece of a request, which has one character for each byte. */
+  volatile UnaryOperator<String> editRequest = request -> request;
 
   /** Gets the request line when the bucket answers; false cuts the connection. */
   volatile Predicate<String> passesAnswer = _ -> true;
@@ -56,12 +60,12 @@ final class BucketLine implements AutoCloseable {
             requests.add(line.group(1));
             beforeRequest.accept(text);
           }
-          return true;
+          return editRequest.apply(text);
         });
-    copy(bucket, node, _ -> passesAnswer.test(last.get()));
+    copy(bucket, node, text -> passesAnswer.test(last.get()) ? text : "");
   }
 
-  private static void copy(Socket from, Socket to, Predicate<String> passes) {
+  private static void copy(Socket from, Socket to, UnaryOperator<String> passed) {
     Thread.startVirtualThread(
         () -> {
           try (from;
@@ -69,10 +73,11 @@ final class BucketLine implements AutoCloseable {
             to.setTcpNoDelay(true);
             byte[] bytes = new byte[65_536];
             for (int count; (count = from.getInputStream().read(bytes)) > 0; ) {
-              if (!passes.test(new String(bytes, 0, count, StandardCharsets.ISO_8859_1))) {
+              String text = passed.apply(new String(bytes, 0, count, StandardCharsets.ISO_8859_1));
+              if (text.isEmpty()) {
                 return;
               }
-              to.getOutputStream().write(bytes, 0, count);
+              to.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
             }
           } catch (IOException e) {
             // One side has closed.

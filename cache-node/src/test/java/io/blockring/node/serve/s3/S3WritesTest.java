@@ -19,6 +19,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.TestedNode;
 import io.blockring.node.cluster.MemberClient;
+import io.blockring.origin.Origin;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.Change.Kind;
 import io.blockring.wire.v1.MountReport;
@@ -192,6 +193,7 @@ class S3WritesTest {
 
   @AfterEach
   void mend() {
+    line.editRequest = request -> request;
     line.beforeRequest = _ -> {};
     line.passesAnswer = _ -> true;
   }
@@ -810,8 +812,12 @@ class S3WritesTest {
   }
 
   private static String putWithoutBody(String key, String headers) throws IOException {
-    URI uri = URI.create("http://127.0.0.1:" + first.address.s3Port() + "/data/" + key);
-    var request = SdkHttpRequest.builder().method(SdkHttpMethod.PUT).uri(uri);
+    return send(signed(SdkHttpMethod.PUT, "/data/" + key, headers), new byte[0]);
+  }
+
+  private static SdkHttpRequest signed(SdkHttpMethod method, String path, String headers) {
+    URI uri = URI.create("http://127.0.0.1:" + first.address.s3Port() + path);
+    var request = SdkHttpRequest.builder().method(method).uri(uri);
     Stream.of(headers.split(";"))
         .map(header -> header.split("=", 2))
         .forEach(field -> request.putHeader(field[0], field[1]));
@@ -823,15 +829,20 @@ class S3WritesTest {
                         .request(request.build())
                         .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
                         .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"));
-    return send(signed.request(), new byte[0]);
+    return signed.request();
+  }
+
+  private static byte[] head(SdkHttpRequest request) {
+    StringBuilder head =
+        new StringBuilder(request.method() + " " + request.encodedPath() + " HTTP/1.1\r\n");
+    request.forEachHeader((name, values) -> head.append(name + ": " + values.getFirst() + "\r\n"));
+    return (head + "\r\n").getBytes(StandardCharsets.US_ASCII);
   }
 
   private static String send(SdkHttpRequest request, byte[] body) throws IOException {
-    StringBuilder head = new StringBuilder("PUT " + request.encodedPath() + " HTTP/1.1\r\n");
-    request.forEachHeader((name, values) -> head.append(name + ": " + values.getFirst() + "\r\n"));
     try (RawHttp http = new RawHttp(request.port())) {
       http.socket.setSoTimeout((int) TIMEOUT.toMillis());
-      http.socket.getOutputStream().write((head + "\r\n").getBytes(StandardCharsets.US_ASCII));
+      http.socket.getOutputStream().write(head(request));
       http.socket.getOutputStream().write(body);
       return new String(http.receive(false).body(), StandardCharsets.UTF_8);
     }
@@ -978,7 +989,7 @@ class S3WritesTest {
           }
         };
     assertThat(send(0, mkdir(folder + "/", "1001:100:755"))).isEqualTo(Status.DONE);
-    long ended = endedWritesOfMounts();
+    long ended = endedWrites("mount");
 
     Change change = change(kind, key).setExpectedEtag(etag).setUser(user(ANN)).build();
     cache
@@ -991,14 +1002,59 @@ class S3WritesTest {
               return waits || !isLeaseOld.isDone() ? TIMEOUT.toNanos() : 0;
             });
     hasLeft.complete(true);
-    awaitTrue(() -> endedWritesOfMounts() > ended);
+    awaitTrue(() -> endedWrites("mount") > ended);
 
     assertThat(isLeaseOld).isDone();
     assertThat(line.requests.contains(kind + " /bucket/prod/" + key)).isEqualTo(waits);
   }
 
-  private static long endedWritesOfMounts() throws IOException {
-    return Pattern.compile("write_requests_total.*mount.*} (\\d+)")
+  @Test
+  void a_delayed_deletion_is_not_sent_after_its_client_has_left() throws Exception {
+    String etag = one.putObject(p -> p.bucket("kept").key("left"), RequestBody.empty()).eTag();
+    CompletableFuture<Boolean> isDelayed = new CompletableFuture<>();
+    CompletableFuture<Boolean> hasLeft = new CompletableFuture<>();
+    line.beforeRequest =
+        request -> {
+          // The first conditional deletion of a volume waits for a probe.
+          if (request.startsWith("PUT /bucket/kept/" + Origin.PROBE_KEY)) {
+            isDelayed.complete(true);
+            hasLeft.join();
+          }
+        };
+    long ended;
+    try (RawHttp http = new RawHttp(first.address.s3Port())) {
+      http.socket
+          .getOutputStream()
+          .write(head(signed(SdkHttpMethod.DELETE, "/kept/left", "if-match=" + etag)));
+      isDelayed.get();
+      ended = endedWrites("s3");
+    }
+    hasLeft.complete(true);
+    awaitTrue(() -> endedWrites("s3") > ended);
+
+    assertEverywhere("kept", "left", new byte[0]);
+    assertThat(line.requests).doesNotContain("DELETE /bucket/kept/left");
+  }
+
+  @Test
+  void a_mount_tries_again_when_a_head_is_the_first_to_meet_a_revoked_key() throws Exception {
+    put(one, "data", "revoked", content(1));
+    assertThat(send(ANN, change(Kind.PUT, "before-revocation"))).isEqualTo(Status.DONE);
+    Change.Builder rename = change(Kind.PUT, "renamed").setPropertiesOf("revoked");
+    line.editRequest = request -> request.replace("Credential=NODE/", "Credential=GONE/");
+    assertThat(send(ANN, rename)).isEqualTo(Status.TRY_AGAIN);
+
+    mend();
+    awaitTrue(() -> send(ANN, rename) == Status.DONE);
+    awaitTrue(
+        () ->
+            (metrics(first) + metrics(second))
+                .lines()
+                .noneMatch(one -> one.matches("blockring_origin_outage.*} 1.*")));
+  }
+
+  private static long endedWrites(String port) throws IOException {
+    return Pattern.compile("write_requests_total.*" + port + ".*} (\\d+)")
         .matcher(metrics(first) + metrics(second))
         .results()
         .mapToLong(count -> Long.parseLong(count.group(1)))
