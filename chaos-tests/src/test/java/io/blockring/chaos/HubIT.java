@@ -423,12 +423,19 @@ class HubIT {
     if (TRANSFORMERS != null) {
       assertThat(cachectl("warmup", "hf://acme/bert", "--wait").code()).isZero();
     }
+    // These listings lack what nobody has asked for, and prove no absence.
+    for (String prefix : List.of("", "models--acme--model/refs/")) {
+      URI listing = stage.cluster.node(1).s3Endpoint().resolve("/hub?delimiter=/&prefix=" + prefix);
+      assertThat(stage.send("GET", listing).statusCode()).isEqualTo(200);
+    }
     hub.weather = FakeHub.Weather.DOWN;
     stage.restart();
 
     for (int node = 0; node < 3; node++) {
       load(node, "acme/model", Map.of("model.safetensors", WEIGHTS));
       load(node, "acme/gated", Map.of("secret", SECRET), WITH_TOKEN);
+      URI unlisted = stage.endpoint(node).resolve("/acme/model/resolve/unlisted/config.json");
+      assertThat(stage.send("GET", unlisted).statusCode()).isEqualTo(503);
     }
     assertThat(outcome("/acme/model/resolve/main/never-asked")).isEqualTo("404 EntryNotFound");
     assertThat(outcome("/acme/model/resolve/never-asked/config.json")).isEqualTo("503 ");

@@ -21,6 +21,9 @@ public interface Registry {
    */
   boolean isPlaceholder(String name);
 
+  /** Whether only the registry can say that this name is missing. A folder's name has a slash. */
+  boolean mayHave(String name);
+
   /**
    * Returns the view that also has the repositories which need a reader's own credential. It has
    * the same keys, and is closed with this origin.

@@ -9,7 +9,7 @@ public record Span(long sent, long answered) {
 
   /**
    * The time of a listing that cannot name all keys. It is never fresh, and every fact is newer. So
-   * it shows the known names, and proves an absence only in an outage.
+   * it shows the known names. In an outage, it proves the absence of what the registry cannot have.
    */
   public static final Span PARTIAL = new Span(1, 1);
 

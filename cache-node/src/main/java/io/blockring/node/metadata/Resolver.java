@@ -526,6 +526,7 @@ public final class Resolver {
         if (fact == null) {
           stale = copied();
         } else if (!MetadataClient.serves(fact, needsDetails)
+            || isOnlyUnlisted(fact)
             || (terms.getMarkedList().contains(name) && !folder.isChild(name))) {
           return null;
         } else if (fact.isSettled()
@@ -540,6 +541,13 @@ public final class Resolver {
       }
       Outcome outcome = new Outcome(null, with(terms, stale).setIsStale(true).build());
       return stale.isEmpty() ? null : new LastKnown<>(outcome, asOfEpochMillis);
+    }
+
+    private boolean isOnlyUnlisted(Fact fact) {
+      var registry = volume.registry();
+      return registry != null
+          && Fact.absent(name, Span.PARTIAL).equals(fact)
+          && registry.mayHave(name);
     }
 
     /** Returns the version of a mirror's copy, which is not kept. */

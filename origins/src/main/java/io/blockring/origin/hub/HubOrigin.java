@@ -379,6 +379,15 @@ public final class HubOrigin implements Origin, Registry {
   }
 
   @Override
+  public boolean mayHave(String name) {
+    Repository repository = allowedIn(name);
+    return repository != null
+        && mayExist(name)
+        && (!name.startsWith(repository.refs())
+            || Keeper.isRef(name.substring(repository.refs().length())));
+  }
+
+  @Override
   public Origin restricted() {
     return new HubOrigin(this);
   }

@@ -9,6 +9,7 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ListPage.Entry;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginContext;
@@ -289,9 +290,7 @@ final class Keeper {
 
     private List<Entry> ref(String key) throws OriginException {
       String ref = key.substring(repository.refs().length());
-      if (!Repository.isPath(ref)
-          || Repository.isCommit(ref)
-          || FOLDERS_OF_REFS.contains(ref + "/")) {
+      if (!isRef(ref)) {
         return List.of();
       }
       String guess = ref.equals("main") ? latest.getIfPresent(repository) : null;
@@ -471,5 +470,15 @@ final class Keeper {
     } catch (InterruptedException e) {
       throw OriginException.interrupted("waiting for the Hub", e);
     }
+  }
+
+  /**
+   * Whether the Hub is asked for this name. Loaders also look for commits, and mounts for links.
+   */
+  static boolean isRef(String ref) {
+    return Repository.isPath(ref)
+        && !Repository.isCommit(ref)
+        && !ref.endsWith(ObjectName.LINK_SUFFIX)
+        && !FOLDERS_OF_REFS.contains(ref + "/");
   }
 }
