@@ -36,9 +36,6 @@ final class PageCopies {
   /** Shuffled readers come back to a page after several leases. */
   private static final long RENEWED_UNUSED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Owners whose clocks differ by less than this keep each other's times. */
-  private static final long SKEW_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
-
   /** A page with the terms on which an owner gave it. */
   static final class Copy {
     final Page page;
@@ -95,7 +92,7 @@ final class PageCopies {
     private Page pageBeside(PageReply later, long laterAskedNanos, long nowNanos) {
       long least = terms().getNow() - later.getSince() + (laterAskedNanos - keptNanos) / 1_000;
       long most = terms().getSince() - later.getNow() + ageMicros(nowNanos);
-      return least > SKEW_MICROS ? page.retimed(at -> Math.max(1, at - most)) : page;
+      return least > Span.SKEW_MICROS ? page.retimed(at -> Math.max(1, at - most)) : page;
     }
 
     void noteUse(String name) {

@@ -16,6 +16,12 @@ public record Span(long sent, long answered) {
   /** An owner replaces this with the moment at which it takes the evidence. */
   public static final Span ON_ARRIVAL = new Span(Long.MAX_VALUE, Long.MAX_VALUE);
 
+  /**
+   * Copies keep their times unless their sender's clock is further ahead than this, so that both
+   * owners have equal pages.
+   */
+  public static final long SKEW_MICROS = 100_000;
+
   public boolean isNever() {
     return sent == 0;
   }

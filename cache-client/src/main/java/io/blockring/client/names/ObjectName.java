@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
  */
 public record ObjectName(VolumeId volume, String key) {
 
-  /** A symbolic link is an object whose key has this ending, as with rclone. */
+  /** The key of a symbolic link ends with this, as rclone has it. The object holds the target. */
   public static final String LINK_SUFFIX = ".rclonelink";
 
   private static final Pattern PARENT = Pattern.compile("(^|[/\\\\])\\.\\.([/\\\\]|$)");

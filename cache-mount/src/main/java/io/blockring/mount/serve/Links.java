@@ -1,10 +1,11 @@
 package io.blockring.mount.serve;
 
-import static io.blockring.mount.tree.Children.LINK_SUFFIX;
+import static io.blockring.client.names.ObjectName.LINK_SUFFIX;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
@@ -19,7 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /**
- * Symbolic links. A link is an object whose key ends with {@link Children#LINK_SUFFIX}, and whose
+ * Symbolic links. A link is an object whose key ends with {@link ObjectName#LINK_SUFFIX}, and whose
  * bytes are its target. Only the kernel follows it. Safe for many threads.
  */
 final class Links {

@@ -6,6 +6,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
@@ -305,13 +306,13 @@ final class Lookups {
       return folder(name, keptAsFolder(volume, folder));
     }
     Folders.Found link =
-        Links.fits(key) ? folders.find(volume, key + Children.LINK_SUFFIX, scope) : IMPOSSIBLE;
+        Links.fits(key) ? folders.find(volume, key + ObjectName.LINK_SUFFIX, scope) : IMPOSSIBLE;
     return linkOrNothing(name, file, folder, link);
   }
 
   private Folders.@Nullable Found cachedLink(VolumeInfo volume, String key) {
     return Links.fits(key)
-        ? folders.findNonBlocking(volume, key + Children.LINK_SUFFIX)
+        ? folders.findNonBlocking(volume, key + ObjectName.LINK_SUFFIX)
         : IMPOSSIBLE;
   }
 

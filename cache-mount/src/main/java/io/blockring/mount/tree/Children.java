@@ -1,8 +1,9 @@
 package io.blockring.mount.tree;
 
+import static io.blockring.client.names.ObjectName.LINK_SUFFIX;
+
 import io.blockring.client.names.Crcs;
 import io.blockring.client.names.ListPage;
-import io.blockring.client.names.ObjectName;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -27,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * Used by one thread at a time.
  */
 public final class Children {
-  /** The key of a symbolic link ends with this, as rclone has it. The object holds the target. */
-  public static final String LINK_SUFFIX = ObjectName.LINK_SUFFIX;
 
   /** The length of the longest name, in bytes of UTF-8. */
   private static final int MAX_NAME_BYTES = 255;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
@@ -143,7 +144,7 @@ public final class InodeTable {
         String path = path(record);
         if (path.startsWith(folder) && path.indexOf('/', folder.length()) < 0) {
           Stamp stamp = inode(0, record) instanceof Inode.File file ? file.stamp() : null;
-          boolean isLink = name(record).startsWith(Children.LINK_SUFFIX, path.length());
+          boolean isLink = name(record).startsWith(ObjectName.LINK_SUFFIX, path.length());
           visitor.accept(new Children.Child(path.substring(folder.length()), stamp, isLink));
         }
       }

@@ -58,12 +58,6 @@ import org.jspecify.annotations.Nullable;
 public final class OwnedPages {
   static final long SETTLING_MICROS = TimeUnit.MINUTES.toMicros(1);
 
-  /**
-   * Copies keep their times unless their sender's clock is further ahead, so that both owners have
-   * equal pages.
-   */
-  private static final long SKEW_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
-
   private static final int MAX_COMPLETED_RANGES = 50_000;
   private static final int MAX_PAGES_IN_OFFER = 2_000;
   private static final int MAX_CONCURRENT_OFFERS = 32;
@@ -244,7 +238,7 @@ public final class OwnedPages {
   private PageChanges take(List<PageData> sent, long theirNow, boolean isCopy) {
     long now = clock.now();
     long skew = theirNow - now;
-    long ahead = skew > (isCopy ? SKEW_MICROS : 0) ? skew : 0;
+    long ahead = skew > (isCopy ? Span.SKEW_MICROS : 0) ? skew : 0;
     List<Page> pages = new ArrayList<>();
     for (PageData data : sent) {
       Page page = Page.checked(data);

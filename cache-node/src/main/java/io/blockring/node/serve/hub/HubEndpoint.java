@@ -356,11 +356,11 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
     }
     if (body.length > MAX_BODY_BYTES
         || paths.size() > MAX_PATHS
-        || paths.stream().anyMatch(path -> path.length() > HubRequest.MAX_PATH_BYTES)) {
+        || paths.stream().anyMatch(path -> path.length() > Repository.MAX_PATH_BYTES)) {
       throw new HubException(
           413,
           "a request has at most %d paths of %d bytes each"
-              .formatted(MAX_PATHS, HubRequest.MAX_PATH_BYTES));
+              .formatted(MAX_PATHS, Repository.MAX_PATH_BYTES));
     }
     return new Paths(paths, isExpanded);
   }

@@ -1,5 +1,6 @@
 package io.blockring.node.serve.hub;
 
+import static io.blockring.origin.hub.Repository.MAX_PATH_BYTES;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockring.client.peer.HttpHead;
@@ -48,7 +49,6 @@ record HubRequest(
           .toList();
 
   private static final int MAX_TARGET_CHARACTERS = 4_096;
-  static final int MAX_PATH_BYTES = Repository.MAX_PATH_BYTES;
   private static final Pattern BEARER = Pattern.compile("(?i:Bearer) +([!-~]{1,4096})");
 
   static HubRequest parse(HttpHead.RequestLine line, HttpHead headers) throws HubException {
