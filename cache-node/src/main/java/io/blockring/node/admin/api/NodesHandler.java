@@ -13,6 +13,7 @@ import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DiskStatus;
 import io.blockring.wire.v1.HandoffProgress;
+import io.blockring.wire.v1.MemberRecord;
 import io.blockring.wire.v1.NodeStatus;
 import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.Stats;
@@ -21,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * The members of the cluster, and what operators change about them.
@@ -89,25 +91,31 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
     Call.Fields fields = call.fields(Set.of("weight", "force", "auto"));
     if (fields.flag("auto", false)) {
       call.fields(Set.of("auto")); // This refuses a weight beside it.
-      String node = member(call).id();
-      cluster.edit(node, its -> its.clearWeightIsPinned());
-      return node(node);
+      return node(edit(call, its -> its.clearWeightIsPinned()));
     }
     int weight = (int) fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
     boolean isForced = fields.flag("force", false);
     Member member = member(call);
-    if (!isForced) {
-      ring.requireRoom(members -> members.put(member.id(), RingHandler.weighing(member, weight)));
-    }
-    cluster.edit(member.id(), its -> its.setWeight(weight).setWeightIsPinned(true));
-    if (!isForced) {
-      requireOwnerLeft(member);
-    }
+    reweigh(member, weight, isForced, its -> its.setWeight(weight).setWeightIsPinned(true));
     return node(member.id());
   }
 
-  private void requireOwnerLeft(Member before) throws OperationException {
-    if (cluster.undoIfNoOwnerIsLeft(before)) {
+  /** Changes the node that the call names, and returns its id. */
+  private String edit(Call call, UnaryOperator<MemberRecord.Builder> change)
+      throws OperationException {
+    String node = member(call).id();
+    cluster.edit(node, change);
+    return node;
+  }
+
+  private void reweigh(
+      Member before, int weight, boolean isForced, UnaryOperator<MemberRecord.Builder> change)
+      throws OperationException, InterruptedException {
+    if (!isForced) {
+      ring.requireRoom(members -> members.put(before.id(), RingHandler.weighing(before, weight)));
+    }
+    cluster.edit(before.id(), change);
+    if (!isForced && cluster.undoIfNoOwnerIsLeft(before)) {
       throw RingHandler.refusedUnlessForced(
           before.id()
               + " keeps its weight, because after a change at another node "
@@ -117,10 +125,8 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
 
   private NodeStatus setMaintenance(Call call) throws OperationException, InterruptedException {
     Duration length = call.fields(Set.of("forSeconds")).seconds("forSeconds", 0);
-    String node = member(call).id();
     long until = length.isZero() ? 0 : System.currentTimeMillis() + length.toMillis();
-    cluster.edit(node, its -> its.setMaintenanceUntilEpochMillis(until));
-    return node(node);
+    return node(edit(call, its -> its.setMaintenanceUntilEpochMillis(until)));
   }
 
   private synchronized HandoffProgress drain(Call call)
@@ -132,21 +138,13 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
             : 0;
     boolean isForced = fields.flag("force", false);
     Member member = drainable(member(call));
-    if (!isForced) {
-      ring.requireRoom(members -> members.put(member.id(), RingHandler.weighing(member, 0)));
-    }
-    cluster.edit(member.id(), its -> its.setDraining(true).setDrainRateBytes(rate));
-    if (!isForced) {
-      requireOwnerLeft(member);
-    }
+    reweigh(member, 0, isForced, its -> its.setDraining(true).setDrainRateBytes(rate));
     return handoff(member.id());
   }
 
   private HandoffProgress undrain(Call call) throws OperationException, InterruptedException {
     call.fields(Set.of());
-    String node = member(call).id();
-    cluster.edit(node, its -> its.setDraining(false).setDrainRateBytes(0));
-    return handoff(node);
+    return handoff(edit(call, its -> its.setDraining(false).setDrainRateBytes(0)));
   }
 
   private HandoffProgress handoff(String node) throws OperationException, InterruptedException {
@@ -173,16 +171,12 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
 
   private NodeStatus isolate(Call call) throws OperationException, InterruptedException {
     String because = call.fields(Set.of("because")).text("because", "");
-    String node = member(call).id();
-    cluster.edit(node, its -> its.setIsolated(true).setIsolatedBecause(because));
-    return node(node);
+    return node(edit(call, its -> its.setIsolated(true).setIsolatedBecause(because)));
   }
 
   private NodeStatus readmit(Call call) throws OperationException, InterruptedException {
     call.fields(Set.of());
-    String node = member(call).id();
-    cluster.edit(node, its -> its.setIsolated(false).setIsolatedBecause(""));
-    return node(node);
+    return node(edit(call, its -> its.setIsolated(false).setIsolatedBecause("")));
   }
 
   private synchronized Map<String, String> remove(Call call)
@@ -202,11 +196,8 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   }
 
   private NodeStatus node(String id) throws OperationException, InterruptedException {
-    Member member = member(cluster.view(), id);
-    return nodes().stream()
-        .filter(node -> node.getId().equals(member.id()))
-        .findFirst()
-        .orElseThrow();
+    member(cluster.view(), id); // This refuses an unknown id.
+    return nodes().stream().filter(node -> node.getId().equals(id)).findFirst().orElseThrow();
   }
 
   /** A key with paths learns where it can read, but no operator's notes and no inner address. */
