@@ -22,6 +22,7 @@ import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -110,11 +111,8 @@ public record StatusHandler(
     List<Problem> problems = merged(gathered.byNode());
     if (view.ring().isEmpty()) {
       problems.add(
-          Problems.of(
-              Problem.Health.READERS_AFFECTED,
-              "no_owners",
-              clusterName,
-              "no member has weight: every read goes to the bucket"));
+          Problems.affectingReaders(
+              "no_owners", clusterName, "no member has weight: every read goes to the bucket"));
     }
     addUnreachableSeeds(view, problems);
     addHeldRepair(view, problems);
@@ -221,8 +219,7 @@ public record StatusHandler(
               "repair_held",
               clusterName,
               "too much weight vanished at once, so no blocks are moved: waiting for "
-                  + String.join(", ", held.subList(0, Math.min(5, held.size())))
-                  + (held.size() > 5 ? " and " + (held.size() - 5) + " more" : "")
+                  + firstOf(held, 5)
                   + ". Check their power and network: they return with their blocks. If they are"
                   + " lost, run cachectl repair --start, and the bucket sends their blocks again"));
     }
@@ -251,20 +248,18 @@ public record StatusHandler(
   private void addUnreachableSeeds(ClusterView view, List<Problem> problems) {
     Map<ControlAddress, String> seeds = cluster.unreachableSeeds();
     if (!seeds.isEmpty()) {
-      List<String> shown = seeds.keySet().stream().limit(10).map(Object::toString).toList();
       problems.add(
           Problems.degraded(
               "peers_unreachable",
               view.selfId(),
-              "these addresses of cluster.join do not answer: "
-                  + String.join(", ", shown)
-                  + (seeds.size() > shown.size()
-                      ? " and " + (seeds.size() - shown.size()) + " more"
-                      : "")
-                  + " ("
-                  + seeds.values().iterator().next()
-                  + ")"));
+              "these addresses of cluster.join do not answer: %s (%s)"
+                  .formatted(firstOf(seeds.keySet(), 10), seeds.values().iterator().next())));
     }
+  }
+
+  private static String firstOf(Collection<?> all, int most) {
+    String first = String.join(", ", all.stream().limit(most).map(Object::toString).toList());
+    return all.size() > most ? first + " and " + (all.size() - most) + " more" : first;
   }
 
   private static String seconds(long millis) {

@@ -84,14 +84,13 @@ public final class LocalProblems {
         && nowNanos - last.atNanos() < RECENT_NANOS
         && !hasOutageEndedSince.test(last.atNanos())) {
       problems.add(
-          Problems.of(
-              Problem.Health.READERS_AFFECTED,
+          Problems.affectingReaders(
               "reads_failing",
               nodeId,
               "a read failed " + seconds(nowNanos - last.atNanos()) + " s ago: " + last.message()));
     }
     for (String message : spentBudgets.get()) {
-      problems.add(Problems.of(Problem.Health.READERS_AFFECTED, "budget_spent", nodeId, message));
+      problems.add(Problems.affectingReaders("budget_spent", nodeId, message));
     }
     store.statistics().disks().forEach(disk -> look(disk, problems));
     peers.leftAlone().forEach(peer -> look(peer, nowNanos, problems));

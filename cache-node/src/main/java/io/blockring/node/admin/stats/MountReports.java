@@ -171,8 +171,7 @@ public final class MountReports {
         .limit(MAX_PROBLEMS)
         .map(
             failure ->
-                Problems.of(
-                    Problem.Health.READERS_AFFECTED,
+                Problems.affectingReaders(
                     "mount_failing",
                     failure.mount.client,
                     "its mount of %s gave a program an error %d s ago: %s"

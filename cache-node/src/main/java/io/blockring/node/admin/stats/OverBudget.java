@@ -22,8 +22,7 @@ public record OverBudget(String folder) {
     for (String folder : folders) {
       OverBudget one = new OverBudget(folder);
       String message = one.finding() + ". " + one.advice();
-      byVolume.putIfAbsent(
-          one.volume(), Problems.of(Problem.Health.READERS_AFFECTED, CODE, one.volume(), message));
+      byVolume.putIfAbsent(one.volume(), Problems.affectingReaders(CODE, one.volume(), message));
     }
     return List.copyOf(byVolume.values());
   }

@@ -151,8 +151,7 @@ public final class UnsavedFiles {
     return journals.values().stream()
         .map(
             one ->
-                Problems.of(
-                    Problem.Health.READERS_AFFECTED,
+                Problems.affectingReaders(
                     "mount_commits_failed",
                     one.getClient(),
                     "its mount of %s has files that are not in the bucket: %d are tried again, and %d wait for cachectl journal. If the host is lost, run cachectl forget-unsaved %s. The oldest is %s"

@@ -20,6 +20,10 @@ public final class Problems {
     return of(Problem.Health.DEGRADED, code, subject, message);
   }
 
+  public static Problem affectingReaders(String code, String subject, String message) {
+    return of(Problem.Health.READERS_AFFECTED, code, subject, message);
+  }
+
   public static Problem of(Problem.Health severity, String code, String subject, String message) {
     return Problem.newBuilder()
         .setSeverity(severity)
