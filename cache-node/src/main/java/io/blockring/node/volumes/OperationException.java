@@ -83,6 +83,10 @@ public final class OperationException extends Exception {
     return new OperationException(Kind.CONFLICT, message);
   }
 
+  public static OperationException unauthorized(String message) {
+    return new OperationException(Kind.UNAUTHORIZED, message);
+  }
+
   public static OperationException forbidden(String message) {
     return new OperationException(Kind.FORBIDDEN, message);
   }

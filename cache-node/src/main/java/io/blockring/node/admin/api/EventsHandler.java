@@ -35,13 +35,11 @@ public record EventsHandler(
   private Map<String, Integer> events(Call call) throws OperationException, InterruptedException {
     String signature = call.signature();
     if (signature != null && !secret.isSigned(call.body(), signature)) {
-      throw new OperationException(
-          OperationException.Kind.UNAUTHORIZED,
+      throw OperationException.unauthorized(
           "the signature, password or token does not match security.eventsSecretFile");
     }
     if (signature == null && call.asker().equals(ApiKey.ANYONE) && secret.isGiven()) {
-      throw new OperationException(
-          OperationException.Kind.UNAUTHORIZED,
+      throw OperationException.unauthorized(
           "send "
               + AdminAccess.SIGNATURE_HEADER
               + ": sha256=HMAC of the body in hex, or the secret as the password or as ?token=");

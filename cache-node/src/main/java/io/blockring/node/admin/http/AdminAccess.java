@@ -135,17 +135,14 @@ public final class AdminAccess {
   private ApiKey login(HttpServerRequest request) throws OperationException {
     String authorization = request.getHeader("authorization");
     if (authorization == null) {
-      throw new OperationException(
-          OperationException.Kind.UNAUTHORIZED,
+      throw OperationException.unauthorized(
           "this node has keys: send the token of one as Authorization: Bearer TOKEN");
     }
     ApiKey found = keyOf(request);
     if (found == null) {
       // The limit comes after the check, so wrong guesses lock out no other caller at that address.
       throw failedLogin(
-          request,
-          new OperationException(
-              OperationException.Kind.UNAUTHORIZED, "no key of this node has this token"));
+          request, OperationException.unauthorized("no key of this node has this token"));
     }
     return found;
   }

@@ -8,6 +8,7 @@ import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.volumes.OperationException;
+import io.blockring.node.volumes.OperationException.Kind;
 import io.blockring.wire.v1.AuditEntry;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
@@ -87,7 +88,7 @@ final class AdminExchange {
       if (access.needsLogin(request, found.route)
           && found.route.kind() != RequestKind.PROBES
           && !HttpServers.admit(request.connection(), connections, asker.name())) {
-        throw new OperationException(OperationException.Kind.BUSY, connections.refusal());
+        throw new OperationException(Kind.BUSY, connections.refusal());
       }
       Duration deadline = deadline();
       long deadlineNanos = System.nanoTime() + deadline.toNanos();
@@ -152,7 +153,7 @@ final class AdminExchange {
       throw OperationException.notFound("there is no " + request.path() + " here");
     }
     throw new OperationException(
-        OperationException.Kind.METHOD_NOT_ALLOWED,
+        Kind.METHOD_NOT_ALLOWED,
         request.path() + " takes " + String.join(", ", otherMethods) + ", not " + request.method());
   }
 
@@ -162,8 +163,7 @@ final class AdminExchange {
     boolean hasBody = route.method().equals("POST") || route.method().equals("PUT");
     if (hasBody && !isFromSns() && (type == null || !type.startsWith("application/json"))) {
       throw new OperationException(
-          OperationException.Kind.NOT_JSON,
-          "content-type is '" + type + "', but must be application/json");
+          Kind.NOT_JSON, "content-type is '" + type + "', but must be application/json");
     }
   }
 
@@ -205,13 +205,13 @@ final class AdminExchange {
         vertx.setTimer(
             deadline.toMillis(),
             fired -> {
-              OperationException late =
+              Reply late =
                   permit != null && handlerThread == null
-                      ? new OperationException(OperationException.Kind.BUSY, pool.refusal())
-                      : new OperationException(
-                          OperationException.Kind.DEADLINE,
+                      ? error(Kind.BUSY, pool.refusal())
+                      : error(
+                          Kind.DEADLINE,
                           "no answer within the deadline of " + deadline.toMillis() + " ms");
-              if (send(Reply.error(late, traceId))) {
+              if (send(late)) {
                 interruptHandler();
               }
             });
@@ -232,12 +232,8 @@ final class AdminExchange {
         part -> {
           if (body.length() + part.length() > AdminLimits.MAX_BODY_BYTES) {
             response.putHeader("connection", "close");
-            send(
-                Reply.error(
-                    new OperationException(
-                        OperationException.Kind.TOO_LARGE,
-                        "the body is longer than " + AdminLimits.MAX_BODY_BYTES + " bytes"),
-                    traceId));
+            String why = "the body is longer than " + AdminLimits.MAX_BODY_BYTES + " bytes";
+            send(error(Kind.TOO_LARGE, why));
           } else {
             body.appendBuffer(part);
           }
@@ -310,8 +306,7 @@ final class AdminExchange {
       }
       return answer instanceof Reply reply ? reply : Reply.json(200, answer);
     } catch (OperationException e) {
-      boolean isLogin =
-          e.kind() == OperationException.Kind.UNAUTHORIZED && call.signature() != null;
+      boolean isLogin = e.kind() == Kind.UNAUTHORIZED && call.signature() != null;
       return Reply.error(isLogin ? access.failedLogin(request, e) : e, traceId);
     } catch (ReadException e) {
       return Reply.error(OperationException.of(e), traceId);
@@ -320,12 +315,12 @@ final class AdminExchange {
     } catch (Exception e) {
       LOG.error(
           "admin request {} {} failed, trace {}", route.method(), route.template(), traceId, e);
-      return Reply.error(
-          new OperationException(
-              OperationException.Kind.INTERNAL,
-              "the node failed; its log has it under this trace id"),
-          traceId);
+      return error(Kind.INTERNAL, "the node failed; its log has it under this trace id");
     }
+  }
+
+  private Reply error(Kind kind, String message) {
+    return Reply.error(new OperationException(kind, message), traceId);
   }
 
   /** Runs on the event loop. It drops every answer but the first. */
