@@ -49,20 +49,14 @@ final class LocalStore {
   static Map<VolumeId, VolumeKeeping> keepings(NodeSettings settings) {
     long budget = settings.store().budgetBytes(settings.node());
     Map<VolumeId, VolumeKeeping> keepings = new HashMap<>();
-    settings
-        .volumes()
-        .values()
-        .forEach(volume -> keepings.put(volume.id(), keeping(volume, budget)));
+    for (VolumeSettings volume : settings.volumes().values()) {
+      VolumeSettings.Share share = volume.store();
+      double floor = share.floor().fractionOf(budget);
+      double ceiling = share.ceiling().fractionOf(budget);
+      keepings.put(
+          volume.id(),
+          new VolumeKeeping(volume.compression(), floor, ceiling, share.ttl(), share.priority()));
+    }
     return keepings;
-  }
-
-  private static VolumeKeeping keeping(VolumeSettings volume, long budgetBytes) {
-    VolumeSettings.Share share = volume.store();
-    return new VolumeKeeping(
-        volume.compression(),
-        share.floor().fractionOf(budgetBytes),
-        share.ceiling().fractionOf(budgetBytes),
-        share.ttl(),
-        share.priority());
   }
 }

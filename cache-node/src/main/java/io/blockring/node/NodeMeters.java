@@ -34,7 +34,6 @@ import io.blockring.store.SsdBlockStore;
 import io.blockring.store.StoreCounters;
 import io.blockring.store.StoreStatistics;
 import io.blockring.warmup.WarmSets;
-import io.blockring.wire.v1.MirrorStatus;
 import io.blockring.wire.v1.UnsavedRecord;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WarmupAmount;
@@ -540,22 +539,18 @@ final class NodeMeters {
           return oldest == 0 ? 0 : Math.max(0, System.currentTimeMillis() - oldest) / 1e3;
         });
     // Counters show this node's own work only, so that their sum over the cluster is right.
-    Supplier<MirrorStatus> own =
-        () ->
-            Objects.requireNonNullElse(
-                mirrors.localReport(name), MirrorStatus.getDefaultInstance());
     page.counter(
         "mirror_copied_objects",
         "Objects that this node copied into the volume's own bucket.",
-        () -> own.get().getCopied().getObjects());
+        () -> mirrors.localReport(name).getCopied().getObjects());
     page.counter(
         "mirror_copied_bytes",
         "Bytes that this node copied into the volume's own bucket.",
-        () -> own.get().getCopied().getBytes());
+        () -> mirrors.localReport(name).getCopied().getBytes());
     page.counter(
         "mirror_failed_copies",
         "Objects that this node could not copy; they are tried again with the next run.",
-        () -> own.get().getFailedCopies());
+        () -> mirrors.localReport(name).getFailedCopies());
   }
 
   static void controlPort(Metrics page, ControlServer server) {

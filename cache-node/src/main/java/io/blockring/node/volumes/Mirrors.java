@@ -144,10 +144,11 @@ public final class Mirrors implements AutoCloseable {
     return StateRecord.read(record, MirrorStatus.parser(), STARTING);
   }
 
-  /** What this node's own replicator did; null when it has none. */
-  public @Nullable MirrorStatus localReport(String volume) {
+  /** What this node's own replicator did; an empty report when it has none. */
+  public MirrorStatus localReport(String volume) {
     Mirror mirror = byVolume.get(volume);
-    return mirror == null || mirror.replicator() == null ? null : mirror.replicator().report();
+    Replicator own = mirror == null ? null : mirror.replicator();
+    return own == null ? MirrorStatus.getDefaultInstance() : own.report();
   }
 
   /** Whether this node's questions are kept away from a volume's own bucket. */

@@ -90,7 +90,7 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
     for (String item : items(call, "weight")) {
       int equals = item.indexOf('=');
       if (equals < 1) {
-        throw bad("weight", item, "ID=WEIGHT");
+        throw OperationException.badInput("parameter weight", item, "ID=WEIGHT");
       }
       int weight = weight(item.substring(equals + 1));
       Member member = NodesHandler.member(view, item.substring(0, equals));
@@ -178,7 +178,7 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
   private static RingMember added(String item) throws OperationException {
     String[] parts = item.split(":", 3);
     if (parts.length < 2 || parts[0].isEmpty()) {
-      throw bad("add", item, "ID:WEIGHT or ID:WEIGHT:ZONE");
+      throw OperationException.badInput("parameter add", item, "ID:WEIGHT or ID:WEIGHT:ZONE");
     }
     String zone = parts.length == 3 ? parts[2] : "";
     return new RingMember(parts[0], weight(parts[1]), zone);
@@ -186,10 +186,6 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
 
   private static int weight(String number) throws OperationException {
     return (int) Call.number("weight", number, 0, AdminLimits.MAX_WEIGHT);
-  }
-
-  private static OperationException bad(String parameter, String item, String form) {
-    return OperationException.badInput("parameter " + parameter, item, form);
   }
 
   private static List<String> items(Call call, String parameter) {
