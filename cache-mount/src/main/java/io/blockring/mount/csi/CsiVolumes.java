@@ -259,7 +259,7 @@ final class CsiVolumes {
             .formatted(host.point().target(), trouble));
   }
 
-  private static StatusException failure(Status status, String message) {
+  static StatusException failure(Status status, String message) {
     return status.withDescription(message).asException();
   }
 }

@@ -70,10 +70,9 @@ final class NodeService extends NodeGrpc.NodeImplBase {
       return false;
     }
     if (capability.getAccessMode().getMode() != Mode.MULTI_NODE_MULTI_WRITER) {
-      throw Status.PERMISSION_DENIED
-          .withDescription(
-              "only a PersistentVolume whose first access mode is ReadWriteMany can be writable")
-          .asException();
+      throw CsiVolumes.failure(
+          Status.PERMISSION_DENIED,
+          "only a PersistentVolume whose first access mode is ReadWriteMany can be writable");
     }
     return true;
   }
@@ -101,7 +100,7 @@ final class NodeService extends NodeGrpc.NodeImplBase {
       throws StatusException {
     if (!isRight) {
       String message = "%s is '%s', but must be %s".formatted(input, value, limit);
-      throw Status.INVALID_ARGUMENT.withDescription(message).asException();
+      throw CsiVolumes.failure(Status.INVALID_ARGUMENT, message);
     }
   }
 
@@ -112,7 +111,7 @@ final class NodeService extends NodeGrpc.NodeImplBase {
     } catch (StatusException e) {
       reply.onError(e);
     } catch (IOException e) {
-      reply.onError(Status.INTERNAL.withDescription(e.toString()).asException());
+      reply.onError(CsiVolumes.failure(Status.INTERNAL, e.toString()));
     }
   }
 }
