@@ -54,10 +54,7 @@ public record Mounted(
   /** See proc(5): the fields after the hyphen come after a varying number of optional ones. */
   private static Mounted parse(String line) {
     String[] fields = line.split(" ", -1);
-    int hyphen = 6;
-    while (!fields[hyphen].equals("-")) {
-      hyphen++;
-    }
+    int hyphen = List.of(fields).indexOf("-");
     return new Mounted(
         fields[2],
         unescape(fields[3]),

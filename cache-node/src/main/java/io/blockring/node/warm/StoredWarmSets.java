@@ -3,6 +3,7 @@ package io.blockring.node.warm;
 import com.github.benmanes.caffeine.cache.CacheLoader;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.membership.Cluster;
@@ -25,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -196,8 +196,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   /** Returns the id, of so many, whose set has ended first. It forgets the runs of that set. */
   private String takeId(String infix, int count, Duration shown) throws OperationException {
     String node = cluster.view().selfId();
-    Map<String, WarmSetEntry> taken =
-        all().stream().collect(Collectors.toMap(WarmSetEntry::id, Function.identity()));
+    Map<String, WarmSetEntry> taken = Maps.uniqueIndex(all(), WarmSetEntry::id);
     String free =
         IntStream.range(0, count)
             .mapToObj(number -> node + infix + number)

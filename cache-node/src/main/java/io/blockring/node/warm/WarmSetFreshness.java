@@ -1,5 +1,6 @@
 package io.blockring.node.warm;
 
+import com.google.common.collect.Comparators;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.units.Durations;
 import io.blockring.node.config.VolumeSettings;
@@ -7,10 +8,8 @@ import io.blockring.node.metadata.PathFreshness;
 import io.blockring.warmup.WarmSetEntry;
 import io.blockring.warmup.WarmSets;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 
 /** Keeps this node's {@link PathFreshness} in step with the stored warm sets. */
@@ -41,7 +40,7 @@ public record WarmSetFreshness(StoredWarmSets sets, PathFreshness paths, LongSup
           byPath.merge(
               path.endsWith("/") ? path.substring(0, path.length() - 1) : path,
               freshness,
-              BinaryOperator.minBy(Comparator.naturalOrder()));
+              Comparators::min);
         }
       }
     }

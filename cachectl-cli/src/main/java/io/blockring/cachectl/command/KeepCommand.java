@@ -9,7 +9,6 @@ import io.blockring.cachectl.screen.Human;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,7 +25,7 @@ abstract sealed class KeepCommand extends Subcommand {
   private final String done;
 
   @Parameters(arity = "1..*", paramLabel = "PATH", description = "/VOLUME or /VOLUME/PREFIX.")
-  List<String> paths = new ArrayList<>();
+  List<String> paths = List.of();
 
   private long objects;
   private final Map<String, Done> byNode = new TreeMap<>();
@@ -47,9 +46,7 @@ abstract sealed class KeepCommand extends Subcommand {
 
   @Override
   public Integer call() throws CommandFailure {
-    for (int i = 0; i < paths.size(); i++) {
-      paths.set(i, invocation.fixedPath(paths.get(i)));
-    }
+    paths = CommandFailure.map(paths, invocation::fixedPath);
     if (this instanceof Purge purge && !purge.isCertain) {
       purge.confirm();
     }

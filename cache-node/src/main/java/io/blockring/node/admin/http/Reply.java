@@ -41,7 +41,7 @@ public record Reply(int status, String type, byte[] body, Map<String, String> he
     error.put("traceId", traceId);
     Map<String, String> headers = new HashMap<>();
     if (e.retryAfter().isPositive()) {
-      long seconds = (e.retryAfter().toMillis() + 999) / 1000;
+      long seconds = Math.ceilDiv(e.retryAfter().toMillis(), 1000);
       headers.put("retry-after", Long.toString(seconds));
     }
     if (e.kind() == OperationException.Kind.UNAUTHORIZED) {

@@ -1,6 +1,7 @@
 package io.blockring.node.serve.hub;
 
 import com.github.benmanes.caffeine.cache.Cache;
+import com.google.common.util.concurrent.Futures;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.Digest;
@@ -17,8 +18,8 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,11 +91,11 @@ final class HubAccess {
           }
           return new Verdict(access, false);
         };
+    Supplier<Future<Verdict>> start =
+        () -> Futures.submit(ask, Thread.ofVirtual().name("hub-access")::start);
     try {
       Verdict verdict =
-          volume
-              .health()
-              .ask(() -> start(ask), () -> earlier(anybody, reader, scope), scope.deadlineNanos());
+          volume.health().ask(start, () -> earlier(anybody, reader, scope), scope.deadlineNanos());
       recent.put(reader, verdict);
       return verdict;
     } catch (OriginException e) {
@@ -107,12 +108,6 @@ final class HubAccess {
     Notes.Note note = notes.get(subject(volume, repository, ticket), scope);
     boolean isOutage = volume.health().outage() != null && volume.health().isStaleAllowed();
     return isYes(note, isOutage ? MAX_GRANT_AGE : TICKET_FOR);
-  }
-
-  private static Future<Verdict> start(Callable<Verdict> ask) {
-    FutureTask<Verdict> task = new FutureTask<>(ask);
-    Thread.ofVirtual().name("hub-access").start(task);
-    return task;
   }
 
   /**

@@ -63,21 +63,13 @@ final class Xml {
     return this;
   }
 
-  Xml element(String name, String value) {
-    return open(name).text(value).close();
-  }
-
-  Xml element(String name, long value) {
-    return element(name, Long.toString(value));
+  Xml element(String name, Object value) {
+    return open(name).text(value.toString()).close();
   }
 
   /** Adds a time with milliseconds: {@code 2026-10-21T07:28:00.123Z}. */
   Xml element(String name, Instant value) {
     return element(name, DATE.format(value));
-  }
-
-  Xml element(String name, boolean value) {
-    return element(name, Boolean.toString(value));
   }
 
   private void append(int c) {
