@@ -47,7 +47,7 @@ final class Matching {
   static Assignment of(Race race, int[] caps, FirstChoices choices) {
     var matching = new Matching(race, caps, choices);
     matching.settle();
-    return new Assignment(matching.owners, matching.counts, caps, matching.refusesAfter());
+    return new Assignment(matching.owners, matching.counts, matching.refusesAfter());
   }
 
   private void settle() {
@@ -133,15 +133,14 @@ final class Matching {
    *
    * @param owners racer per slot; all 0 if there is no racer
    * @param counts slots per racer
-   * @param caps the most slots each racer may own
    * @param refusesAfter per racer, the time of the latest slot it owns if it is at its cap: it
    *     would refuse later ones; {@link Race#NEVER} below the cap
    */
-  record Assignment(char[] owners, int[] counts, int[] caps, long[] refusesAfter) {
+  record Assignment(char[] owners, int[] counts, long[] refusesAfter) {
 
     /** Without any racer: every entry of the table is 0. */
     static Assignment empty(int slots) {
-      return new Assignment(new char[slots], new int[0], new int[0], new long[0]);
+      return new Assignment(new char[slots], new int[0], new long[0]);
     }
 
     boolean wouldRefuse(long arrival) {

@@ -199,19 +199,10 @@ public final class Ring {
     return slots.get();
   }
 
-  /** Every member's load, in the order of {@link #members}. */
-  public List<MemberLoad> loads() {
-    long total = members.stream().mapToLong(RingMember::weight).sum();
-    return members.stream().map(member -> loadOf(member, total)).toList();
-  }
-
-  private MemberLoad loadOf(RingMember member, long totalWeight) {
-    int racer = race.indexOf(member.id());
-    if (racer < 0) {
-      return new MemberLoad(member, 0, 0, 0);
-    }
-    double exactShare = (double) owners.length * member.weight() / totalWeight;
-    return new MemberLoad(member, assignment.counts()[racer], assignment.caps()[racer], exactShare);
+  /** Returns how many slots a member is the first owner of; 0 for an unknown id. */
+  public int loadOf(String id) {
+    int racer = race.indexOf(id);
+    return racer < 0 ? 0 : assignment.counts()[racer];
   }
 
   /**

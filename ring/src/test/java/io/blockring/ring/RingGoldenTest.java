@@ -74,7 +74,7 @@ final class RingGoldenTest {
     for (int epsilonPpm : new int[] {0, 20_000}) {
       Ring ring =
           Ring.of(new RingParameters(10, epsilonPpm, 3), MemberSets.logNormal(30, 1)).compact();
-      hash.add(ring.fingerprint()).add(ring.toString()).add(ring.loads().toString());
+      hash.add(ring.fingerprint()).add(ring.toString()).add(MemberLoad.of(ring).toString());
       for (int slot = 0; slot < 1024; slot++) {
         hash.add(ring.owningMembers().get(ring.ownerIndex(slot)).id());
         ring.owners(slot, 1 + slot % 8).forEach(member -> hash.add(member.id()));

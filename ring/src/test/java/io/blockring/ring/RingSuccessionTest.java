@@ -62,7 +62,7 @@ final class RingSuccessionTest {
   private static void assertSame(Ring ring, Ring scratch) {
     assertThat(ring.ownerTable()).isEqualTo(scratch.ownerTable());
     assertThat(ring.fingerprint()).isEqualTo(scratch.fingerprint());
-    assertThat(ring.loads()).isEqualTo(scratch.loads());
+    assertThat(MemberLoad.of(ring)).isEqualTo(MemberLoad.of(scratch));
     for (int slot = 0; slot < ring.parameters().slotCount(); slot += 211) {
       assertThat(ring.failoverWalk(slot)).containsExactlyElementsOf(scratch.failoverWalk(slot));
       assertThat(ring.owners(slot, 3)).isEqualTo(scratch.owners(slot, 3));

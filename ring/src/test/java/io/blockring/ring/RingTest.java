@@ -41,13 +41,14 @@ final class RingTest {
       for (List<RingMember> members :
           List.of(MemberSets.equal(count), MemberSets.logNormal(count, count))) {
         Ring ring = Ring.of(MemberSets.SMALL_CLUSTER, members);
-        for (MemberLoad load : ring.loads()) {
+        for (MemberLoad load : MemberLoad.of(ring)) {
           assertThat(ratio(load)).as("%s of %d", load, count).isLessThanOrEqualTo(1.02);
           assertThat(load.slots())
               .isLessThanOrEqualTo(load.cap())
               .isEqualTo(ring.slotsOf(load.member().id()).getCardinality());
         }
-        assertThat(ring.loads().stream().mapToInt(MemberLoad::slots).sum()).isEqualTo(1 << 18);
+        assertThat(MemberLoad.of(ring).stream().mapToInt(MemberLoad::slots).sum())
+            .isEqualTo(1 << 18);
       }
     }
   }
@@ -57,7 +58,7 @@ final class RingTest {
     // Without a cap, 2^18 slots: independent hashes spread 8.4 %, the shuffles 5.9 %.
     var uncapped = new RingParameters(18, 1_000_000, 0);
     double squares =
-        Ring.of(uncapped, MemberSets.logNormal(1000, 42)).loads().stream()
+        MemberLoad.of(Ring.of(uncapped, MemberSets.logNormal(1000, 42))).stream()
             .mapToDouble(load -> (ratio(load) - 1) * (ratio(load) - 1))
             .sum();
     assertThat(Math.sqrt(squares / 1000)).isLessThan(0.065);
@@ -74,7 +75,7 @@ final class RingTest {
     assertThat(with.slotsOf("drained").isEmpty()).isTrue();
     assertThat(with.owners(3, 6)).hasSize(5).doesNotContain(drained);
     assertThat(with.failoverWalk(3)).hasSize(5).doesNotContain(drained);
-    assertThat(with.loads()).contains(new MemberLoad(drained, 0, 0, 0));
+    assertThat(MemberLoad.of(with)).contains(new MemberLoad(drained, 0, 0, 0));
     assertThat(with.fingerprint()).isNotEqualTo(ring.fingerprint());
   }
 
@@ -99,7 +100,7 @@ final class RingTest {
       assertThat(ring.ownerOf((1 << 14) - 1)).isEmpty();
       assertThat(ring.owners(9, 3)).isEmpty();
       assertThat(ring.failoverWalk(9)).isEmpty();
-      assertThat(ring.loads()).hasSameSizeAs(members);
+      assertThat(MemberLoad.of(ring)).hasSameSizeAs(members);
     }
   }
 
@@ -162,7 +163,7 @@ final class RingTest {
   @Test
   void refuses_more_members_than_slots() {
     var parameters = new RingParameters(10, 20_000, 0);
-    assertThat(Ring.of(parameters, MemberSets.equal(1024)).loads())
+    assertThat(MemberLoad.of(Ring.of(parameters, MemberSets.equal(1024))))
         .allMatch(load -> load.slots() == 1);
     assertThatThrownBy(() -> Ring.of(parameters, MemberSets.equal(1025)))
         .isInstanceOf(IllegalArgumentException.class)

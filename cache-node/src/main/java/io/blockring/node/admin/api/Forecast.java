@@ -1,7 +1,6 @@
 package io.blockring.node.admin.api;
 
 import io.blockring.client.units.ByteSize;
-import io.blockring.ring.MemberLoad;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.store.BlockStore;
@@ -40,8 +39,6 @@ final class Forecast {
   private final Ring before;
   private final Ring after;
   private final Map<String, StatsSample> stores;
-  private final Map<String, Integer> slotsBefore;
-  private final Map<String, Integer> slotsAfter;
   private final Map<String, Integer> weightsBefore;
   private final Map<String, Integer> weightsAfter;
 
@@ -63,16 +60,9 @@ final class Forecast {
     this.before = before;
     this.after = after;
     this.stores = stores;
-    this.slotsBefore = slots(before);
-    this.slotsAfter = slots(after);
     this.weightsBefore = weights(before);
     this.weightsAfter = weights(after);
     move(densities(held));
-  }
-
-  static Map<String, Integer> slots(Ring ring) {
-    return ring.loads().stream()
-        .collect(Collectors.toMap(load -> load.member().id(), MemberLoad::slots));
   }
 
   /** Returns the bytes in one slot of each owner of the old ring, by the owner's index. */
@@ -86,7 +76,7 @@ final class Forecast {
       StatsSample store = stores.get(id);
       if (store != null) {
         int heldSlots = held.getOrDefault(id, new RoaringBitmap()).getCardinality();
-        int slots = slotsBefore.getOrDefault(id, 0) + heldSlots;
+        int slots = before.loadOf(id) + heldSlots;
         densities[i] = (double) ownedBytes(store) / Math.max(1, slots);
         allBytes += ownedBytes(store);
         allSlots += slots;
@@ -128,8 +118,8 @@ final class Forecast {
    * @param rates gives the bytes per second that a member hands off, for any id
    */
   RingPlan plan(ToLongFunction<String> rates) {
-    TreeSet<String> ids = new TreeSet<>(slotsBefore.keySet());
-    ids.addAll(slotsAfter.keySet());
+    TreeSet<String> ids = new TreeSet<>(weightsBefore.keySet());
+    ids.addAll(weightsAfter.keySet());
     List<PlannedShare> members = ids.stream().map(this::share).toList();
     String slowest =
         ids.stream()
@@ -157,8 +147,8 @@ final class Forecast {
             .setId(id)
             .setWeight(weightsBefore.getOrDefault(id, 0))
             .setWeightAfter(weightsAfter.getOrDefault(id, 0))
-            .setOwnedPercent(Percent.of(slotsBefore.getOrDefault(id, 0), slots))
-            .setOwnedPercentAfter(Percent.of(slotsAfter.getOrDefault(id, 0), slots))
+            .setOwnedPercent(Percent.of(before.loadOf(id), slots))
+            .setOwnedPercentAfter(Percent.of(after.loadOf(id), slots))
             .setBytesIn(bytes(in, id))
             .setBytesOut(bytes(out, id));
     if (store != null) {

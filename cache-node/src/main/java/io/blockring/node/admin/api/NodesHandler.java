@@ -220,10 +220,9 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   private List<NodeStatus> nodes() throws InterruptedException {
     Gatherer.Gathered gathered = gatherer.recent();
     ClusterView view = cluster.view();
-    Map<String, Integer> slots = Forecast.slots(view.ring());
     Map<String, String> askedLast = askedLast(gathered);
     return view.members().stream()
-        .map(member -> node(member, slots.getOrDefault(member.id(), 0), askedLast, gathered))
+        .map(member -> node(member, view.ring().loadOf(member.id()), askedLast, gathered))
         .toList();
   }
 

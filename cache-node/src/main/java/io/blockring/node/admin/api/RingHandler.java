@@ -9,7 +9,6 @@ import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.volumes.OperationException;
-import io.blockring.ring.MemberLoad;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.wire.v1.RingPlan;
@@ -42,39 +41,40 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
   private RingStatus ring() throws InterruptedException {
     Gatherer.Gathered gathered = gatherer.recent();
     ClusterView view = cluster.view();
-    List<MemberLoad> loads = view.ring().loads();
+    List<RingMember> all = view.ring().members();
     long bytes = 0;
     long slots = 0;
-    for (MemberLoad load : loads) {
-      Stats stats = gathered.byNode().get(load.member().id());
+    for (RingMember member : all) {
+      Stats stats = gathered.byNode().get(member.id());
       bytes += Forecast.ownedBytes(ClusterSeries.latest(stats));
-      slots += stats == null ? 0 : load.slots();
+      slots += stats == null ? 0 : view.ring().loadOf(member.id());
     }
     double bytesOfSlot = (double) bytes / Math.max(1, slots);
     return RingStatus.newBuilder()
         .setEpoch(view.epoch())
         .setFingerprint(view.ring().fingerprint())
         .setSlots(view.ring().parameters().slotCount())
-        .addAllMembers(loads.stream().map(one -> share(view, one, gathered, bytesOfSlot)).toList())
+        .addAllMembers(all.stream().map(one -> share(view, one, gathered, bytesOfSlot)).toList())
         .addAllUnanswered(gathered.unanswered())
         .build();
   }
 
   private static RingShare share(
-      ClusterView view, MemberLoad load, Gatherer.Gathered gathered, double bytesOfSlot) {
-    String id = load.member().id();
+      ClusterView view, RingMember member, Gatherer.Gathered gathered, double bytesOfSlot) {
+    String id = member.id();
+    int slots = view.ring().loadOf(id);
     RingShare.Builder share =
         RingShare.newBuilder()
             .setId(id)
-            .setWeight(load.member().weight())
-            .setSlots(load.slots())
-            .setOwnedPercent(Percent.of(load.slots(), view.ring().parameters().slotCount()))
+            .setWeight(member.weight())
+            .setSlots(slots)
+            .setOwnedPercent(Percent.of(slots, view.ring().parameters().slotCount()))
             .setHeldSlots(view.heldSlots().getOrDefault(id, new RoaringBitmap()).getCardinality());
     view.member(id).ifPresent(known -> share.setHandoff(NodesHandler.handoff(known, gathered)));
     Stats stats = gathered.byNode().get(id);
     if (stats != null) {
       StatsSample latest = ClusterSeries.latest(stats);
-      long expected = Math.round(bytesOfSlot * load.slots());
+      long expected = Math.round(bytesOfSlot * slots);
       share
           .setStats(latest)
           .setFillPercent(Percent.of(latest.getStoreUsedBytes(), latest.getStoreCapacityBytes()))
