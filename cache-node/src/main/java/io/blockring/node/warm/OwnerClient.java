@@ -7,7 +7,6 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
-import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
@@ -217,7 +216,7 @@ public record OwnerClient(
    * warm-up or the volume wants replicas.
    */
   public List<String> owners(Version version, int block) {
-    int own = replicasOfVolume(version);
+    int own = volumes.replicasOf(version);
     int length = Math.max(replicas, own);
     long hash = version.placement().hash(block);
     if (length == 1) {
@@ -226,15 +225,6 @@ public record OwnerClient(
     List<String> ids =
         cluster.view().candidates(hash, own).stream().limit(length).map(Member::id).toList();
     return ids.isEmpty() ? List.of(NOBODY) : ids;
-  }
-
-  private int replicasOfVolume(Version version) {
-    for (VolumeInfo volume : namespace.volumes()) {
-      if (volume.id().equals(version.name().volume())) {
-        return volume.replicas();
-      }
-    }
-    return 1;
   }
 
   @Override
@@ -323,7 +313,7 @@ public record OwnerClient(
     List<String> present =
         absences == null
             ? null
-            : absences.required(version.placement().hash(block), replicasOfVolume(version));
+            : absences.required(version.placement().hash(block), volumes.replicasOf(version));
     return present == null ? owners(version, block) : present;
   }
 

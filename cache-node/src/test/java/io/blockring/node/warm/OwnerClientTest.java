@@ -15,7 +15,9 @@ import io.blockring.client.read.TrafficClass;
 import io.blockring.node.TestMetadata;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.metadata.MetadataCache;
+import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.serve.control.FakeMember;
+import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.StoreStatistics;
 import java.lang.reflect.Proxy;
@@ -100,7 +102,8 @@ class OwnerClientTest {
     members.meet();
     members.control.answerSelf(new HasAll().blocks());
 
-    VolumeTable volumes = new VolumeTable(List.of());
+    VolumeTable volumes =
+        new VolumeTable(List.of(TestVolumes.of(MODELS, new FakeOrigin(), Duration.ZERO)));
     ClusterState state = ClusterState.open(folder.resolve("splits"), "a");
     metadata =
         new TestMetadata(members.a, state, members.control)
