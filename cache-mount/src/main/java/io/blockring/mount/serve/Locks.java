@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -59,11 +60,16 @@ final class Locks {
     }
   }
 
+  /** A request cannot be granted while its obstacle is held. */
+  private record Wait(Claim wanted, @Nullable Claim obstacle) {}
+
   private final @Nullable Path saved;
-  private final List<Claim> held = new ArrayList<>();
+
+  /** Each lock with its saved text, oldest first. */
+  private final SequencedMap<Claim, String> held = new LinkedHashMap<>();
 
   /** The kernel bounds these: each thread of a program has at most one. */
-  private final Map<PendingRequest, Claim> waiting = new LinkedHashMap<>();
+  private final Map<PendingRequest, Wait> waiting = new LinkedHashMap<>();
 
   /**
    * Takes over the locks of the previous daemon.
@@ -74,7 +80,7 @@ final class Locks {
     this.saved = saved;
     try {
       if (saved != null && Files.exists(saved)) {
-        held.addAll(List.of(Claim.JSON.fromJson(Files.readString(saved), Claim[].class)));
+        List.of(Claim.JSON.fromJson(Files.readString(saved), Claim[].class)).forEach(this::hold);
       }
     } catch (IOException | RuntimeException e) {
       // Each further daemon would fail here too, and the mount would end for all its users.
@@ -88,28 +94,30 @@ final class Locks {
       throws ErrnoException {
     FileLock lock = asked.lock();
     Claim wanted = new Claim(asked.header().inode(), path, lock, asked.header().userId());
+    Claim obstacle = obstacle(wanted);
     if (asked.isTest()) {
-      pending.answer(Replies.lock(obstacle(wanted)));
+      pending.answer(Replies.lock(obstacle == null ? null : obstacle.lock));
       return;
     }
-    long own = held.stream().filter(one -> one.uid == wanted.uid).count();
-    if (own >= MAX_LOCKS - held.size() && lock.type() != FileLock.Type.NONE) {
+    long own = held.keySet().stream().filter(one -> one.uid == wanted.uid).count();
+    if (own >= MAX_LOCKS - held.size()
+        && (lock.type() != FileLock.Type.NONE
+            || ownedIn(wanted).stream().anyMatch(one -> one.lock.without(lock).size() > 1))) {
       throw new ErrnoException(
           Errno.ENOLCK, path + ": user " + wanted.uid + " has its full share of " + own + " locks");
     }
-    FileLock obstacle = obstacle(wanted);
-    if (obstacle != null && lock.isFlock()) {
-      cut(wanted); // Two holders of a shared lock may both ask for the exclusive one.
-    }
     if (obstacle != null && !asked.mayWait()) {
       // A writer's lock of fcntl ends before its close returns.
-      if (!lock.isFlock() && obstacle.type() == FileLock.Type.EXCLUSIVE) {
+      if (!lock.isFlock() && obstacle.lock.type() == FileLock.Type.EXCLUSIVE) {
         throw new ErrnoException(Errno.EAGAIN, path + " is locked");
       }
       AFTER_LATE_RELEASE.execute(() -> refuse(asked.header().unique(), Errno.EAGAIN));
     }
-    waiting.put(pending, wanted);
-    grant();
+    waiting.put(pending, new Wait(wanted, obstacle));
+    // Two holders of a shared lock may both ask for the exclusive one.
+    if (obstacle == null || (lock.isFlock() && held.keySet().removeAll(ownedIn(wanted)))) {
+      grant();
+    }
   }
 
   /** Ends the wait of a request. Returns false when it does not wait here. */
@@ -126,14 +134,16 @@ final class Locks {
 
   /** Ends the locks that a process has on a file, because it closes a descriptor of that file. */
   synchronized void close(FuseRequest.Flush asked, String path) {
-    if (held.removeIf(
-        one -> one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) {
+    if (held.keySet()
+        .removeIf(
+            one ->
+                one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) {
       grant();
     }
   }
 
   synchronized void release(long handle) {
-    if (held.removeIf(one -> one.lock.handle() == handle)) {
+    if (held.keySet().removeIf(one -> one.lock.handle() == handle)) {
       grant();
     }
   }
@@ -144,58 +154,71 @@ final class Locks {
    * @param to empty when the file has lost its name, so that the next file of that name is free
    */
   synchronized void rename(String from, String to) {
-    if (held.stream().anyMatch(one -> one.path.startsWith(from))) {
-      held.replaceAll(one -> one.renamed(from, to));
-      waiting.replaceAll((_, one) -> one.renamed(from, to));
+    List<Claim> moved = held.keySet().stream().filter(one -> one.path.startsWith(from)).toList();
+    if (!moved.isEmpty()) {
+      moved.forEach(held::remove);
+      moved.forEach(one -> hold(one.renamed(from, to)));
+      waiting.replaceAll((_, one) -> new Wait(one.wanted.renamed(from, to), one.obstacle));
       grant();
     }
   }
 
-  private @Nullable FileLock obstacle(Claim wanted) {
-    return held.stream()
+  /** The search begins with the newest lock, which a queue of requests has just lost to. */
+  private @Nullable Claim obstacle(Claim wanted) {
+    return held.reversed().keySet().stream()
         .filter(one -> one.isOn(wanted.inode, wanted.path) && one.lock.excludes(wanted.lock))
-        .map(Claim::lock)
         .findFirst()
         .orElse(null);
   }
 
-  /** Takes a range out of its owner's locks. */
-  private void cut(Claim range) {
-    for (Claim one : List.copyOf(held)) {
-      if (one.isOn(range.inode, range.path)
-          && one.lock.owner() == range.lock.owner()
-          && one.lock.overlaps(range.lock)) {
-        held.remove(one);
-        one.lock
-            .without(range.lock)
-            .forEach(rest -> held.add(new Claim(one.inode, one.path, rest, one.uid)));
-      }
-    }
+  /** Returns the locks that the owner of a range has in it. */
+  private List<Claim> ownedIn(Claim range) {
+    return held.keySet().stream()
+        .filter(one -> one.lock.owner() == range.lock.owner() && one.lock.overlaps(range.lock))
+        .filter(one -> one.isOn(range.inode, range.path))
+        .toList();
+  }
+
+  private void hold(Claim claim) {
+    held.put(claim, Claim.JSON.toJson(claim));
   }
 
   /** Grants what is free. Each grant may free a range for a request that came before it. */
   private void grant() {
     List<PendingRequest> granted = new ArrayList<>();
     do {
-      waiting.forEach(
-          (pending, wanted) -> {
-            if (obstacle(wanted) == null) {
-              cut(wanted);
-              if (wanted.lock.type() != FileLock.Type.NONE) {
-                held.add(wanted);
-              }
-              granted.add(pending);
-            }
-          });
+      for (var wait : waiting.entrySet()) {
+        if (!held.containsKey(wait.getValue().obstacle)) {
+          Claim wanted = wait.getValue().wanted;
+          wait.setValue(new Wait(wanted, obstacle(wanted)));
+          if (wait.getValue().obstacle == null) {
+            apply(wanted);
+            granted.add(wait.getKey());
+          }
+        }
+      }
     } while (waiting.keySet().removeAll(granted));
     save();
     granted.forEach(PendingRequest::answer);
   }
 
+  private void apply(Claim wanted) {
+    for (Claim one : ownedIn(wanted)) {
+      held.remove(one);
+      one.lock
+          .without(wanted.lock)
+          .forEach(rest -> hold(new Claim(one.inode, one.path, rest, one.uid)));
+    }
+    if (wanted.lock.type() != FileLock.Type.NONE) {
+      hold(wanted);
+    }
+  }
+
   private void save() {
     try {
       if (saved != null) {
-        Path next = Files.writeString(Path.of(saved + ".next"), Claim.JSON.toJson(held));
+        String all = "[" + String.join(",", held.values()) + "]";
+        Path next = Files.writeString(Path.of(saved + ".next"), all);
         Files.move(next, saved, StandardCopyOption.ATOMIC_MOVE);
       }
     } catch (IOException e) {
