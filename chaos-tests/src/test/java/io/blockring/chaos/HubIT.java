@@ -434,7 +434,12 @@ class HubIT {
     for (int node = 0; node < 3; node++) {
       load(node, "acme/model", Map.of("model.safetensors", WEIGHTS));
       load(node, "acme/gated", Map.of("secret", SECRET), WITH_TOKEN);
-      URI unlisted = stage.endpoint(node).resolve("/acme/model/resolve/unlisted/config.json");
+      URI unlisted =
+          stage
+              .cluster
+              .node(node + 1)
+              .s3Endpoint()
+              .resolve("/hub/models--acme--model/refs/unlisted");
       assertThat(stage.send("GET", unlisted).statusCode()).isEqualTo(503);
     }
     assertThat(outcome("/acme/model/resolve/main/never-asked")).isEqualTo("404 EntryNotFound");

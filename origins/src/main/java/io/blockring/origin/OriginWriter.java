@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +29,8 @@ public interface OriginWriter {
   /** The user metadata in which an object keeps the id of its write. */
   String WRITE_ID = "x-amz-meta-blockring-write";
 
-  /** A request without a body fails instead of leaving after this {@link System#nanoTime}. */
-  ScopedValue<Long> SEND_BY = ScopedValue.newInstance();
+  /** The event loop asks this before a request's last bytes leave. A no fails the request. */
+  ScopedValue<BooleanSupplier> IS_WANTED = ScopedValue.newInstance();
 
   /** The requests that can have a condition. */
   enum Operation {

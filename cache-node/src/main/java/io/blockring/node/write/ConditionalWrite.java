@@ -276,7 +276,8 @@ final class ConditionalWrite {
             throw new OriginException(Kind.CHANGED, key + " has changed");
           }
           if (isMarker || !expected.isEmpty()) {
-            ScopedValue.where(OriginWriter.SEND_BY, progress.renewLease(bytes))
+            long sendBy = progress.renewLease(bytes);
+            ScopedValue.where(OriginWriter.IS_WANTED, () -> System.nanoTime() - sendBy <= 0)
                 .call(
                     () -> {
                       origin.delete(key, isConditional ? expected : null);

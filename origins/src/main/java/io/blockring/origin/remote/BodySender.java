@@ -13,6 +13,7 @@ import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ final class BodySender {
   private final Channel channel;
   private final Exchange exchange;
   private final Http.Content content;
+  private final BooleanSupplier mayEnd;
   private final ChannelPromise end;
   private final AtomicLong left;
   private byte[] copied = new byte[0];
@@ -36,10 +38,16 @@ final class BodySender {
   /**
    * @param end learns what has become of the last slice
    */
-  BodySender(Channel channel, Exchange exchange, Http.Content content, ChannelPromise end) {
+  BodySender(
+      Channel channel,
+      Exchange exchange,
+      Http.Content content,
+      BooleanSupplier mayEnd,
+      ChannelPromise end) {
     this.channel = channel;
     this.exchange = exchange;
     this.content = content;
+    this.mayEnd = mayEnd;
     this.end = end;
     this.left = new AtomicLong(content.length());
   }
@@ -85,6 +93,10 @@ final class BodySender {
   private void sendSlice(Loaded piece) {
     ByteBuffer bytes = piece.bytes();
     int count = Math.min(SLICE_BYTES, bytes.remaining());
+    if (left.get() == count && !mayEnd.getAsBoolean()) {
+      sent(piece, false);
+      return;
+    }
     ByteBuf slice = Unpooled.wrappedBuffer(bytes.slice(bytes.position(), count));
     bytes.position(bytes.position() + count);
     ChannelFuture written =

@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -100,16 +101,16 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
           !HttpUtil.isKeepAlive(request) || request.method().equals(HttpMethod.CONNECT);
       ChannelPromise sent =
           channel.newPromise().addListener(end -> isReusable = end.isSuccess() && !isLast);
+      BooleanSupplier isWanted = OriginWriter.IS_WANTED.orElse(() -> true);
       if (content == null || content.length() == 0) {
-        Long sendBy = OriginWriter.SEND_BY.isBound() ? OriginWriter.SEND_BY.get() : null;
-        channel.eventLoop().execute(() -> sendWithoutBody(request, sendBy, sent));
+        channel.eventLoop().execute(() -> sendWithoutBody(request, isWanted, sent));
       } else {
         channel.write(request);
         if (HttpUtil.is100ContinueExpected(request)) {
           channel.flush();
           own.await(own::isContinued, CONTINUE_NANOS);
         }
-        new BodySender(channel, own, content, sent).run();
+        new BodySender(channel, own, content, () -> mayEnd(isWanted), sent).run();
       }
       ResponseHead head = own.awaitHead();
       if (head.status() == HttpResponseStatus.PROXY_AUTHENTICATION_REQUIRED.code()) {
@@ -123,11 +124,17 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
+  private boolean mayEnd(BooleanSupplier isWanted) {
+    if (isWanted.getAsBoolean()) {
+      return true;
+    }
+    channel.pipeline().fireExceptionCaught(new ConnectException("the request is too late"));
+    return false;
+  }
+
   /** In two turns of the loop, the answer could come before the request counts as sent. */
-  private void sendWithoutBody(HttpRequest request, @Nullable Long sendBy, ChannelPromise sent) {
-    if (sendBy != null && System.nanoTime() - sendBy > 0) {
-      channel.pipeline().fireExceptionCaught(new ConnectException("the request is too late"));
-    } else {
+  private void sendWithoutBody(HttpRequest request, BooleanSupplier isWanted, ChannelPromise sent) {
+    if (mayEnd(isWanted)) {
       channel.write(request);
       channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
     }

@@ -16,6 +16,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslContext;
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -132,11 +133,23 @@ class HttpTest {
 
   @Test
   void a_request_does_not_leave_after_its_time() throws Exception {
-    var late = ScopedValue.where(OriginWriter.SEND_BY, System.nanoTime() - 1);
+    var late = ScopedValue.where(OriginWriter.IS_WANTED, () -> false);
     var answer =
         start(() -> late.call(() -> http.send("DELETE", URI.create(store()), Map.of(), null)));
 
     assertThat(accept().getInputStream().read()).isEqualTo(-1);
+    assertThatThrownBy(answer::get).hasMessageContaining("too late");
+  }
+
+  @Test
+  void a_body_stays_incomplete_when_nobody_wants_its_request_any_more() throws Exception {
+    var bytes = new ByteArrayInputStream(new byte[300_000]);
+    var body = new Http.Content(bytes, 300_000);
+    var late = ScopedValue.where(OriginWriter.IS_WANTED, () -> bytes.available() > 0);
+    var answer =
+        start(() -> late.call(() -> http.send("PUT", URI.create(store()), Map.of(), body)));
+
+    assertThat(accept().getInputStream().readNBytes(300_000).length).isBetween(1, 299_999);
     assertThatThrownBy(answer::get).hasMessageContaining("too late");
   }
 

@@ -84,6 +84,8 @@ final class Write {
   /** Whether a DeleteObjects has a condition. */
   private boolean namesEtags;
 
+  private volatile boolean isDropped;
+
   /** Sends the blocks of the body to their owners. */
   private Uploads.@Nullable Body blocks;
 
@@ -255,20 +257,12 @@ final class Write {
   }
 
   /** A writer can hold its last byte back until the folder is somebody else's. */
-  private void beforeLastPiece(WriteMarks.Mark mark, S3Reply reply) throws S3Exception {
+  private void beforeLastPiece(WriteMarks.Mark mark) throws S3Exception {
     requireRights(act());
     try {
       mark.renew();
-      requireClient(reply);
     } catch (IOException e) {
       throw notDone(e);
-    }
-  }
-
-  /** A client that has given up goes on through another node, and this write could undo that. */
-  private static void requireClient(S3Reply reply) throws ConnectException {
-    if (reply.connection().hasClientLeft()) {
-      throw new ConnectException("the client has left");
     }
   }
 
@@ -339,17 +333,18 @@ final class Write {
 
     RelayedBody upload =
         request.isUpload()
-            ? new RelayedBody(body, () -> beforeLastPiece(mark, reply), blocks, progress)
+            ? new RelayedBody(body, () -> beforeLastPiece(mark), blocks, progress)
             : null;
     try {
-      requireClient(reply);
       long length = upload != null ? upload.prepare(headers) : document.length;
       InputStream bytes = upload != null ? upload : new ByteArrayInputStream(document);
       String key = operation.isOfBucket() ? "" : volume.inBucket(request.key());
       var sent = new S3Relay.Request(request.method(), key, query, headers, bytes, length);
       S3Origin bucket = Objects.requireNonNull(volume.origin().unwrap(S3Origin.class));
       WriteResult answer =
-          WriteResult.of(bucket.relay().send(sent, head -> keepAlive(head, reply)));
+          ScopedValue.where(OriginWriter.IS_WANTED, () -> isWanted(reply))
+              .call(
+                  () -> WriteResult.of(bucket.relay().send(sent, head -> keepAlive(head, reply))));
       progress.awaits(ReadCause.SAVE_NODES);
       if (answer.isFinal()) {
         entries.answer = answer;
@@ -357,13 +352,19 @@ final class Write {
       }
       return answer;
     } catch (IOException e) {
-      if (e instanceof ConnectException || (upload != null && !upload.isReleased())) {
+      if (isDropped || e instanceof ConnectException || (upload != null && !upload.isReleased())) {
         mark.cancel();
         S3Exception refusal = upload == null ? null : upload.refusal();
         throw refusal != null ? refusal : cutOff(e);
       }
       throw unavailable("The bucket's answer was lost, so the write may have happened: " + e);
     }
+  }
+
+  /** A client that has given up goes on through another node, and this write could undo that. */
+  private boolean isWanted(S3Reply reply) {
+    isDropped = reply.connection().hasClientLeft();
+    return !isDropped;
   }
 
   /** Tells the metadata cache what the write has left, so that an outage finds that known. */

@@ -1041,7 +1041,12 @@ class S3WritesTest {
     put(one, "data", "revoked", content(1));
     assertThat(send(ANN, change(Kind.PUT, "before-revocation"))).isEqualTo(Status.DONE);
     Change.Builder rename = change(Kind.PUT, "renamed").setPropertiesOf("revoked");
-    line.editRequest = request -> request.replace("Credential=NODE/", "Credential=GONE/");
+    line.beforeRequest =
+        request -> {
+          if (request.startsWith("HEAD /bucket/prod/revoked ")) {
+            line.editRequest = text -> text.replace("Credential=NODE/", "Credential=GONE/");
+          }
+        };
     assertThat(send(ANN, rename)).isEqualTo(Status.TRY_AGAIN);
 
     mend();
