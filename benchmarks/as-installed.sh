@@ -17,7 +17,7 @@
 #     small    three servers with TLS: 16 threads read shuffled warm files of 110 KB and 315 KB through a mount, beside the same
 #     bench    three servers with TLS: what `cachectl bench` prints for a writable folder
 #     busy     how often a mount and the Java API blame healthy nodes while all processors are busy, for BUSY_SECONDS (300)
-#     ssd      one GET of an object from the SSD of one machine, beside nginx
+#     ssd      one GET of an object from the SSD of one machine, beside nginx and the probe
 #     start    a start on sparse stores: 8 disks of 7.68 TB whose budgets of 80 % are full, and 30 million small blocks
 #   These run only when they are named, and with a sixteenth of the data if TRIAL=1. docs/design/peers.md describes them.
 #     aistore  three servers with TLS: large and small objects at the S3 port, cold and warm, beside three of AIStore; needs aisnode

@@ -6,6 +6,7 @@ import io.blockring.benchmarks.Goal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** The rows {@code ssd} and {@code local}: one machine serves a large object from its own disk. */
@@ -25,8 +26,8 @@ record SsdRows(Bench bench) {
       Path settings =
           Files.writeString(lone.folder().resolve("nginx.conf"), NGINX.formatted(lone.folder()));
       List<Process> nginx = List.of(server.start("nginx", "nginx -c " + settings));
-
-      List<Rounds> both =
+      List<Process> probe = List.of(BareFile.start(server, lone.folder().resolve(key)));
+      List<Rounds> all =
           bench.measure(
               Rounds.PASSING,
               List.of(
@@ -39,10 +40,17 @@ record SsdRows(Bench bench) {
                       "ssd, nginx",
                       nginx,
                       GIB,
-                      _ -> CheckedReader.download(server, "curl -sSf 127.0.0.1:8080/" + key))));
+                      _ -> CheckedReader.download(server, "curl -sSf 127.0.0.1:8080/" + key)),
+                  new Side(
+                      "ssd, probe",
+                      probe,
+                      GIB,
+                      _ -> CheckedReader.download(server, BareFile.GET))));
       bench.reader().check(server, server.get(key));
+      System.out.printf(
+          Locale.ROOT, "the probe's CPU / nginx = %.2f%n", all.getLast().cpu() / all.get(1).cpu());
       Goal.atMost(
-          "an object from the SSD, CPU / nginx", both.getFirst().cpu() / both.getLast().cpu(), 2.5);
+          "an object from the SSD, CPU / nginx", all.getFirst().cpu() / all.get(1).cpu(), 2.5);
     }
   }
 
