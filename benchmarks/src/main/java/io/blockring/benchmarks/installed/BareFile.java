@@ -30,7 +30,9 @@ public final class BareFile {
 
   /** Returns when the probe answers on this server. */
   static Process start(Server server, Path file) throws IOException {
-    Process probe = server.start("probe", Probe.command(BareFile.class, "" + file));
+    // A node has its buffers in huge pages too.
+    String huge = "env GLIBC_TUNABLES=glibc.malloc.hugetlb=1 ";
+    Process probe = server.start("probe", huge + Probe.command(BareFile.class, "" + file));
     server.run(GET + " --retry 60 --retry-delay 1 --retry-all-errors | cmp - " + file);
     return probe;
   }
