@@ -123,6 +123,9 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
     reply.askedBy(asker.name());
     if (!request.isPlainRead()) {
       if (writes.takes(request, asker)) {
+        if (!request.key().isEmpty() && namespace.volume(request.bucket()) == null) {
+          var _ = allowedVolume(request, asker); // This refuses a misspelt bucket as for a read.
+        }
         reply.continueWithoutPermit(() -> writes.answer(request, asker, reply));
       } else {
         reply.continueOnThread(() -> answerOnThread(request, asker, reply));

@@ -449,6 +449,7 @@ class S3WritesTest {
     copy(two, "bucket", "prod/known", "known-copy");
     assertEverywhere("data", "known-copy", content(5));
     assertRefused("MethodNotAllowed", () -> put(one, "bucket", "other", content(1)));
+    assertRefused("NoSuchBucket", () -> put(one, "bukket", "other", content(1)));
     assertRefused("NoSuchBucket", () -> get(two, "other", "prod/known"));
   }
 
