@@ -102,6 +102,7 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class S3WritesTest {
   private static final String SECRET = "secret-of-sixteen-characters";
+  private static final String BUCKET_KEY_ID = "NODE";
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Deque<AutoCloseable> OPEN = new ArrayDeque<>();
 
@@ -132,11 +133,11 @@ class S3WritesTest {
         S3Proxy.builder()
             .blobStore(store)
             .endpoint(URI.create("http://127.0.0.1:0"))
-            .awsAuthentication(AuthenticationType.AWS_V4, "NODE", SECRET)
+            .awsAuthentication(AuthenticationType.AWS_V4, BUCKET_KEY_ID, SECRET)
             .build();
     server.start();
     OPEN.push(server::stop);
-    bucket = client(server.getPort(), "NODE");
+    bucket = client(server.getPort(), BUCKET_KEY_ID);
     // A node takes a server that is still loading its classes for an outage.
     put(bucket, "bucket", "prod/untouched", content(9));
     assertRefused("NoSuchKey", () -> get(bucket, "bucket", "missing"));
@@ -153,7 +154,8 @@ class S3WritesTest {
           granted: {role: writer, accessKeyId: GRANTED, secretAccessKey: %1$s, paths: [/data/ann/in]}
         """
             .formatted(SECRET));
-    Files.writeString(SecretFile.recreate(folder.resolve("credentials")), "NODE\n" + SECRET);
+    Files.writeString(
+        SecretFile.recreate(folder.resolve("credentials")), BUCKET_KEY_ID + "\n" + SECRET);
     first = node(folder, "one");
     second = node(folder, "two", "--cluster.join=127.0.0.1:" + first.address.controlPort());
     awaitOnBoth("blockring_members\\{state=\"alive\"} 2");
@@ -1301,6 +1303,8 @@ class S3WritesTest {
             .forcePathStyle(true)
             .credentialsProvider(() -> AwsBasicCredentials.create(keyId, SECRET))
             .overrideConfiguration(o -> o.retryStrategy(AwsRetryStrategy.doNotRetry()))
+            // S3Proxy may answer before a body's last chunk, and then closes without notice.
+            .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(!keyId.equals(BUCKET_KEY_ID)))
             .build());
   }
 
