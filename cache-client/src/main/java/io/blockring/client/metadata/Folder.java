@@ -2,8 +2,8 @@ package io.blockring.client.metadata;
 
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.VolumeId;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The names of a volume that begin with a prefix and have no further slash, but at their end. The
@@ -48,11 +48,7 @@ public record Folder(VolumeId volume, String prefix) {
 
   /** Returns this folder and those above it, without the root. */
   public List<Folder> chain() {
-    List<Folder> chain = new ArrayList<>();
-    for (Folder folder = this; !folder.isRoot(); folder = folder.parent()) {
-      chain.add(folder);
-    }
-    return chain;
+    return Stream.iterate(this, folder -> !folder.isRoot(), Folder::parent).toList();
   }
 
   /** Whether a name of this folder is a folder itself. */

@@ -339,7 +339,7 @@ public final class MetadataClient implements Folders {
       if (mayStandIn && isProvenAbsent(volume, folder, scope)) {
         return new Answer(answer.copy(), null, terms.getLeaseMicros());
       }
-      throw refusal(volume, name, terms);
+      throw refusal(volume, name, ControlWire.trouble(terms.getTrouble()));
     }
     if (answer.leftMicros() > 0
         || terms.getIsDirect()
@@ -357,10 +357,6 @@ public final class MetadataClient implements Folders {
     return new ReadException(
         ReadException.Kind.UNAVAILABLE,
         path(volume, name) + " has changed, and the origin has not said how");
-  }
-
-  private static ReadException refusal(VolumeInfo volume, String name, PageReply terms) {
-    return refusal(volume, name, ControlWire.trouble(terms.getTrouble()));
   }
 
   /** Whether the last known listing of a folder above this one lacks it. */
@@ -430,7 +426,7 @@ public final class MetadataClient implements Folders {
         if (terms.getIsOutage() && isProvenAbsent(volume, folder, scope)) {
           return new Listing(new ListPage(List.of(), ""), valid(copy, terms.getLeaseMicros()));
         }
-        throw refusal(volume, prefix, terms);
+        throw refusal(volume, prefix, ControlWire.trouble(terms.getTrouble()));
       }
       if (page.listed().isNever()) {
         return null;

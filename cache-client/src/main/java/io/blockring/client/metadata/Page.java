@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -221,11 +222,7 @@ public final class Page {
   public List<Fact> facts(String after, String through) {
     int from = Folder.isBefore(after(), after) ? countThrough(after) : 0;
     int to = Folder.isBefore(through, through()) ? countThrough(through) : size();
-    List<Fact> facts = new ArrayList<>(Math.max(0, to - from));
-    for (int index = from; index < to; index++) {
-      facts.add(fact(index));
-    }
-    return facts;
+    return IntStream.range(from, to).mapToObj(this::fact).toList();
   }
 
   /** Returns the part of this page that lies in a range. The two must overlap. */
