@@ -82,7 +82,7 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
       @Nullable Writes writes) {
     super("S3", settings.port(), tls);
     Details details = new Details(namespace, buckets);
-    this.writes = new WriteHandler(writes);
+    this.writes = new WriteHandler(writes, namespace);
     this.s3 = settings;
     this.namespace = namespace;
     this.origins = buckets;
@@ -123,9 +123,6 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
     reply.askedBy(asker.name());
     if (!request.isPlainRead()) {
       if (writes.takes(request, asker)) {
-        if (!request.key().isEmpty() && namespace.volume(request.bucket()) == null) {
-          var _ = allowedVolume(request, asker); // This refuses a misspelt bucket as for a read.
-        }
         reply.continueWithoutPermit(() -> writes.answer(request, asker, reply));
       } else {
         reply.continueOnThread(() -> answerOnThread(request, asker, reply));
@@ -184,10 +181,7 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
     }
     VolumeInfo volume = namespace.volume(request.bucket());
     if (volume == null) {
-      throw new S3Exception(
-              S3Code.NO_SUCH_BUCKET,
-              "The specified bucket does not exist: no volume is called '" + request.bucket() + "'")
-          .detail("BucketName", request.bucket());
+      throw S3Exception.noSuchBucket(request.bucket());
     }
     return volume;
   }

@@ -57,6 +57,11 @@ final class S3Exception extends Exception {
     return new S3Exception(S3Code.ACCESS_DENIED, "Access Denied: " + reason);
   }
 
+  static S3Exception noSuchBucket(String name) {
+    String message = "The specified bucket does not exist: no volume is called '" + name + "'";
+    return new S3Exception(S3Code.NO_SUCH_BUCKET, message).detail("BucketName", name);
+  }
+
   /** What a failed read means to an S3 client. Nothing else turns one into a status. */
   static S3Exception of(ReadException e, S3Request request) {
     String message = String.valueOf(e.getMessage());

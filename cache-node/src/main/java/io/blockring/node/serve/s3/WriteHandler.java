@@ -1,6 +1,7 @@
 package io.blockring.node.serve.s3;
 
 import io.blockring.client.flow.Permits;
+import io.blockring.client.read.Namespace;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.read.Outcomes.Outcome;
 import io.blockring.node.serve.http.RefusedException;
@@ -20,6 +21,7 @@ final class WriteHandler {
   private static final int ALL_DOCUMENTS_BYTES = 6 << 20;
 
   private final @Nullable Writes writes;
+  private final Namespace namespace;
   private final WriteProgress.All all;
 
   private final Permits documentBytes = new Permits("s3-xml-bytes", ALL_DOCUMENTS_BYTES);
@@ -27,7 +29,8 @@ final class WriteHandler {
   /**
    * @param writes null when no volume can be writable
    */
-  WriteHandler(@Nullable Writes writes) {
+  WriteHandler(@Nullable Writes writes, Namespace namespace) {
+    this.namespace = namespace;
     this.all = writes == null ? new WriteProgress.All(_ -> _ -> {}) : writes.progress();
     this.writes = writes;
   }
@@ -81,7 +84,8 @@ final class WriteHandler {
     }
     Volume volume = writable(request);
     if (writes == null || volume == null) {
-      throw readOnly(request);
+      boolean isUnknown = !request.key().isEmpty() && namespace.volume(request.bucket()) == null;
+      throw isUnknown ? S3Exception.noSuchBucket(request.bucket()) : readOnly(request);
     }
     if (volume.origin().unwrap(S3Origin.class) == null) {
       throw new S3Exception(

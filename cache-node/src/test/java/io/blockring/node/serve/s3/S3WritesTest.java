@@ -445,13 +445,14 @@ class S3WritesTest {
   }
 
   @Test
-  void a_volume_answers_to_the_name_of_the_bucket_that_it_shows_whole() {
+  void a_volume_answers_to_the_name_of_the_bucket_that_it_shows_whole() throws Exception {
     put(one, "data", "known", content(5));
     assertThat(get(two, "bucket", "prod/known")).isEqualTo(content(5));
     copy(two, "bucket", "prod/known", "known-copy");
     assertEverywhere("data", "known-copy", content(5));
     assertRefused("MethodNotAllowed", () -> put(one, "bucket", "other", content(1)));
     assertRefused("NoSuchBucket", () -> put(one, "bukket", "other", content(1)));
+    awaitTrue(() -> admin(first, "GET", "audit", "").contains("/bukket/other"));
     assertRefused("NoSuchBucket", () -> get(two, "other", "prod/known"));
   }
 
