@@ -47,6 +47,7 @@ public final class ByteBudget {
   private final Deque<ByteBuffer> idle = new ConcurrentLinkedDeque<>();
 
   private final LongAdder refused = new LongAdder();
+  private long paidPause = Long.MIN_VALUE;
 
   /**
    * @param totalBytes what may be in flight; rounded down to whole buffers, of which there must be
@@ -128,10 +129,19 @@ public final class ByteBudget {
   public @Nullable Loan borrowSoon(Supplier<@Nullable Loan> borrowing) {
     Retry retry = new Retry(Backoff.exact(SAVE_PAUSE, SAVE_PAUSE)).maxAttempts(MAX_SAVE_PAUSES);
     Loan loan = borrowing.get();
-    while (loan == null && savePauses.tryTake(1) == 0 && retry.pause(Duration.ZERO)) {
+    while (loan == null && mayPause(System.nanoTime()) && retry.pause(Duration.ZERO)) {
       loan = borrowing.get();
     }
     return loan;
+  }
+
+  /** Saves that pause at the same time pay for it once. */
+  synchronized boolean mayPause(long nowNanos) {
+    long pause = nowNanos / SAVE_PAUSE.toNanos();
+    if (pause > paidPause && savePauses.tryTake(1) == 0) {
+      paidPause = pause;
+    }
+    return pause <= paidPause;
   }
 
   private @Nullable Loan lendIfQuiet(Holder holder, List<Permits> pools) {

@@ -3,7 +3,6 @@ package io.blockring.client.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.flow.Permits.Holder;
 import java.nio.ByteBuffer;
@@ -176,20 +175,15 @@ class ByteBudgetTest {
   }
 
   @Test
-  void all_saves_share_one_allowance_of_pauses() throws Exception {
+  void saves_may_pause_for_15_seconds_however_many_parts_wait_at_once() {
     ByteBudget four = new ByteBudget(4L * BUFFER, BUFFER);
-    AtomicInteger tries = new AtomicInteger();
     long began = System.nanoTime();
-    BoundedThreads.forEach(
-        100,
-        Collections.nCopies(100, four),
-        one ->
-            one.borrowSoon(
-                () -> {
-                  tries.incrementAndGet();
-                  return null;
-                }));
-    long refilled = (System.nanoTime() - began) / 50_000_000;
-    assertThat(tries.get() - 100L).isBetween(1_500L, 1_501 + refilled);
+    long pausedMillis = 0;
+    // Ten parts ask within each pause of 10 ms.
+    while (pausedMillis < 3_600_000 && four.mayPause(pausedMillis * 1_000_000)) {
+      pausedMillis++;
+    }
+    long refilledMillis = (System.nanoTime() - began) / 5_000_000;
+    assertThat(pausedMillis).isBetween(15_000L, 15_010 + refilledMillis);
   }
 }
