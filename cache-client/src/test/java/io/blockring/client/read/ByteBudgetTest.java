@@ -178,12 +178,22 @@ class ByteBudgetTest {
   void saves_may_pause_for_15_seconds_however_many_parts_wait_at_once() {
     ByteBudget four = new ByteBudget(4L * BUFFER, BUFFER);
     long began = System.nanoTime();
+    long longAgo = -7_200_000_000_000L;
     long pausedMillis = 0;
     // Ten parts ask within each pause of 10 ms.
-    while (pausedMillis < 3_600_000 && four.mayPause(pausedMillis * 1_000_000)) {
+    while (pausedMillis < 3_600_000 && four.mayPause(longAgo + (pausedMillis + 1) * 1_000_000)) {
       pausedMillis++;
     }
     long refilledMillis = (System.nanoTime() - began) / 5_000_000;
     assertThat(pausedMillis).isBetween(15_000L, 15_010 + refilledMillis);
+
+    AtomicInteger tries = new AtomicInteger();
+    four.borrowSoon(
+        () -> {
+          tries.incrementAndGet();
+          return null;
+        });
+    long refilledPauses = (System.nanoTime() - began) / 50_000_000;
+    assertThat(tries.get() - 1L).isBetween(0L, 1 + refilledPauses);
   }
 }
