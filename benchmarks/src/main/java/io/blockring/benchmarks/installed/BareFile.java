@@ -60,7 +60,10 @@ public final class BareFile {
       BareWork.expect(block.capacity(), file.read(block.clear(), offset));
       for (int at = 0; at < block.capacity(); at += CHUNK_BYTES) {
         sum(block.slice(at, CHUNK_BYTES));
-        BareWork.expect(CHUNK_BYTES, reader.write(block.slice(at, CHUNK_BYTES)));
+        ByteBuffer chunk = block.slice(at, CHUNK_BYTES);
+        while (chunk.hasRemaining()) {
+          reader.write(chunk); // A profiler's signal can end a write early.
+        }
       }
     }
   }
