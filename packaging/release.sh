@@ -67,6 +67,19 @@ copy_programs() {
   grep -q '"openjdk"' "$home/sbom.cdx.json" || fail 70 "target/bom.json has no list of components"
 }
 
+# A cache remembers where its jars were. If they are not there, each start looks for them once for each class.
+train() {
+  # shellcheck disable=SC2016
+  local as_installed=(unshare --mount sh -ec 'mount --bind "$0" /opt; exec "$@"' "${home%/*}")
+  # The temporary folder may lie below /opt too.
+  if "${as_installed[@]}" test -d "$work" 2>/dev/null; then
+    "${as_installed[@]}" /opt/blockring/bin/train
+  else
+    say "the training cannot run in /opt/blockring here, so the programs will start a little more slowly"
+    "$home/bin/train"
+  fi
+}
+
 # The files that belong below /usr or /usr/local.
 write_system_files() {
   local usr=$work/system cli=("$jdk/bin/java" -XX:TieredStopAtLevel=1 -jar cachectl-cli/target/cachectl-cli.jar)
@@ -135,7 +148,7 @@ for arch in "${architectures[@]}"; do
   cp -a "$work/system" "$home/"
   chmod -R u+w,go=rX "$home"
   # Only a machine of the package's architecture can train. Otherwise bin/setup does it on the server.
-  ! is_native || "$home/bin/train"
+  ! is_native || train
   say "$name: packing"
   tar -C "${home%/*}" --sort=name --owner=0 --group=0 --numeric-owner -czf "$OUT/$name.tar.gz" blockring
   # The caches are valid only while the jars keep their times, which SOURCE_DATE_EPOCH would change.
