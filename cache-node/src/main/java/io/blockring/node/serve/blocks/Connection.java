@@ -25,7 +25,6 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
@@ -40,9 +39,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A connection of the block port: checks who asks, and starts an exchange for each request. */
 final class Connection extends HttpConnection {
-  /** {@code TCP_ESTABLISHED} of Linux: neither side has ended the connection. */
-  private static final int ESTABLISHED = 1;
-
   /** DSCP CS1 in an IP header's traffic class. */
   static final int BACKGROUND = 0x20;
 
@@ -110,15 +106,6 @@ final class Connection extends HttpConnection {
       channel().writeAndFlush(buffer(1).writeByte(LocalSocket.PLAIN_FROM_HERE));
       channel().pipeline().remove(tls);
     }
-  }
-
-  /**
-   * Whether the reader has left. A process that stood still for seconds finds the requests of that
-   * time before it hears that nobody waits for their replies any more.
-   */
-  boolean isLeft() {
-    return channel() instanceof EpollSocketChannel socket
-        && socket.tcpInfo().state() != ESTABLISHED;
   }
 
   @Override

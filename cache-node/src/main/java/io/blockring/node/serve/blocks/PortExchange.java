@@ -192,7 +192,9 @@ final class PortExchange implements HttpConnection.Exchange {
 
   /** The store does not have the block, or not any more. */
   void missed(BlockRange asked) {
-    boolean isFilled = isRead() && !connection.isLeft();
+    // A process that stood still for seconds finds the requests of that time before it hears that
+    // nobody waits for their replies any more.
+    boolean isFilled = isRead() && !connection.hasClientLeft();
     Filling filling = isFilled ? port.service.fill(asked, request.scope, request.kind) : null;
     if (filling == null) {
       refuse(new Trouble(Refusal.ABSENT, "block " + asked.key() + " is not here"));

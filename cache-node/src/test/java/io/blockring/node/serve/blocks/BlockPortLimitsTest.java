@@ -79,7 +79,7 @@ class BlockPortLimitsTest {
         standsStill.await();
         reader.send(PortFixture.request(OBJECT, 0));
         reader.close();
-        PortFixture.eventually("the kernel knows that the reader left", connection::isLeft);
+        PortFixture.eventually("the kernel knows that the reader left", connection::hasClientLeft);
       } finally {
         goesOn.countDown();
       }
