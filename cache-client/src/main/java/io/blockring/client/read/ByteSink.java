@@ -32,11 +32,7 @@ public interface ByteSink {
    */
   default void write(ByteBuffer source, TierName tier) throws IOException {
     while (source.hasRemaining()) {
-      ByteBuffer room = claim(source.remaining());
-      int step = Math.min(room.remaining(), source.remaining());
-      room.put(room.position(), source, source.position(), step);
-      source.position(source.position() + step);
-      commit(step, tier);
+      commit(move(source, claim(source.remaining())), tier);
     }
   }
 
