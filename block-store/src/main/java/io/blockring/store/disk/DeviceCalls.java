@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongBinaryOperator;
+import java.util.stream.LongStream;
 
 /**
  * The running calls to a disk, and a clock that advances only while they wait for the device. A
@@ -59,21 +59,16 @@ public final class DeviceCalls {
 
   /** The wait of the newest call; zero without calls. A busy disk answers some, a hung one none. */
   public Duration standstill() {
-    return waitOf(Math::min);
+    return Duration.ofNanos(waits().min().orElse(0));
   }
 
   /** The wait of the oldest call; zero without calls. */
   public Duration longest() {
-    return waitOf(Math::max);
+    return Duration.ofNanos(waits().max().orElse(0));
   }
 
-  private Duration waitOf(LongBinaryOperator choice) {
-    long chosen = -1;
-    for (Call call : calls.values()) {
-      long wait = waitedNanos() - call.beganNanos;
-      chosen = chosen < 0 ? wait : choice.applyAsLong(chosen, wait);
-    }
-    return Duration.ofNanos(Math.max(0, chosen));
+  private LongStream waits() {
+    return calls.values().stream().mapToLong(call -> waitedNanos() - call.beganNanos);
   }
 
   private static char state(Path statFile) {

@@ -1,11 +1,14 @@
 package io.blockring.node.serve.http;
 
+import com.google.common.base.CharMatcher;
 import org.jspecify.annotations.Nullable;
 
 /** What a {@code Range} header asks of an object, or a block, of a certain size. */
 public sealed interface ByteRange {
   /** The only unit there is. */
   String UNIT = "bytes=";
+
+  CharMatcher DIGITS = CharMatcher.inRange('0', '9');
 
   /** No range, or one that S3 ignores: other units, several ranges, an end before its start. */
   record Whole() implements ByteRange {}
@@ -25,7 +28,7 @@ public sealed interface ByteRange {
     }
     String first = text.substring(UNIT.length(), dash).strip();
     String last = text.substring(dash + 1).strip();
-    if (!isDigits(first) || !isDigits(last)) {
+    if (!DIGITS.matchesAllOf(first) || !DIGITS.matchesAllOf(last)) {
       return new Whole();
     }
     if (first.isEmpty()) {
@@ -44,15 +47,6 @@ public sealed interface ByteRange {
   private static ByteRange suffix(long wanted, long size) {
     long length = Math.min(wanted, size);
     return length == 0 ? new Unsatisfiable() : new Part(size - length, length);
-  }
-
-  private static boolean isDigits(String text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (text.charAt(i) < '0' || text.charAt(i) > '9') {
-        return false;
-      }
-    }
-    return true;
   }
 
   /** A number that is too large for a long lies beyond every object. */

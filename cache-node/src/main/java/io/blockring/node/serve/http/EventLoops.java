@@ -1,5 +1,6 @@
 package io.blockring.node.serve.http;
 
+import com.google.common.collect.ImmutableList;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
@@ -8,7 +9,6 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -33,9 +33,7 @@ public record EventLoops(EventLoopGroup group, boolean isEpoll) implements AutoC
 
   /** One executor for each loop. */
   public List<Executor> executors() {
-    List<Executor> executors = new ArrayList<>();
-    group.forEach(executors::add);
-    return executors;
+    return ImmutableList.copyOf(group);
   }
 
   /** Closes the remaining connections, and waits at most 2 s for the threads to end. */
