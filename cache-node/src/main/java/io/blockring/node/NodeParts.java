@@ -254,8 +254,7 @@ final class NodeParts {
 
   private PeerClient peers() {
     PeerSettings limits = PeerSettings.of(settings.timeouts().peer(), memoryPlan.inFlightBytes());
-    return PeerClient.ofMember(
-        nodeId, limits, security.credentials(), (_, _) -> cluster.mergeSoon());
+    return new PeerClient(nodeId, limits, security.credentials(), (_, _) -> cluster.mergeSoon());
   }
 
   private Fills fills() {

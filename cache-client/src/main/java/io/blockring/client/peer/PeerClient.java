@@ -106,20 +106,15 @@ public final class PeerClient implements AutoCloseable {
 
   /** Creates an application's client. */
   public PeerClient(PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
-    this(settings, credentials, otherRing, "");
+    this("", settings, credentials, otherRing);
   }
 
   /**
    * Creates a node's client. A node passes on what it reads, so its peers do not count those bytes
    * as delivered.
    */
-  public static PeerClient ofMember(
+  public PeerClient(
       String memberId, PeerSettings settings, PeerCredentials credentials, OtherRing otherRing) {
-    return new PeerClient(settings, credentials, otherRing, memberId);
-  }
-
-  private PeerClient(
-      PeerSettings settings, PeerCredentials credentials, OtherRing otherRing, String memberId) {
     this.credentials = credentials;
     this.tls =
         credentials instanceof PeerCredentials.Mtls(PeerTls own) ? TlsEngines.ofCaller(own) : null;

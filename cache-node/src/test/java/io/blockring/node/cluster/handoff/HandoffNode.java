@@ -94,7 +94,7 @@ final class HandoffNode implements AutoCloseable {
     store = SsdBlockStore.open(storeSettings());
     MemberClient client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
     PeerClient peers =
-        PeerClient.ofMember(
+        new PeerClient(
             plan.id(), PeerSettings.defaults(), PeerCredentials.none(), (peer, ring) -> {});
     BlockPort port =
         new BlockPort(

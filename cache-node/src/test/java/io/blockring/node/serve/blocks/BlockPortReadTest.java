@@ -138,8 +138,7 @@ class BlockPortReadTest {
     BlockRange range = BlockRange.whole(LARGE, 0);
     fixture.blocks.store(LARGE, 0);
     try (PeerClient node =
-        PeerClient.ofMember(
-            "a", PeerSettings.of(Duration.ofMinutes(1)), shown, (peer, ring) -> {})) {
+        new PeerClient("a", PeerSettings.of(Duration.ofMinutes(1)), shown, (peer, ring) -> {})) {
       ReadScope scope = ReadScope.forReader(60_000);
       node.read(
           new PeerClient.Question(fixture.address(), Kind.READ, List.of(), ""),

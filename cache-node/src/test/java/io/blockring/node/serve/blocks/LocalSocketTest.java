@@ -80,7 +80,7 @@ class LocalSocketTest {
 
   @Test
   void a_node_encrypts_towards_another_node_of_its_host() throws IOException {
-    assertThat(wayOf(PeerClient.ofMember("n", settings(), member, (_, _) -> {}), node))
+    assertThat(wayOf(new PeerClient("n", settings(), member, (_, _) -> {}), node))
         .isEqualTo("encrypted port");
   }
 
