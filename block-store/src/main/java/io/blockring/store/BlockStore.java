@@ -147,9 +147,7 @@ public interface BlockStore extends AutoCloseable {
      * Like a direct commit, for a block that is of no use before it gets another key. It seldom
      * causes a flush, so a restart before then may forget it.
      */
-    default CompletableFuture<Boolean> commitTemporary(ByteBuffer block, CellChecksums cells) {
-      return commit(block, cells, true);
-    }
+    CompletableFuture<Boolean> commitTemporary(ByteBuffer block, CellChecksums cells);
 
     /** Gives the space back unless committed. Closing twice is harmless. */
     @Override

@@ -41,9 +41,7 @@ public interface Filling extends AutoCloseable {
    *
    * @return null when the reader must copy them, because buffers are scarce and it may be slow
    */
-  default @Nullable Loaded lend(int offset, int count, Permits.Holder holder) {
-    return null;
-  }
+  @Nullable Loaded lend(int offset, int count, Permits.Holder holder);
 
   /** Returns the checksums that all readers of this fill share with the store. */
   CellChecksums checksums();

@@ -116,6 +116,11 @@ public final class FakeStore implements BlockStore {
       }
 
       @Override
+      public CompletableFuture<Boolean> commitTemporary(ByteBuffer block, CellChecksums cells) {
+        return commit(block, cells, true);
+      }
+
+      @Override
       public synchronized void close() {
         if (!isClosed) {
           isClosed = true;

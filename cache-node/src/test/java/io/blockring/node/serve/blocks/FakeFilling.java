@@ -1,6 +1,8 @@
 package io.blockring.node.serve.blocks;
 
+import io.blockring.client.flow.Permits;
 import io.blockring.client.read.Answer;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.store.CellChecksums;
@@ -103,6 +105,11 @@ final class FakeFilling implements Filling {
     listeners.add(listener);
     listener.run();
     listenedTo.countDown();
+  }
+
+  @Override
+  public @Nullable Loaded lend(int offset, int count, Permits.Holder holder) {
+    return null;
   }
 
   @Override
