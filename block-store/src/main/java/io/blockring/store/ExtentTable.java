@@ -1,5 +1,6 @@
 package io.blockring.store;
 
+import io.blockring.client.names.Digest;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
 
@@ -118,7 +119,7 @@ final class ExtentTable {
    */
   long identity(int extent) {
     return state(extent) == State.REGION
-        ? FingerprintMap.mix((words[extent] & ~(OWNED_MASK | FIRST_MASK)) | extent)
+        ? Digest.mix((words[extent] & ~(OWNED_MASK | FIRST_MASK)) | extent)
         : words[extent];
   }
 

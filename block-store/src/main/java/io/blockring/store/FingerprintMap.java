@@ -1,5 +1,7 @@
 package io.blockring.store;
 
+import static io.blockring.client.names.Digest.mix;
+
 import io.blockring.client.names.BlockKey;
 import java.util.function.IntToLongFunction;
 
@@ -60,14 +62,6 @@ final class FingerprintMap {
   /** The fingerprint of a key. */
   static long of(BlockKey key) {
     return mix(key.version().high() ^ mix(key.version().low() + key.index() * 0x9E3779B97F4A7C15L));
-  }
-
-  /** Stafford's variant 13 of the MurmurHash3 finalizer: every bit depends on every bit. */
-  static long mix(long value) {
-    long z = value;
-    z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
-    z = (z ^ (z >>> 27)) * 0x94D049BB133111EBL;
-    return z ^ (z >>> 31);
   }
 
   /** Returns the lock of a shard. While it is held, the shard's references keep their meaning. */

@@ -4,6 +4,7 @@ import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
 
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
@@ -221,7 +222,7 @@ public final class SsdBlockStore implements BlockStore {
    * budget as their rate, which gives each disk its fair share.
    */
   private static double score(long fingerprint, Disk disk) {
-    long hash = FingerprintMap.mix(fingerprint ^ FingerprintMap.mix(disk.id()));
+    long hash = Digest.mix(fingerprint ^ Digest.mix(disk.id()));
     double uniform = ((hash >>> 11) + 0.5) * 0x1.0p-53;
     return -Math.log(uniform) / disk.capacity.budgetBytes();
   }

@@ -2,6 +2,7 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Digest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +39,7 @@ class BlockTableTest {
 
   /** Reads a block: a hit, or a miss that brings it in if it is admitted. */
   private static boolean isHit(BlockTable table, long number, int length) {
-    long fingerprint = FingerprintMap.mix(number);
+    long fingerprint = Digest.mix(number);
     Place found = table.lease(fingerprint);
     if (found != null) {
       table.release(found);
@@ -114,7 +115,7 @@ class BlockTableTest {
     BlockTable table = table(12);
     SplittableRandom random = new SplittableRandom(9);
     for (int i = 0; i < 20_000; i++) {
-      long fingerprint = FingerprintMap.mix(random.nextInt(3000));
+      long fingerprint = Digest.mix(random.nextInt(3000));
       Place place = table.find(fingerprint);
       if (place != null && random.nextInt(4) == 0) {
         assertThat(table.remove(fingerprint, place)).isTrue();
@@ -132,7 +133,7 @@ class BlockTableTest {
     long bytes = 0;
     int blocks = 0;
     for (int i = 0; i < 3000; i++) {
-      Place place = table.find(FingerprintMap.mix(i));
+      Place place = table.find(Digest.mix(i));
       if (place != null) {
         byExtent.computeIfAbsent(place.extent(), extent -> new ArrayList<>()).add(place);
         bytes += place.length();
@@ -153,8 +154,8 @@ class BlockTableTest {
       isHit(table, random.nextInt(900), i % 9 == 0 ? EXTENT_BYTES - i : 3000 + i);
     }
     for (int i = 0; i < 900; i++) {
-      Place place = table.find(FingerprintMap.mix(i));
-      assertThat(place == null || table.commit(FingerprintMap.mix(i), place)).isTrue();
+      Place place = table.find(Digest.mix(i));
+      assertThat(place == null || table.commit(Digest.mix(i), place)).isTrue();
     }
     List<IndexRecord> copied = new ArrayList<>();
     int extent = 0;
@@ -172,7 +173,7 @@ class BlockTableTest {
     assertThat(restored.usedBytes()).isEqualTo(table.usedBytes());
     assertThat(restored.bytes).isEqualTo(table.bytes);
     for (int i = 0; i < 900; i++) {
-      assertThat(restored.find(FingerprintMap.mix(i))).isEqualTo(table.find(FingerprintMap.mix(i)));
+      assertThat(restored.find(Digest.mix(i))).isEqualTo(table.find(Digest.mix(i)));
     }
   }
 
@@ -247,7 +248,7 @@ class BlockTableTest {
         isHit(table, number++, length);
       }
       assertThat(Footprint.of(table)).isLessThan(memoryBytes);
-      assertThat(table.find(FingerprintMap.mix(number - 1))).as("the newest block").isNotNull();
+      assertThat(table.find(Digest.mix(number - 1))).as("the newest block").isNotNull();
       assertThat(table.isIndexFull()).isTrue();
     }
   }
@@ -266,9 +267,9 @@ class BlockTableTest {
     }
 
     long used = table.usedBytes();
-    Place place = Objects.requireNonNull(table.lease(FingerprintMap.mix(1)));
+    Place place = Objects.requireNonNull(table.lease(Digest.mix(1)));
     table.hold(place);
-    table.remove(FingerprintMap.mix(1), place);
+    table.remove(Digest.mix(1), place);
     table.release(place);
     assertThat(table.usedBytes()).isEqualTo(used);
     table.release(place);
@@ -287,7 +288,7 @@ class BlockTableTest {
             () -> {
               while (!isOver.get()) {
                 long number = newest.get() - 5;
-                Place place = table.lease(FingerprintMap.mix(number));
+                Place place = table.lease(Digest.mix(number));
                 if (place != null) {
                   Thread.yield();
                   assertThat(writes.get(place.extent())).isEqualTo(number);
@@ -303,7 +304,7 @@ class BlockTableTest {
       Place place = table.take(Tenants.OTHERS, false, EXTENT_BYTES, storedBytes);
       if (place != null) {
         writes.set(place.extent(), number);
-        table.publish(FingerprintMap.mix(number), place, 0, Tenants.OTHERS, false);
+        table.publish(Digest.mix(number), place, 0, Tenants.OTHERS, false);
         newest.set(number);
       }
     }

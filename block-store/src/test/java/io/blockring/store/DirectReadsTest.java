@@ -2,6 +2,7 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Digest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +21,7 @@ class DirectReadsTest {
 
   private boolean isDirectAfter(long seconds, int block) {
     nanos += Duration.ofSeconds(seconds).toNanos();
-    return reads.admit(FingerprintMap.mix(block), Place.large(block, 1 << 20));
+    return reads.admit(Digest.mix(block), Place.large(block, 1 << 20));
   }
 
   @Test

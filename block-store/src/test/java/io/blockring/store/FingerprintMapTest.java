@@ -2,6 +2,7 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Digest;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -64,13 +65,13 @@ class FingerprintMapTest {
 
   @Test
   void the_expected_number_needs_no_growth_however_often_they_change() {
-    FingerprintMap map = new FingerprintMap(FingerprintMap::mix);
+    FingerprintMap map = new FingerprintMap(Digest::mix);
     long empty = Footprint.of(map);
     map.expect(1024 * 70);
     assertThat(Footprint.of(map) - empty).isEqualTo(1024 * 103 * 4);
     for (int i = 0; i < 1000; i++) {
-      map.put(FingerprintMap.mix(1), 1);
-      map.remove(FingerprintMap.mix(1));
+      map.put(Digest.mix(1), 1);
+      map.remove(Digest.mix(1));
     }
     map.trim();
     assertThat(Footprint.of(map)).isEqualTo(empty);

@@ -2,6 +2,7 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Digest;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
@@ -62,7 +63,7 @@ class RestartTest {
         Disk.open(small.disks().getFirst(), small, new StoreCounters(), "disk", System::nanoTime)) {
       kept = disk.statistics().blocks();
       assertThat(kept).isBetween(30_000L, (1L << 20) / 32);
-      assertThat(disk.contains(FingerprintMap.mix(blocks - 1))).isTrue();
+      assertThat(disk.contains(Digest.mix(blocks - 1))).isTrue();
       assertThat(disk.statistics().disks().getFirst().isIndexFull()).isTrue();
     }
     try (SsdBlockStore store = SsdBlockStore.open(settings(64 << 20, 2L * blocks * LENGTH))) {
@@ -75,7 +76,7 @@ class RestartTest {
   void large_blocks_survive_with_sixty_bytes_of_memory_each_and_fewer_with_less()
       throws IOException {
     int blocks = 20_000;
-    writeIndex(blocks, i -> TestBlocks.added(FingerprintMap.mix(i), Place.large(i, EXTENT_BYTES)));
+    writeIndex(blocks, i -> TestBlocks.added(Digest.mix(i), Place.large(i, EXTENT_BYTES)));
     try (Disk disk = openLarge(60L * blocks)) {
       assertThat(disk.table.blocks()).isEqualTo(blocks);
     }
@@ -158,7 +159,7 @@ class RestartTest {
   private static IndexRecord small(int number) {
     int offset = number % IN_REGION * Place.recordBytes(LENGTH, LENGTH);
     return TestBlocks.added(
-        FingerprintMap.mix(number), TestBlocks.small(number / IN_REGION, offset, LENGTH));
+        Digest.mix(number), TestBlocks.small(number / IN_REGION, offset, LENGTH));
   }
 
   private void writeIndex(int blocks) throws IOException {

@@ -3,6 +3,7 @@ package io.blockring.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.VolumeKeeping.Priority;
@@ -48,7 +49,7 @@ class TenantsTest {
     }
 
     boolean isHit(VolumeId volume, boolean isCopy, long number, int length) {
-      long fingerprint = FingerprintMap.mix(number);
+      long fingerprint = Digest.mix(number);
       Place found = table.lease(fingerprint);
       if (found != null) {
         table.release(found);
@@ -246,7 +247,7 @@ class TenantsTest {
   void a_block_that_came_ahead_of_its_reader_lives_for_its_ttl() {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
     for (int block = 0; block < 3; block++) {
-      assertThat(disk.table.expect(FingerprintMap.mix(block), OWN)).isTrue();
+      assertThat(disk.table.expect(Digest.mix(block), OWN)).isTrue();
       disk.isHit(OWN, block, EXTENT_BYTES);
 
       seconds.addAndGet(Duration.ofHours(15).toSeconds());
@@ -286,7 +287,7 @@ class TenantsTest {
     Disk disk = disk(Map.of());
     disk.hits(OWN, false, 0, EXTENTS);
     for (int i = 0; i < EXTENTS; i++) {
-      long fingerprint = FingerprintMap.mix(i);
+      long fingerprint = Digest.mix(i);
       disk.table.remove(fingerprint, Objects.requireNonNull(disk.table.find(fingerprint)));
     }
     // As upkeep does, on a file system that is a tenth larger than the budget.
@@ -306,10 +307,10 @@ class TenantsTest {
   void expired_block_that_is_being_read_keeps_its_extent_until_then() {
     Disk disk = disk(Map.of(OWN, keeping(Duration.ofHours(16))));
     disk.isHit(OWN, 1, EXTENT_BYTES);
-    Place leased = Objects.requireNonNull(disk.table.lease(FingerprintMap.mix(1)));
+    Place leased = Objects.requireNonNull(disk.table.lease(Digest.mix(1)));
     seconds.addAndGet(Duration.ofHours(20).toSeconds());
     expire(disk);
-    assertThat(disk.table.find(FingerprintMap.mix(1))).isNull();
+    assertThat(disk.table.find(Digest.mix(1))).isNull();
     Place other =
         Objects.requireNonNull(disk.table.take(Tenants.OTHERS, false, EXTENT_BYTES, EXTENT_BYTES));
     assertThat(other.extent()).isNotEqualTo(leased.extent());
@@ -366,10 +367,10 @@ class TenantsTest {
     Disk disk = disk(Map.of());
     disk.hits(OWN, false, 0, EXTENTS);
     for (int i = 900; i < EXTENTS; i++) {
-      disk.table.setCopy(FingerprintMap.mix(i), true);
+      disk.table.setCopy(Digest.mix(i), true);
     }
     disk.hits(OWN, true, 900, 1);
-    disk.table.setCopy(FingerprintMap.mix(901), false);
+    disk.table.setCopy(Digest.mix(901), false);
     disk.hits(OWN, false, FOREIGN, 98);
     assertThat(disk.hits(OWN, false, 0, 902)).isEqualTo(902);
   }
@@ -432,7 +433,7 @@ class TenantsTest {
           random.nextBoolean(),
           number,
           number % 4 == 0 ? EXTENT_BYTES : 1 + number * 200);
-      disk.table.setCopy(FingerprintMap.mix(random.nextInt(9000)), random.nextBoolean());
+      disk.table.setCopy(Digest.mix(random.nextInt(9000)), random.nextBoolean());
       if (random.nextInt(100) == 0) {
         seconds.addAndGet(random.nextInt(10));
         expire(disk);
@@ -442,8 +443,7 @@ class TenantsTest {
     log.forEach(replayed.table::restore);
     replayed.table.restored();
     for (Disk one : List.of(disk, replayed)) {
-      assertThat(
-              LongStream.range(0, 9000).map(FingerprintMap::mix).filter(one.table::isCopy).count())
+      assertThat(LongStream.range(0, 9000).map(Digest::mix).filter(one.table::isCopy).count())
           .isEqualTo(one.table.copyBlocks)
           .isEqualTo(disk.table.copyBlocks);
     }
@@ -451,7 +451,7 @@ class TenantsTest {
     assertThat(replayed.table.copyBytes()).isEqualTo(disk.table.copyBytes());
     int found = 0;
     for (int number = 0; number < 9000; number++) {
-      found += disk.table.find(FingerprintMap.mix(number)) == null ? 0 : 1;
+      found += disk.table.find(Digest.mix(number)) == null ? 0 : 1;
     }
     assertThat(found).isEqualTo(disk.table.blocks());
     assertThat(disk.extentsOf(OWN)).isLessThanOrEqualTo(EXTENTS * 4 / 10);

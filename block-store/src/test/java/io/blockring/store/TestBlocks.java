@@ -62,7 +62,7 @@ final class TestBlocks {
   }
 
   static long placementHash(BlockKey key) {
-    return FingerprintMap.mix(FingerprintMap.of(key));
+    return Digest.mix(FingerprintMap.of(key));
   }
 
   static ByteBuffer bytes(BlockKey key, int length) {
@@ -71,7 +71,7 @@ final class TestBlocks {
     int repeated = isPacked(key) ? REPEATED : 1;
     long[] words = new long[bytes.capacity() / 8];
     for (int i = 0; i < words.length; i++) {
-      words[i] = FingerprintMap.mix(seed + i / repeated);
+      words[i] = Digest.mix(seed + i / repeated);
     }
     bytes.asLongBuffer().put(words);
     return bytes.limit(length);

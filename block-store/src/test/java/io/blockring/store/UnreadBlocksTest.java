@@ -2,6 +2,7 @@ package io.blockring.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Digest;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -63,7 +64,7 @@ class UnreadBlocksTest {
       fill(block);
     }
     assertThat(expect(-1)).isFalse();
-    table.endExpecting(FingerprintMap.mix(0));
+    table.endExpecting(Digest.mix(0));
     assertThat(expect(-1)).isTrue();
     assertThat(table.shrink()).as("block 0 may go").isTrue();
     assertThat(table.shrink()).isFalse();
@@ -92,7 +93,7 @@ class UnreadBlocksTest {
     for (int from = first; from < end; from += WINDOW) {
       int to = Math.min(end, from + WINDOW);
       for (int block = from; block < to; block++) {
-        if (table.find(FingerprintMap.mix(block)) == null && expect(block)) {
+        if (table.find(Digest.mix(block)) == null && expect(block)) {
           fill(block);
           fills++;
         }
@@ -108,11 +109,11 @@ class UnreadBlocksTest {
   }
 
   private boolean expect(int block) {
-    return table.expect(FingerprintMap.mix(block), TestBlocks.VOLUME);
+    return table.expect(Digest.mix(block), TestBlocks.VOLUME);
   }
 
   private boolean read(int block) {
-    Place place = table.lease(FingerprintMap.mix(block));
+    Place place = table.lease(Digest.mix(block));
     if (place != null) {
       table.release(place);
     }
@@ -122,7 +123,7 @@ class UnreadBlocksTest {
   private void fill(int block) {
     Place place = table.take(Tenants.OTHERS, false, BLOCK, storedBytes);
     if (place != null) {
-      table.publish(FingerprintMap.mix(block), place, 0, Tenants.OTHERS, false);
+      table.publish(Digest.mix(block), place, 0, Tenants.OTHERS, false);
     }
   }
 }

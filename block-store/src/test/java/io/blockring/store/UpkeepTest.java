@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.Digest;
 import io.blockring.store.BlockStore.DropReason;
 import io.blockring.store.IndexLog.IndexPage;
 import io.blockring.store.StoreSettings.DiskSettings;
@@ -65,7 +66,7 @@ class UpkeepTest {
   }
 
   private void put(int number) throws IOException {
-    long fingerprint = FingerprintMap.mix(number);
+    long fingerprint = Digest.mix(number);
     Place place = disk.table.take(Tenants.OTHERS, false, LENGTH, LENGTH);
     if (place == null) {
       throw new AssertionError("no room for block " + number);
@@ -134,8 +135,8 @@ class UpkeepTest {
     put(2);
     disk.log.write();
     restart();
-    assertThat(disk.table.find(FingerprintMap.mix(1))).isNotNull();
-    assertThat(disk.table.find(FingerprintMap.mix(2))).isNull();
+    assertThat(disk.table.find(Digest.mix(1))).isNotNull();
+    assertThat(disk.table.find(Digest.mix(2))).isNull();
   }
 
   @Test
@@ -143,28 +144,28 @@ class UpkeepTest {
     put(1);
     put(2);
     disk.upkeep.tend();
-    long late = FingerprintMap.mix(99);
+    long late = Digest.mix(99);
     disk.log.rewrite(
         (extent, enough, target) -> {
           int next = disk.table.copyCommitted(extent, enough, target);
           // As if another thread evicted and added right after the copying.
-          Place gone = disk.table.find(FingerprintMap.mix(1));
+          Place gone = disk.table.find(Digest.mix(1));
           if (gone != null) {
-            disk.table.remove(FingerprintMap.mix(1), gone);
+            disk.table.remove(Digest.mix(1), gone);
             disk.log.add(TestBlocks.added(late, Place.large(gone.extent(), 1_000_000)));
           }
           return next;
         });
     restart();
-    assertThat(disk.table.find(FingerprintMap.mix(1))).isNull();
-    assertThat(disk.table.find(FingerprintMap.mix(2))).isNotNull();
+    assertThat(disk.table.find(Digest.mix(1))).isNull();
+    assertThat(disk.table.find(Digest.mix(2))).isNotNull();
     assertThat(disk.table.find(late)).isNotNull();
   }
 
   private List<Place> places() {
     List<Place> places = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      Place place = disk.table.find(FingerprintMap.mix(i));
+      Place place = disk.table.find(Digest.mix(i));
       if (place != null) {
         places.add(place);
       }
@@ -272,7 +273,7 @@ class UpkeepTest {
     assertThat(disk.commits.spilled(5)).isEqualTo(5);
     assertThat(disk.commits.flush()).isTrue();
     assertThat(disk.commits.spilled(1)).isOne();
-    disk.drop(FingerprintMap.mix(1), DropReason.ASKED);
+    disk.drop(Digest.mix(1), DropReason.ASKED);
     disk.upkeep.tend();
     restart();
     disk.upkeep.tend();
@@ -284,7 +285,7 @@ class UpkeepTest {
       disk.upkeep.tend();
       assertThat(disk.log.bytes()).isEqualTo(4096);
     }
-    assertThat(requireNonNull(disk.table.find(FingerprintMap.mix(3))).extent()).isZero();
+    assertThat(requireNonNull(disk.table.find(Digest.mix(3))).extent()).isZero();
   }
 
   @Test
@@ -331,14 +332,14 @@ class UpkeepTest {
     put(1);
     put(2);
     disk.upkeep.tend();
-    disk.drop(FingerprintMap.mix(1), DropReason.ASKED);
+    disk.drop(Digest.mix(1), DropReason.ASKED);
     BlockKey key = TestBlocks.key(1);
     TestBlocks.commit(
         requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, LENGTH, false)),
         ByteBuffer.allocateDirect(LENGTH));
     restart();
     assertThat(disk.table.blocks()).isOne();
-    disk.drop(FingerprintMap.mix(2), DropReason.ASKED);
+    disk.drop(Digest.mix(2), DropReason.ASKED);
     assertThat(disk.upkeep.handBack()).isFalse();
     disk.table.limitGrowth(0);
     assertThat(disk.upkeep.handBack()).isTrue();

@@ -57,6 +57,13 @@ public record Digest(long high, long low) {
     }
   }
 
+  /** Stafford's variant 13 of the MurmurHash3 finalizer: every bit depends on every bit. */
+  public static long mix(long value) {
+    long z = (value ^ (value >>> 30)) * 0xBF58476D1CE4E5B9L;
+    z = (z ^ (z >>> 27)) * 0x94D049BB133111EBL;
+    return z ^ (z >>> 31);
+  }
+
   /** Reads what {@link #toString} wrote: 32 hex digits. */
   public static Digest parse(String hex) {
     if (hex.length() != 32) {

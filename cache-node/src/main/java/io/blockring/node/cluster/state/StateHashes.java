@@ -1,5 +1,6 @@
 package io.blockring.node.cluster.state;
 
+import io.blockring.client.names.Digest;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
@@ -94,9 +95,6 @@ final class StateHashes {
 
   /** This is a step of SplitMix64 (Steele, Lea and Flood, 2014). */
   static long mix(long value) {
-    long z = value + GOLDEN;
-    z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
-    z = (z ^ (z >>> 27)) * 0x94D049BB133111EBL;
-    return z ^ (z >>> 31);
+    return Digest.mix(value + GOLDEN);
   }
 }
