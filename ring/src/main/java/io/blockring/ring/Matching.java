@@ -138,11 +138,6 @@ final class Matching {
    */
   record Assignment(char[] owners, int[] counts, long[] refusesAfter) {
 
-    /** Without any racer: every entry of the table is 0. */
-    static Assignment empty(int slots) {
-      return new Assignment(new char[slots], new int[0], new long[0]);
-    }
-
     boolean wouldRefuse(long arrival) {
       return Race.timeOf(arrival) > refusesAfter[Race.racerOf(arrival)];
     }

@@ -42,10 +42,11 @@ public final class Ring {
     this.parameters = parameters;
     this.members = members;
     this.race = new Race(parameters, members);
-    if (race.size() == 0) {
+    if (race.size() <= 1) { // Nobody races, and every entry of the table is 0.
       this.choices = null;
-      this.assignment = Assignment.empty(parameters.slotCount());
-      this.answers = List.of(Optional.empty());
+      int slots = parameters.slotCount();
+      this.assignment = new Assignment(new char[slots], new int[] {slots}, new long[] {Race.NEVER});
+      this.answers = List.of(race.members().stream().findAny());
     } else {
       int[] caps = Matching.caps(parameters.slotCount(), parameters.epsilonPpm(), race.weights());
       this.choices = before == null ? FirstChoices.of(race) : before.after(race);
@@ -189,9 +190,13 @@ public final class Ring {
 
   /** Returns a new bitmap of the slots that the member owns first; empty for an unknown id. */
   public RoaringBitmap slotsOf(String memberId) {
+    int load = loadOf(memberId);
+    if (load == 0 || load == owners.length) {
+      return RoaringBitmap.bitmapOfRange(0, load);
+    }
     RoaringBitmapWriter<RoaringBitmap> slots = RoaringBitmapWriter.writer().get();
     int racer = race.indexOf(memberId);
-    for (int slot = 0; racer >= 0 && slot < owners.length; slot++) {
+    for (int slot = 0; slot < owners.length; slot++) {
       if (owners[slot] == racer) {
         slots.add(slot);
       }

@@ -311,7 +311,7 @@ public final class Handoff implements AutoCloseable {
   private long expectedBytes() {
     ClusterView view = view();
     long held = cluster.heldSlots().getLongCardinality();
-    long own = view.ring().slotsOf(view.selfId()).getLongCardinality();
+    long own = view.ring().loadOf(view.selfId());
     StoreStatistics stored = store.statistics();
     double copies = (double) stored.copyBytes() / Math.max(1, stored.usedBytes());
     long bytes = Math.round(stored.bytes() * (1 - copies));
