@@ -12,10 +12,12 @@ import io.blockring.wire.v1.Headers;
 import io.blockring.wire.v1.PageData;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 import java.util.function.UnaryOperator;
@@ -223,6 +225,36 @@ public final class Page {
     int from = Folder.isBefore(after(), after) ? countThrough(after) : 0;
     int to = Folder.isBefore(through, through()) ? countThrough(through) : size();
     return IntStream.range(from, to).mapToObj(this::fact).toList();
+  }
+
+  /** Returns the facts in another page's range, except those that it has in the same bytes. */
+  List<Fact> factsUnlike(Page other) {
+    // The bytes refer to their page's listing and headers.
+    boolean isAlike =
+        size() > 1
+            && listed().equals(other.listed())
+            && data.getHeadersList().equals(other.data.getHeadersList());
+    Set<ByteString> known = isAlike ? new HashSet<>(other.data.getFactsList()) : Set.of();
+    return IntStream.range(0, size())
+        .filter(index -> !known.contains(data.getFacts(index)))
+        .mapToObj(this::fact)
+        .filter(fact -> other.covers(fact.name()))
+        .toList();
+  }
+
+  /** Returns this page with a settled entry added or replaced. Its other facts are not decoded. */
+  Page with(Fact fact) {
+    int end = countThrough(fact.name());
+    int start = end > 0 && fact(end - 1).name().equals(fact.name()) ? end - 1 : end;
+    Map<Map<String, String>, Integer> headers = new LinkedHashMap<>();
+    data.getHeadersList().forEach(one -> headers.put(one.getByNameMap(), headers.size() + 1));
+    PageData.Builder next = data.toBuilder().clearFacts().clearHeaders().setHasEntries(true);
+    next.addAllFacts(data.getFactsList().subList(0, start))
+        .addFacts(encode(fact, folder, listed(), headers))
+        .addAllFacts(data.getFactsList().subList(end, size()))
+        .setLatest(Math.max(data.getLatest(), fact.span().answered()));
+    headers.keySet().forEach(one -> next.addHeaders(Headers.newBuilder().putAllByName(one)));
+    return new Page(folder, next.build());
   }
 
   /** Returns the part of this page that lies in a range. The two must overlap. */

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * over all its merges. It belongs to one thread, but any may read {@link #emptiedFolders}.
  */
 public final class PageMerge {
+  /** With more changes than this, rewriting a page costs less than patching it. */
+  private static final int MAX_PATCHES = 8;
+
   private final PageChanges.Builder changes = PageChanges.newBuilder();
   private final Collection<Page> emptied = new ConcurrentLinkedQueue<>();
 
@@ -36,6 +39,46 @@ public final class PageMerge {
    * @param known consecutive pages. Evidence beyond their range is ignored
    */
   public List<Page> into(List<Page> known, Page news) {
+    Page old = known.getFirst();
+    boolean isCopy =
+        news.listed().equals(old.listed())
+            && news.after().equals(old.after())
+            && news.through().equals(old.through())
+            && news.size() == old.size();
+    boolean isFew = news.listed().isNever() ? news.size() <= Page.MAX_FACTS : isCopy;
+    return isFew && known.size() == 1 && !old.data().getHasDoubts()
+        ? patch(old, news)
+        : rewrite(known, news);
+  }
+
+  /**
+   * Changes only the facts that differ, because each cold file changes one fact of its page.
+   * Anything but a few settled entries leaves the rest of the work to {@link #rewrite}.
+   */
+  private List<Page> patch(Page old, Page news) {
+    // A copy of the same listing that has another name also denies one.
+    int maxFacts = news.listed().isNever() ? Page.MAX_FACTS : old.size();
+    Page page = Page.of(old.data().toBuilder().clearFactsTag().build());
+    List<Fact> unlike = news.factsUnlike(old);
+    for (Fact heard : unlike) {
+      Fact before = old.fact(heard.name());
+      Fact now = before == null ? heard : Fact.merge(before, heard);
+      // The headers of replaced details would stay in the page.
+      boolean keepsDetails =
+          before == null || before.details() == null || before.details().equals(now.details());
+      boolean isPlain = now.isSettled() && now.entry() != null && keepsDetails;
+      Page next = isPlain && unlike.size() <= MAX_PATCHES ? page.with(now) : null;
+      if (next == null || next.size() > maxFacts) {
+        return rewrite(List.of(page), news);
+      }
+      count(old.folder(), before, heard, now);
+      page = next;
+    }
+    return List.of(page);
+  }
+
+  /** Merges any evidence, and encodes every fact anew. */
+  List<Page> rewrite(List<Page> known, Page news) {
     List<Page> merged = new ArrayList<>();
     Run run = null;
     for (Page old : known) {

@@ -14,8 +14,10 @@ import io.blockring.wire.v1.PageData;
 import io.blockring.wire.v1.PageReply;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -201,6 +203,85 @@ class PagesTest {
     PageMerge doubt = new PageMerge();
     doubt.into(List.of(news), single(Fact.absent("d/a", at(30)).with(Trust.QUESTIONED)));
     assertThat(doubt.changes()).isEqualTo(PageChanges.newBuilder().setContradicted(1).build());
+  }
+
+  private static Fact anyFact(RandomGenerator random, String name, long sent) {
+    int version = 1 + random.nextInt(8) / 7;
+    var details =
+        new ObjectMetadata(null, version, 5_000, "\"" + version + "\"", "a/" + random.nextInt(3));
+    return switch (random.nextInt(12)) {
+      case 0 -> Fact.absent(name, at(sent));
+      case 1 -> listed(name, version, sent).with(Trust.values()[random.nextInt(4)]);
+      case 2 -> Fact.folder(name + "/", at(sent));
+      case 3, 4 -> listed(name, version, sent);
+      case 5, 6 -> Fact.described(name, details, at(sent));
+      default -> headed(name, version, sent);
+    };
+  }
+
+  /** Returns the first page that is left after some answers about single names. */
+  private static Page afterAnswers(RandomGenerator random, Page start, int count) {
+    Page page = start;
+    for (int i = 0; i < count; i++) {
+      Fact fact = anyFact(random, "d/" + (100 + random.nextInt(130)), 5 + 5 * random.nextInt(9));
+      page = new PageMerge().rewrite(List.of(page), single(fact)).getFirst();
+    }
+    return page;
+  }
+
+  @Test
+  void a_patch_gives_what_a_rewrite_gives() {
+    int patches = 0;
+    for (int seed = 0; seed < 3_000; seed++) {
+      RandomGenerator random = new SplittableRandom(seed);
+      Fact[] names =
+          IntStream.range(0, List.of(0, 20, 124, 125).get(random.nextInt(4)))
+              .mapToObj(i -> listed("d/" + (100 + i), 1, 10))
+              .toArray(Fact[]::new);
+      Page start = random.nextBoolean() ? listing(10, names) : single(names);
+      Page common = afterAnswers(random, start, random.nextInt(4));
+      Page old = afterAnswers(random, common, random.nextInt(3));
+      old = Page.of(old.data().toBuilder().setFactsTag(7).build());
+      // The news is an answer of the origin, or another copy of the page.
+      Page news = afterAnswers(random, random.nextBoolean() ? single() : common, random.nextInt(4));
+
+      PageMerge patching = new PageMerge();
+      List<Page> patched = patching.into(List.of(old), news);
+      PageMerge rewriting = new PageMerge();
+      assertThat(patched)
+          .as("seed %d", seed)
+          .zipSatisfy(rewriting.rewrite(List.of(old), news), PagesTest::assertSameContent);
+      patches += sharesBytes(patched.getFirst(), old) ? 1 : 0;
+      assertThat(patching.changes()).as("seed %d", seed).isEqualTo(rewriting.changes());
+      assertThat(patching.emptiedFolders()).hasSameSizeAs(rewriting.emptiedFolders());
+    }
+    assertThat(patches).isBetween(750, 2_500);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // A rewrite encodes equal bytes anew.
+  private static boolean sharesBytes(Page one, Page other) {
+    return one.size() > 0 && other.size() > 0 && one.data().getFacts(0) == other.data().getFacts(0);
+  }
+
+  /** The order of the headers may differ, and the latest time is only a bound. */
+  private static void assertSameContent(Page patched, Page rewritten) {
+    Function<Page, PageData> head =
+        page -> page.data().toBuilder().clearFacts().clearHeaders().clearLatest().build();
+    assertThat(patched.facts("", Folder.END)).isEqualTo(rewritten.facts("", Folder.END));
+    assertThat(head.apply(patched)).isEqualTo(head.apply(rewritten));
+    assertThat(patched.data().getHeadersList())
+        .containsExactlyInAnyOrderElementsOf(rewritten.data().getHeadersList());
+    assertThat(patched.data().getLatest()).isGreaterThanOrEqualTo(rewritten.data().getLatest());
+  }
+
+  @Test
+  void the_answer_about_a_cold_file_leaves_the_other_facts_encoded() {
+    Page old = listing(10, listed("d/a", 1, 10), listed("d/b", 1, 10));
+
+    Page page = new PageMerge().into(List.of(old), single(headed("d/b", 1, 20))).getFirst();
+
+    assertThat(page.fact("d/b").details()).isEqualTo(headed("d/b", 1, 20).details());
+    assertThat(page.data().getFacts(0)).isSameAs(old.data().getFacts(0));
   }
 
   @Test
