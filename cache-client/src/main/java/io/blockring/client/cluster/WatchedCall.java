@@ -1,15 +1,15 @@
 package io.blockring.client.cluster;
 
+import io.blockring.client.flow.TimerWheel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -47,17 +47,18 @@ final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
     try {
       return watched.await(silence);
     } catch (StatusRuntimeException e) {
-      watched.hangUp(); // After an answer, the node ends the call itself.
+      // After an answer, the node ends the call itself.
+      Optional.ofNullable(watched.call).ifPresent(call -> call.cancel("given up", null));
       throw e;
     }
   }
 
   private R await(Duration silence) {
-    int silentSteps = 0;
-    while (silentSteps < STEPS) {
+    for (int silentSteps = 0; silentSteps < STEPS; ) {
       try {
-        return answer.get(silence.toNanos() / STEPS, TimeUnit.NANOSECONDS);
-      } catch (TimeoutException e) {
+        if (TimerWheel.await(answer, silence.toNanos() / STEPS)) {
+          return answer.get();
+        }
         silentSteps = isHeard.getAndSet(false) ? 0 : silentSteps + 1;
       } catch (ExecutionException e) {
         throw Status.fromThrowable(e).asRuntimeException();
@@ -69,13 +70,6 @@ final class WatchedCall<R> implements ClientResponseObserver<Object, R> {
     throw Status.UNAVAILABLE
         .withDescription("no keep-alive within " + silence.toMillis() + " ms")
         .asRuntimeException();
-  }
-
-  private void hangUp() {
-    ClientCallStreamObserver<Object> current = call;
-    if (current != null) {
-      current.cancel("given up", null);
-    }
   }
 
   @Override

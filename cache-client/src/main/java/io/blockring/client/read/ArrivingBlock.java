@@ -1,14 +1,13 @@
 package io.blockring.client.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.TimerWheel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,13 +29,16 @@ public final class ArrivingBlock implements ByteSink {
   private final int length;
   private final int first;
   private volatile @Nullable ByteBuffer buffer;
-  private final ReentrantLock lock = new ReentrantLock();
-  private final Condition progress = lock.newCondition();
+
+  /** Ends when a waiting reader has enough, or the block ends. A new one then takes its place. */
+  @GuardedBy("this")
+  private CompletableFuture<Boolean> progress = new CompletableFuture<>();
+
   // The listeners are called outside of the lock.
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   /** No waiting reader has enough before this many bytes have arrived. */
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private int awaited = Integer.MAX_VALUE;
 
   private volatile int arrived;
@@ -186,28 +188,26 @@ public final class ArrivingBlock implements ByteSink {
   }
 
   private void awaitUntil(int offset, int end, long deadlineNanos) throws IOException {
-    if (reach(offset, arrived) >= end) {
-      return;
-    }
-    lock.lock();
     try {
       while (reach(offset, arrived) < end && outcome == null) {
-        long nanos = deadlineNanos - System.nanoTime();
-        if (nanos <= 0) {
-          break;
+        if (!TimerWheel.await(progressTowards(offset, end), deadlineNanos - System.nanoTime())) {
+          return;
         }
-        // A reader before the starting byte cannot tell how many bytes it lacks: later ones may
-        // have arrived already.
-        int missing = offset < first ? 1 : end - first - arrived;
-        awaited = Math.min(awaited, arrived + missing);
-        progress.await(nanos, TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while waiting for byte " + offset, e);
-    } finally {
-      lock.unlock();
     }
+  }
+
+  private synchronized CompletableFuture<Boolean> progressTowards(int offset, int end) {
+    if (reach(offset, arrived) >= end || outcome != null) {
+      return CompletableFuture.completedFuture(true);
+    }
+    // A reader before the starting byte cannot tell how many bytes it lacks: later ones may have
+    // arrived already.
+    awaited = Math.min(awaited, offset < first ? arrived + 1 : end - first);
+    return progress;
   }
 
   /** The answer for a reader when the byte at {@code offset} did not come. */
@@ -223,15 +223,13 @@ public final class ArrivingBlock implements ByteSink {
   }
 
   private void publish(Runnable change) {
-    lock.lock();
-    try {
+    synchronized (this) {
       change.run();
       if (arrived >= awaited || outcome != null) {
         awaited = Integer.MAX_VALUE;
-        progress.signalAll();
+        progress.complete(true);
+        progress = new CompletableFuture<>();
       }
-    } finally {
-      lock.unlock();
     }
     listeners.forEach(Runnable::run);
   }

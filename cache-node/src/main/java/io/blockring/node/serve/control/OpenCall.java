@@ -2,6 +2,7 @@ package io.blockring.node.serve.control;
 
 import com.google.protobuf.Message;
 import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.TimerWheel;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -10,10 +11,9 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,15 +117,15 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   static <T> T withKeepAlives(Callable<T> work) throws Exception {
     // The work knows who calls, but is not cancelled with the call.
     FutureTask<T> answer = new FutureTask<>(Context.current().fork().wrap(work));
-    Thread.ofVirtual().name("names").start(answer);
-    while (true) {
-      try {
-        return answer.get(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS);
-      } catch (TimeoutException e) {
-        CURRENT.get().sendKeepAlive();
-      } catch (ExecutionException e) {
-        throw e.getCause() instanceof Exception failure ? failure : e;
-      }
+    CompletableFuture<?> ended =
+        CompletableFuture.runAsync(answer, Thread.ofVirtual().name("names")::start);
+    while (!TimerWheel.await(ended, KEEP_ALIVE.toNanos())) {
+      CURRENT.get().sendKeepAlive();
+    }
+    try {
+      return answer.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof Exception failure ? failure : e;
     }
   }
 
