@@ -151,7 +151,7 @@ record SigV4(InstantSource clock) {
     return String.join(
         "\n",
         Claim.ALGORITHM,
-        Claim.TIMESTAMP.format(claim.signedAt),
+        claim.timestamp,
         claim.scope,
         HexFormat.of().formatHex(sha256(canonicalRequest.getBytes(charset))));
   }
@@ -193,7 +193,7 @@ record SigV4(InstantSource clock) {
 
     private Chain(Claim claim, String secret) {
       this.key = signingKey(claim, secret);
-      this.timeAndScope = Claim.TIMESTAMP.format(claim.signedAt) + "\n" + claim.scope;
+      this.timeAndScope = claim.timestamp + "\n" + claim.scope;
       this.previous = claim.signature;
     }
 
@@ -218,7 +218,7 @@ record SigV4(InstantSource clock) {
   }
 
   private static byte[] sha256(byte[] bytes) {
-    return Digest.algorithm("SHA-256").digest(bytes);
+    return Digest.newSha256().digest(bytes);
   }
 
   private static byte[] hmac(byte[] key, String text) {
@@ -239,6 +239,7 @@ record SigV4(InstantSource clock) {
     final String accessKey;
     final String signature;
     final Instant signedAt;
+    final String timestamp;
     final String payloadHash;
 
     /** Date, region, service and terminator, joined by slashes. */
@@ -353,7 +354,8 @@ record SigV4(InstantSource clock) {
       String signedHeaders = field.apply("SignedHeaders");
       int slash = credential.indexOf('/');
       String[] scope = credential.substring(slash + 1).split("/", -1);
-      String day = TIMESTAMP.format(signedAt).substring(0, 8);
+      timestamp = TIMESTAMP.format(signedAt);
+      String day = timestamp.substring(0, 8);
       if (slash < 1
           || scope.length != 4
           || !scope[0].equals(day)
