@@ -36,7 +36,7 @@ class LauncherTest {
   @Test
   void a_node_starts_from_its_cache() throws IOException {
     assertThat(serve())
-        .contains("-XX:AOTCache=" + home + "/cache-node.aot")
+        .contains("-XX:AOTCache=" + home + "/cache-node.aot", "-XX:-ProfileInterpreter")
         .endsWith("-jar", home + "/cache-node.jar", "my node.yaml");
   }
 

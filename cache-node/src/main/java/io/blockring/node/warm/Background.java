@@ -44,10 +44,6 @@ public final class Background {
    * @param carriers the most threads that run at the same time
    */
   public static ThreadFactory threads(int carriers) {
-    return builder(carriers).name("background-", 0).factory();
-  }
-
-  private static Thread.Builder.OfVirtual builder(int carriers) {
     try {
       Constructor<?> builder =
           Class.forName("java.lang.ThreadBuilders$VirtualThreadBuilder")
@@ -56,18 +52,18 @@ public final class Background {
       ThreadFactory nice = Thread.ofPlatform().daemon().name("background-carrier-", 0).factory();
       Executor scheduler =
           Executors.newFixedThreadPool(carriers, run -> nice.newThread(() -> runNicely(run)));
-      return (Thread.Builder.OfVirtual) builder.newInstance(scheduler);
+      return ((Thread.Builder) builder.newInstance(scheduler)).name("background-", 0).factory();
     } catch (ReflectiveOperationException | RuntimeException e) {
       LOG.info("background work has the same priority as reads: {}", e.toString());
-      return Thread.ofVirtual();
+      return Thread.ofVirtual().name("background-", 0).factory();
     }
   }
 
   /**
    * Sets the priorities of a node's helper threads.
    *
-   * <p>The JVM's compilers give way, because they take half of the processor time of a young node's
-   * first reads. Compiler threads that start later inherit the nice value.
+   * <p>The JVM's second compiler gives way, because its work pays back late. The first does not: a
+   * busy node would stay in the interpreter. A later thread has the nice value of its starter.
    *
    * <p>The origins' loops and the disks' writers keep their share, but they interrupt no running
    * thread when they wake. On a busy host they then handle several files in each turn.
@@ -78,7 +74,7 @@ public final class Background {
       for (Path thread : threads) {
         int id = Integer.parseInt(thread.getFileName().toString());
         String name = name(thread);
-        if (name.contains(" CompilerThre")) {
+        if (name.startsWith("C2 CompilerThre")) {
           giveWay(id);
         } else if (name.contains("-write-")) {
           runInBatches(id);
