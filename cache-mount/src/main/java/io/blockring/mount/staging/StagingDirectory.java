@@ -3,6 +3,9 @@ package io.blockring.mount.staging;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import com.google.common.util.concurrent.ExecutionError;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.UncheckedExecutionException;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.flow.HostShare;
@@ -27,8 +30,6 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -278,17 +279,11 @@ public final class StagingDirectory implements AutoCloseable {
       if (!Thread.currentThread().isVirtual()) {
         return work.run();
       }
-      CompletableFuture<T> result = new CompletableFuture<>();
-      disk.execute(
-          () -> {
-            try {
-              result.complete(work.run());
-            } catch (IOException | RuntimeException | Error e) {
-              result.completeExceptionally(e);
-            }
-          });
-      return result.join();
-    } catch (IOException | CompletionException | RejectedExecutionException e) {
+      return Futures.getUnchecked(Futures.submit(work::run, disk));
+    } catch (IOException
+        | UncheckedExecutionException
+        | ExecutionError
+        | RejectedExecutionException e) {
       // Java tells the cause of an I/O error only by its text.
       String cause = String.valueOf(e.getMessage());
       boolean isFull = cause.contains("No space left") || cause.contains("quota exceeded");

@@ -98,8 +98,7 @@ public final class FirstBlocks {
     try {
       return (other == null ? own : other).get();
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw OriginException.ofCaller(Kind.UNAVAILABLE, "interrupted", Duration.ZERO, e);
+      throw OriginException.interrupted("asking for " + key, e);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof OriginException refusal
           ? refusal

@@ -2,6 +2,7 @@ package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.util.concurrent.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
@@ -35,7 +36,7 @@ import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -291,7 +292,7 @@ public final class Sweeps {
     private volatile Demand demand = new Demand();
 
     /** The sweep that runs or is recent, even if it has failed. */
-    private volatile @Nullable FutureTask<Shard> sweep;
+    private volatile @Nullable Future<Shard> sweep;
 
     @GuardedBy("this")
     private long sweptAt;
@@ -307,7 +308,7 @@ public final class Sweeps {
     /** Returns whether it has begun one. A sweep outlasts those who wait for it. */
     synchronized boolean sweepIfWorthIt(Volume volume, String child, long freshness) {
       boolean isWorthIt = demand.isEnoughWith(child, freshness);
-      FutureTask<Shard> last = sweep;
+      Future<Shard> last = sweep;
       if (last != null && (!last.isDone() || clock.now() - sweptAt < freshness / 2)) {
         return false;
       }
@@ -315,21 +316,16 @@ public final class Sweeps {
       if (!isWorthIt || !free.tryAcquire()) {
         return false;
       }
-      FutureTask<Shard> next = new FutureTask<>(() -> list(volume));
-      sweep = next;
       sweptAt = clock.now();
-      Runnable run =
-          () -> {
-            next.run();
-            free.release();
-          };
-      Thread.ofVirtual().name("sweep").start(run);
+      var next = Futures.submit(() -> list(volume), Thread.ofVirtual().name("sweep")::start);
+      next.addListener(free::release, Runnable::run);
+      sweep = next;
       return true;
     }
 
     /** Returns whether a recent sweep has covered the child. */
     boolean awaitSweep(String child, ReadScope scope) {
-      FutureTask<Shard> recent = sweep;
+      Future<Shard> recent = sweep;
       try {
         return recent != null
             && !Folder.isBefore(

@@ -229,9 +229,7 @@ public final class BlockTiers implements FillTiers {
   }
 
   private List<Tier> members(List<Routes.Member> members, Kind kind) {
-    return members.isEmpty()
-        ? List.of()
-        : peers.tiers(members, kind, routes).stream().map(this::remembered).toList();
+    return peers.tiers(members, kind, routes).stream().map(this::remembered).toList();
   }
 
   private Tier remembered(Tier member) {

@@ -1,5 +1,6 @@
 package io.blockring.node.admin.doctor;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Finding;
@@ -12,7 +13,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -60,9 +60,7 @@ public final class LocalChecks {
 
   /** A virtual thread that waits for a disk would take its carrier from the readers. */
   private static Future<List<Finding>> start(String name, Callable<List<Finding>> check) {
-    FutureTask<List<Finding>> run = new FutureTask<>(check);
-    Thread.ofPlatform().name("doctor-" + name).daemon().start(run);
-    return run;
+    return Futures.submit(check, Thread.ofPlatform().name("doctor-" + name).daemon()::start);
   }
 
   private static List<Finding> await(String name, Future<List<Finding>> run, long deadlineNanos) {

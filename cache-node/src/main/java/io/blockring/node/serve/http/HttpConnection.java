@@ -20,6 +20,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.Future;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +28,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -371,9 +371,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
    * transfer's end gets false, so that its owner stops waiting and releases its bytes.
    */
   final void nextTurn(Runnable step, Consumer<Boolean> end) {
-    channel
-        .eventLoop()
-        .schedule(step, 0, TimeUnit.NANOSECONDS)
+    later(step, 0)
         .addListener(
             turn -> {
               if (turn.isCancelled()) {

@@ -2,6 +2,7 @@ package io.blockring.node.serve.s3;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.util.concurrent.Futures;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
@@ -22,7 +23,6 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 
 /**
  * Asks a volume's bucket for details, and remembers parts, checksums and owners. Safe for many
@@ -226,13 +226,7 @@ final class Details {
   private static <K, T> T once(Cache<K, Future<T>> known, K key, Callable<T> call)
       throws S3Exception, ReadException {
     Future<T> answer =
-        known.get(
-            key,
-            _ -> {
-              FutureTask<T> task = new FutureTask<>(call);
-              Thread.ofVirtual().name("bucket-details").start(task);
-              return task;
-            });
+        known.get(key, _ -> Futures.submit(call, Thread.ofVirtual().name("bucket-details")::start));
     try {
       return answer.get();
     } catch (InterruptedException e) {
