@@ -53,27 +53,27 @@ public final class PageMerge {
 
   /**
    * Changes only the facts that differ, because each cold file changes one fact of its page.
-   * Anything but a few settled entries leaves the rest of the work to {@link #rewrite}.
+   * Anything but a few settled entries is left to {@link #rewrite}.
    */
   private List<Page> patch(Page old, Page news) {
     // A copy of the same listing that has another name also denies one.
     int maxFacts = news.listed().isNever() ? Page.MAX_FACTS : old.size();
     Page page = Page.of(old.data().toBuilder().clearFactsTag().build());
-    List<Fact> unlike = news.factsUnlike(old);
-    for (Fact heard : unlike) {
+    List<Runnable> counts = new ArrayList<>();
+    for (Fact heard : news.factsUnlike(old)) {
       Fact before = old.fact(heard.name());
       Fact now = before == null ? heard : Fact.merge(before, heard);
       // The headers of replaced details would stay in the page.
       boolean keepsDetails =
           before == null || before.details() == null || before.details().equals(now.details());
       boolean isPlain = now.isSettled() && now.entry() != null && keepsDetails;
-      Page next = isPlain && unlike.size() <= MAX_PATCHES ? page.with(now) : null;
-      if (next == null || next.size() > maxFacts) {
-        return rewrite(List.of(page), news);
+      page = isPlain && counts.size() < MAX_PATCHES ? page.with(now) : null;
+      if (page == null || page.size() > maxFacts) {
+        return rewrite(List.of(old), news);
       }
-      count(old.folder(), before, heard, now);
-      page = next;
+      counts.add(() -> count(old.folder(), before, heard, now));
     }
+    counts.forEach(Runnable::run);
     return List.of(page);
   }
 

@@ -275,6 +275,16 @@ class PagesTest {
   }
 
   @Test
+  void a_patch_that_gives_up_merges_no_fact_twice() {
+    Page old = single(Fact.listed(new ListPage.Entry("d/a", false, 1, "\"1\"", 5_000), at(40)));
+    var finer = new ObjectMetadata(Identity.parse("v:1"), 1, 5_123, "\"1\"", "a/b");
+    Page news = single(Fact.described("d/a", finer, at(30)), Fact.absent("d/b", at(30)));
+
+    assertThat(new PageMerge().into(List.of(old), news))
+        .zipSatisfy(new PageMerge().rewrite(List.of(old), news), PagesTest::assertSameContent);
+  }
+
+  @Test
   void the_answer_about_a_cold_file_leaves_the_other_facts_encoded() {
     Page old = listing(10, listed("d/a", 1, 10), listed("d/b", 1, 10));
 
