@@ -7,6 +7,7 @@ import io.blockring.client.credentials.CertificateAuthority;
 import io.blockring.client.credentials.Role;
 import io.blockring.client.credentials.TokenAuthority;
 import java.io.IOException;
+import java.lang.ScopedValue.CallableOp;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -163,14 +164,11 @@ abstract class CredentialsCommand extends Subcommand {
     return Instant.now().plus(validity).truncatedTo(ChronoUnit.SECONDS);
   }
 
-  interface Creation {
-    List<Path> writeFiles() throws IOException;
-  }
-
-  final void create(@Nullable Instant expiry, Creation creation) throws CommandFailure {
+  final void create(@Nullable Instant expiry, CallableOp<List<Path>, IOException> writeFiles)
+      throws CommandFailure {
     List<String> files;
     try {
-      files = creation.writeFiles().stream().map(Path::toString).toList();
+      files = writeFiles.call().stream().map(Path::toString).toList();
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(String.valueOf(e.getMessage()));
     } catch (FileAlreadyExistsException e) {

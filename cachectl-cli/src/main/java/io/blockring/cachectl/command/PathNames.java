@@ -5,6 +5,7 @@ import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.client.host.Mounted;
 import java.io.IOException;
+import java.lang.ScopedValue.CallableOp;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,20 +20,16 @@ import org.jspecify.annotations.Nullable;
 final class PathNames {
   static final String HUB = "hf://";
 
-  /** Asks the cluster for its volumes. */
-  interface Volumes {
-    List<Json> get() throws CommandFailure;
-  }
-
-  private final Volumes source;
+  private final CallableOp<List<Json>, CommandFailure> source;
   private final Path mountTable;
   private @Nullable List<Json> volumes;
   private @Nullable List<Mounted> mounts;
 
   /**
+   * @param source asks the cluster for its volumes
    * @param mountTable has the form of {@code /proc/self/mountinfo}, and need not exist
    */
-  PathNames(Volumes source, Path mountTable) {
+  PathNames(CallableOp<List<Json>, CommandFailure> source, Path mountTable) {
     this.source = source;
     this.mountTable = mountTable;
   }
@@ -96,7 +93,7 @@ final class PathNames {
 
   private List<Json> volumes() throws CommandFailure {
     if (volumes == null) {
-      volumes = source.get();
+      volumes = source.call();
     }
     return volumes;
   }

@@ -3,10 +3,13 @@ package io.blockring.cachectl.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Json;
 import java.io.IOException;
+import java.lang.ScopedValue.CallableOp;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +32,7 @@ class PathNamesTest {
 
   @TempDir Path home;
 
-  private PathNames names(PathNames.Volumes volumes) throws IOException {
+  private PathNames names(CallableOp<List<Json>, CommandFailure> volumes) throws IOException {
     return new PathNames(volumes, Files.writeString(home.resolve("mountinfo"), MOUNTS));
   }
 
