@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Shuffled readers reach a page by chance, and may miss it for a whole period. So pages that
  * were worth a listing are listed a few more times, whether they are used or not. Among many such
- * pages, the first name in use is enough for a listing.
+ * pages, the first name in use is enough for a listing. Readers in order would wait at each expired
+ * page in turn, so a late listing takes the next ones too.
  */
 final class Refresher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Refresher.class);
@@ -242,7 +243,7 @@ final class Refresher implements AutoCloseable {
     use.expiresAt = used.left() > 0 ? Math.min(use.expiresAt, now + used.left()) : use.expiresAt;
     boolean wasWorthListing = use.isWorthListing();
     use.count(used);
-    if (use.listedAt == 0 && !wasWorthListing && use.isBusy() && count < FEW_PAGES) {
+    if (isLate(page, use.freshness) && !wasWorthListing && use.isBusy() && count < FEW_PAGES) {
       task.wake(); // Until the listing, each name costs a request of its own.
     }
     String name = used.name();
@@ -373,6 +374,7 @@ final class Refresher implements AutoCloseable {
     Volume volume = due.volume;
     ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, TIMEOUT);
     String name = check.name();
+    List<Use> run = new ArrayList<>(check.run());
     try {
       String position = name != null ? name : Folder.justAfter(due.range.after());
       Page known = pages.readStored(due.range, position, "", 1).getFirst();
@@ -388,7 +390,10 @@ final class Refresher implements AutoCloseable {
       budget.giveBack(isListedMeanwhile ? 1 : 0);
       if (name == null) {
         if (!isListedMeanwhile) {
-          list(check.run(), known, scope);
+          if (isLate(known, due.freshness)) {
+            extend(run, due.freshness);
+          }
+          list(run, scope);
         }
         planNextListing(check.run());
       } else if (!isListedMeanwhile) {
@@ -405,13 +410,37 @@ final class Refresher implements AutoCloseable {
           due.range.folder().prefix(),
           e.getMessage());
     } finally {
-      check.run().forEach(use -> running.remove(use.range));
+      run.forEach(use -> running.remove(use.range));
     }
   }
 
-  private void list(List<Use> run, Page known, ReadScope scope) throws OriginException {
+  private boolean isLate(Page page, long freshness) {
+    return page.listed().isNever() || clock.now() - page.listed().sent() >= freshness;
+  }
+
+  /** Adds the following pages that are late too, as far as one request lists them. */
+  private void extend(List<Use> run, long freshness) {
+    Use last = run.getLast();
+    Shard shard =
+        pages.placement().shardOf(last.range.folder(), Folder.justAfter(last.range.after()));
+    if (!Folder.isBefore(last.range.through(), shard.through())) {
+      return;
+    }
+    Shard rest = new Shard(shard.folder(), last.range.through(), shard.through());
+    int room = MetadataClient.LISTING_NAMES - run.stream().mapToInt(use -> use.size).sum();
+    for (Page page : pages.readStored(rest, Folder.justAfter(rest.after()), Folder.END, room)) {
+      Use next = new Use(last.volume, page, 0);
+      room -= page.size();
+      if (room < 0 || !isLate(page, freshness) || !running.add(next.range)) {
+        return;
+      }
+      run.add(next);
+    }
+  }
+
+  private void list(List<Use> run, ReadScope scope) throws OriginException {
     Volume volume = run.getFirst().volume;
-    Folder folder = known.folder();
+    Folder folder = run.getFirst().range.folder();
     boolean isListed = run.stream().allMatch(use -> use.listedAt != 0);
     int expected = run.stream().mapToInt(use -> use.size).sum() + SPARE_NAMES;
     int maxNames = Math.min(MetadataClient.LISTING_NAMES, isListed ? expected : Integer.MAX_VALUE);
@@ -426,7 +455,7 @@ final class Refresher implements AutoCloseable {
       Page page = listed.page();
       if (!listed.checksInBulk()
           || (page.size() > 0 && !Evidence.isConfirmedByListing(page.fact(0)))) {
-        singly.put(run.getFirst().range.folder(), true);
+        singly.put(folder, true);
       }
       after = page.through();
     }

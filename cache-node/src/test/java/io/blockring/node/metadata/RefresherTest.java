@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When names in use are checked, to the second. The freshness is 30 s. */
 @Timeout(120)
@@ -118,6 +119,47 @@ class RefresherTest {
     assertThat(checksUntil(30)).containsExactly("24 s: 0+2");
     IntStream.range(0, 2_000).forEach(i -> caches.bucket.objects.put(keys.getLast() + "-" + i, 1));
     assertThat(checksUntil(50)).containsExactly("48 s: 0+3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_reader_in_order_waits_for_three_of_1000_expired_names(boolean wereListed)
+      throws Exception {
+    start(1);
+    List<String> keys = IntStream.range(0, 2_000).mapToObj("d/%04d"::formatted).toList();
+    keys.forEach(key -> caches.bucket.objects.put(key, 1));
+    if (wereListed) {
+      caches.load("");
+    } else {
+      for (String key : keys) {
+        caches.client(0).find(caches.volume, key, TestedCaches.scope().as(TrafficClass.WARM_UP));
+      }
+    }
+    requestsAfter(31_000);
+
+    for (String key : keys) {
+      use(List.of(key));
+      caches.refresh();
+    }
+
+    // Without a listing, the pages are half full, and the last one does not fit.
+    int listings = wereListed ? 2 : 3;
+    assertThat(caches.bucket.requests()).containsExactly(0, 3 * listings, listings);
+  }
+
+  @Test
+  void a_late_listing_ends_at_a_fresh_page_and_only_the_page_in_use_is_followed() throws Exception {
+    List<String> keys = load(1, 2_000);
+    checksUntil(31);
+    use(keys.subList(500, 503));
+    assertThat(checksUntil(40)).containsExactly("32 s: 0+1");
+    use(keys.subList(0, 3));
+    assertThat(checksUntil(70)).containsExactly("41 s: 0+1", "56 s: 0+1", "65 s: 0+1");
+
+    use(List.of(keys.get(499)));
+    assertThat(caches.bucket.requests()).as("listed at 41 s").containsOnly(0);
+    use(List.of(keys.get(999)));
+    assertThat(caches.bucket.requests()).as("listed at 32 s").containsExactly(0, 1, 0);
   }
 
   @Test
