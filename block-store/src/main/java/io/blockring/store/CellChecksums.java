@@ -13,19 +13,19 @@ import java.util.zip.CRC32C;
  * cells. Safe for many threads: a race computes a cell twice.
  */
 public final class CellChecksums {
-  private static final int CACHE_LINE_BYTES = 64;
-
   /** A 0 stands for a cell that is not computed yet. */
   private final int[] cells;
-
-  /** It keeps the compiler from dropping {@link #prefetch}. */
-  private int touched;
 
   /**
    * @param length of the block, in bytes
    */
   public CellChecksums(int length) {
     this.cells = new int[Blocks.cells(length)];
+  }
+
+  /** Takes the checksums that came with some cells. */
+  public void set(int firstCell, int[] verified) {
+    System.arraycopy(verified, 0, cells, firstCell, verified.length);
   }
 
   /** Returns the CRC32C of a buffer's remaining bytes, which are the block's from an offset on. */
@@ -50,24 +50,11 @@ public final class CellChecksums {
     int count = Math.min(CELL_BYTES, bytes.remaining());
     int checksum = cells[cell];
     if (checksum == 0) {
-      prefetch(bytes, count);
       checksum = BlockHeader.crc(crc, bytes, count);
       cells[cell] = checksum;
     } else {
       bytes.position(bytes.position() + count);
     }
     return checksum;
-  }
-
-  /**
-   * The JVM's CRC reads at three places at once, which the processor cannot foresee. Touching the
-   * cache lines in order first halves the time for bytes that have left the processor's cache.
-   */
-  private void prefetch(ByteBuffer bytes, int count) {
-    int sum = touched;
-    for (int at = bytes.position(), end = at + count; at < end; at += CACHE_LINE_BYTES) {
-      sum += bytes.get(at);
-    }
-    touched = sum;
   }
 }

@@ -55,6 +55,7 @@ final class ReplyBody {
     while (position < end) {
       take(Blocks.CELL_BYTES, false, checksums);
     }
+    sink.noteChecksums(wanted.offset() / Blocks.CELL_BYTES, checksums.array());
   }
 
   /**

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The buffer belongs to the creator of this object; it must outlive every reader.
  */
-public final class ArrivingBlock implements ByteSink {
+public class ArrivingBlock implements ByteSink {
   /** Waking a reader costs about as much as copying 64 KiB, so readers take bytes in batches. */
   private static final int BATCH_BYTES = 1024 * 1024;
 
@@ -101,7 +101,7 @@ public final class ArrivingBlock implements ByteSink {
   }
 
   @Override
-  public ByteBuffer claim(int maxBytes) {
+  public ByteBuffer claim(int maxBytes) throws IOException {
     int tail = length - first;
     int from = arrived < tail ? first + arrived : arrived - tail;
     int end = arrived < tail ? length : first;

@@ -10,18 +10,17 @@ import org.jspecify.annotations.Nullable;
  * One range on its way into a borrowed buffer before its reader gets there. The reader and the
  * fetching thread both hold the buffer; it goes back when both are done.
  */
-final class BufferedPrefetch implements Prefetch, ByteSink {
+final class BufferedPrefetch extends ArrivingBlock implements Prefetch {
   private final BlockRange range;
   private final ByteBudget.Loan loan;
-  private final ArrivingBlock arriving;
   private final CompletableFuture<Boolean> fetched = new CompletableFuture<>();
   private volatile boolean isAbandoned;
 
   private BufferedPrefetch(BlockRange range, ByteBudget.Loan loan) {
+    super(range.length(), 0);
     this.range = range;
     this.loan = loan;
-    this.arriving = new ArrivingBlock(range.length(), 0);
-    arriving.begin(loan.buffer());
+    begin(loan.buffer());
   }
 
   /** Starts to fetch, unless the process is too busy to do more than it is asked. */
@@ -40,7 +39,7 @@ final class BufferedPrefetch implements Prefetch, ByteSink {
 
   @Override
   public Answer copyTo(ByteSink reader, ReadScope scope) throws IOException {
-    return arriving.copyTo(reader, 0, range.length(), arriving::tier, scope);
+    return copyTo(reader, 0, range.length(), this::tier, scope);
   }
 
   @Override
@@ -56,7 +55,7 @@ final class BufferedPrefetch implements Prefetch, ByteSink {
     } catch (IOException e) {
       answer = new Answer.Failed("the reader of " + range + " left");
     } finally {
-      arriving.finish(answer);
+      finish(answer);
       fetched.complete(true);
     }
   }
@@ -67,11 +66,6 @@ final class BufferedPrefetch implements Prefetch, ByteSink {
     if (isAbandoned) {
       throw new IOException("reader left");
     }
-    return arriving.claim(maxBytes);
-  }
-
-  @Override
-  public void commit(int bytes, TierName tier) {
-    arriving.commit(bytes, tier);
+    return super.claim(maxBytes);
   }
 }

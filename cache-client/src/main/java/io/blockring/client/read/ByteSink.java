@@ -69,6 +69,9 @@ public interface ByteSink {
     return 0;
   }
 
+  /** Gives the CRC32Cs of verified cells to a sink that would otherwise compute them again. */
+  default void noteChecksums(int firstCell, int[] checksums) {}
+
   /** Fills the rest of a buffer; it never refuses bytes. */
   record IntoBuffer(ByteBuffer target) implements ByteSink {
     @Override

@@ -71,6 +71,11 @@ public final class CountedSink implements ByteSink {
     return reader.promised();
   }
 
+  @Override
+  public void noteChecksums(int firstCell, int[] checksums) {
+    reader.noteChecksums(firstCell, checksums);
+  }
+
   private void count(int bytes, TierName tier) {
     delivered += bytes;
     deepest = bytes > 0 ? deepest.deeper(tier) : deepest;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.Content;
@@ -16,6 +18,7 @@ import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,6 +89,9 @@ class PeerClientTest {
             .as("seed %d round %d: %s, room %d", seed, round, range, room)
             .isEqualTo(new Answer.Complete());
         assertThat(sink.bytes()).isEqualTo(WireReplies.slice(CONTENT, offset, length));
+        assertThat(sink.checksums)
+            .hasSize(isResident ? Blocks.cells(range.wholeCells().length()) : 0);
+        expectRightChecksums(sink);
       }
     }
   }
@@ -119,6 +125,15 @@ class PeerClientTest {
     }
   }
 
+  private static void expectRightChecksums(Sinks.Collecting sink) {
+    sink.checksums.forEach(
+        (cell, checksum) -> {
+          int at = cell * Blocks.CELL_BYTES;
+          int bytes = Math.min(Blocks.CELL_BYTES, CONTENT.length - at);
+          assertThat(checksum).isEqualTo(Crcs.of(ByteBuffer.wrap(CONTENT, at, bytes)));
+        });
+  }
+
   /** Complete only with all bytes right; otherwise failed with a right beginning. */
   private void expectRightBeginning(BlockRange range, byte[] reply, String what) throws Exception {
     // A fresh client, so that the failures of others do not pause this peer.
@@ -134,6 +149,7 @@ class PeerClientTest {
               WireReplies.scope(5_000));
       byte[] wanted = WireReplies.slice(CONTENT, range.offset(), range.length());
       assertThat(sink.bytes()).as(what).isEqualTo(Arrays.copyOf(wanted, sink.bytes().length));
+      expectRightChecksums(sink);
       boolean isWhole = sink.bytes().length == wanted.length;
       assertThat(answer instanceof Answer.Complete).as("%s: %s", what, answer).isEqualTo(isWhole);
       if (!isWhole) {

@@ -5,6 +5,8 @@ import io.blockring.client.read.TierName;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
 
 /** Sinks for tests. */
 final class Sinks {
@@ -15,6 +17,7 @@ final class Sinks {
     private final int roomBytes;
     private final ByteBuffer room;
     private final ByteArrayOutputStream committed = new ByteArrayOutputStream();
+    final Map<Integer, Integer> checksums = new HashMap<>();
     TierName deepest = TierName.MEMORY;
     int failAfterBytes = Integer.MAX_VALUE;
 
@@ -37,6 +40,13 @@ final class Sinks {
       room.get(0, copy);
       committed.writeBytes(copy);
       deepest = deepest.deeper(tier);
+    }
+
+    @Override
+    public void noteChecksums(int firstCell, int[] verified) {
+      for (int i = 0; i < verified.length; i++) {
+        checksums.put(firstCell + i, verified[i]);
+      }
     }
 
     byte[] bytes() {

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ArrivingBlockTest {
 
   @Test
-  void every_byte_is_where_it_belongs_wherever_the_block_begins_to_arrive() {
+  void every_byte_is_where_it_belongs_wherever_the_block_begins_to_arrive() throws IOException {
     long seed = 71;
     Random random = new Random(seed);
     for (int round = 0; round < 500; round++) {

@@ -77,7 +77,13 @@ final class Fill {
     this.fillers = fillers;
     this.block = wholeBlock;
     this.trafficClass = new AtomicReference<>(begunFor);
-    this.arriving = new ArrivingBlock(wholeBlock.length(), first);
+    this.arriving =
+        new ArrivingBlock(wholeBlock.length(), first) {
+          @Override
+          public void noteChecksums(int firstCell, int[] verified) {
+            checksums.set(firstCell, verified);
+          }
+        };
     this.lag = lag;
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
@@ -189,6 +190,23 @@ class FillsTest {
     assertThat(store.contains(version.block(0))).isTrue();
     assertThat(store.openReservations).hasValue(0);
     await(() -> budget.bytesInFlight() == 0);
+  }
+
+  @Test
+  void cells_that_came_with_checksums_are_not_summed_again() throws Exception {
+    BlockSource member =
+        (range, sink, _) -> {
+          sink.write(ByteBuffer.wrap(content, 0, range.length()), TierName.PEER);
+          sink.noteChecksums(2, new int[] {22, 33});
+          return new Answer.Complete();
+        };
+    try (Filling copy =
+        fillsThatAsk(member, List.of()).fill(BlockRange.whole(version, 0), scope, Kind.READ)) {
+      await(() -> copy.outcome() != null);
+      ByteBuffer cell = ByteBuffer.allocate(4_096);
+      assertThat(copy.checksums().ofRange(3 * 4_096, cell)).isEqualTo(33);
+      assertThat(copy.checksums().ofRange(4 * 4_096, cell)).isEqualTo(Crcs.of(cell));
+    }
   }
 
   @Test
