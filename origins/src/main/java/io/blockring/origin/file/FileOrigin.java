@@ -1,5 +1,7 @@
 package io.blockring.origin.file;
 
+import static com.google.common.util.concurrent.MoreExecutors.newDirectExecutorService;
+
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -11,12 +13,15 @@ import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.FileSystemOrigin;
 import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
-import java.io.EOFException;
-import java.io.FileNotFoundException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import java.io.Closeable;
 import java.io.IOException;
-import java.io.RandomAccessFile;
-import java.nio.file.AccessMode;
+import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.NoSuchFileException;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 final class FileOrigin extends FileSystemOrigin<FileState> {
   // A file that is still being written after this many looks has no identity yet.
   private static final int MAX_LOOKS = 5;
-  private static final int CHUNK_BYTES = 256 * 1024;
 
   private final DirectoryRoot root;
 
@@ -67,42 +71,46 @@ final class FileOrigin extends FileSystemOrigin<FileState> {
   @Override
   protected Download<RangeCheck.Expected> open(String key, FileState file, Range range)
       throws IOException {
-    try {
-      OpenFile open = new OpenFile(key, file);
-      return download(file, range, CHUNK_BYTES, open, open);
-    } catch (FileNotFoundException e) {
-      // Its type says "not found" whatever the reason was.
-      file.path().getFileSystem().provider().checkAccess(file.path(), AccessMode.READ);
-      throw e;
-    }
+    OpenFile open =
+        new OpenFile(key, file, Math.clamp(file.size(), 0, Math.min(range.length(), CHUNK_BYTES)));
+    return download(file, range, open, open);
   }
 
   /**
    * A chunk is given out only after the file has been found unchanged after its read, so that even
    * a reader who passes bytes on at once passes on one version. The monitor keeps the descriptor
-   * open while a read uses it.
+   * and the buffer while a read uses them.
    */
-  private final class OpenFile extends RandomAccessFile implements ChunkReader {
+  private final class OpenFile implements ChunkReader, Closeable {
     private final String key;
     private final FileState seen;
+    private final AsynchronousFileChannel file;
+    private final ByteBuf buffer;
 
-    OpenFile(String key, FileState seen) throws FileNotFoundException {
-      super(seen.path().toFile(), "r");
+    OpenFile(String key, FileState seen, int bufferBytes) throws IOException {
       this.key = key;
       this.seen = seen;
+      // It reads on this origin's threads. Interrupting a FileChannel would wait for a hung read.
+      this.file = AsynchronousFileChannel.open(seen.path(), Set.of(), newDirectExecutorService());
+      this.buffer = ByteBufAllocator.DEFAULT.directBuffer(bufferBytes);
     }
 
     @Override
-    public synchronized void read(long position, byte[] buffer, int count) throws Exception {
+    public synchronized ByteBuffer read(long position, int count) throws Exception {
       try {
-        seek(position);
-        readFully(buffer, 0, count);
+        ByteBuffer chunk = buffer.nioBuffer(0, count).slice();
+        while (chunk.hasRemaining()) {
+          if (file.read(chunk, position + chunk.position()).get() < 0) {
+            throw changed(key, "ends at byte " + file.size() + " now");
+          }
+        }
         FileState now = FileState.of(seen.path());
         if (!now.stamp().equals(seen.stamp()) || !seen.path().toRealPath().equals(seen.path())) {
           throw changed(key, "was " + seen.identity() + ", is " + now.identity());
         }
-      } catch (EOFException e) {
-        throw changed(key, "ends at byte " + length() + " now");
+        return chunk.flip();
+      } catch (ExecutionException e) {
+        throw e.getCause() instanceof IOException failure ? failure : e;
       } catch (NoSuchFileException e) {
         throw changed(key, "was deleted while it was read");
       }
@@ -110,7 +118,10 @@ final class FileOrigin extends FileSystemOrigin<FileState> {
 
     @Override
     public synchronized void close() throws IOException {
-      super.close();
+      if (file.isOpen()) {
+        buffer.release();
+        file.close();
+      }
     }
   }
 }

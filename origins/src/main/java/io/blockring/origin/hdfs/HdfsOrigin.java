@@ -17,6 +17,7 @@ import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -28,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * before and after a read, and no byte is given out before the second answer.
  */
 final class HdfsOrigin extends FileSystemOrigin<Status> {
-  private static final int CHUNK_BYTES = 1 << 20;
-
   /** A checksum asks a data node for each block in turn, and has only the time of one request. */
   private static final long MAX_CHECKSUM_BYTES = 8L << 30;
 
@@ -112,8 +111,9 @@ final class HdfsOrigin extends FileSystemOrigin<Status> {
     long end = Math.min(file.size(), range.offset() + range.length());
     // The client's stream holds no connection between positional reads.
     Closeable source = session.client().open("/" + root + key);
+    byte[] buffer = new byte[Math.clamp(end - range.offset(), 0, CHUNK_BYTES)];
     ChunkReader reader =
-        (from, buffer, count) -> {
+        (from, count) -> {
           try {
             session.client().readFully(source, from, buffer, count);
           } catch (IOException e) {
@@ -124,8 +124,9 @@ final class HdfsOrigin extends FileSystemOrigin<Status> {
           if (from + count == end || !hasIdentities) {
             confirm(key, file.identity(), file.size());
           }
+          return ByteBuffer.wrap(buffer, 0, count);
         };
-    return download(file, range, CHUNK_BYTES, source, reader);
+    return download(file, range, source, reader);
   }
 
   @Override

@@ -47,9 +47,12 @@ public abstract class FileSystemOrigin<F extends FileSystemOrigin.File> implemen
 
   /** Reads an open file on one of the threads. */
   protected interface ChunkReader {
-    /** Fills the start of the buffer, and throws unless that part may be given out. */
-    void read(long position, byte[] buffer, int count) throws Exception;
+    /** Returns bytes that may be given out. They stay until the next read, or the file's close. */
+    ByteBuffer read(long position, int count) throws Exception;
   }
+
+  /** The most bytes of one read. A caller with less room gets its bytes sooner. */
+  protected static final int CHUNK_BYTES = 1 << 20;
 
   /** The volume's address, with a slash at its end. */
   protected final String url;
@@ -182,27 +185,21 @@ public abstract class FileSystemOrigin<F extends FileSystemOrigin.File> implemen
    * the download, never into the caller's: a read that hangs beyond the deadline may still write
    * there, long after the caller has gone.
    */
-  protected Download<Expected> download(
-      F found, Range range, int chunkBytes, Closeable file, ChunkReader reader) {
+  protected Download<Expected> download(F found, Range range, Closeable file, ChunkReader reader) {
     int length = Math.clamp(found.size() - range.offset(), 0, range.length());
     long end = range.offset() + length;
-    byte[] buffer = new byte[Math.min(length, chunkBytes)];
     class Chunks implements Download.Source {
       private long position = range.offset();
       private ByteBuffer chunk = ByteBuffer.allocate(0);
       private @Nullable Future<ByteBuffer> reading;
 
-      private ByteBuffer next(int count) throws Exception {
-        reader.read(position, buffer, count);
-        return ByteBuffer.wrap(buffer, 0, count);
-      }
-
       @Override
       public int read(ByteBuffer target, boolean isEager, long timeoutNanos) throws IOException {
         if (!chunk.hasRemaining() && position < end) {
-          int count = (int) Math.min(buffer.length, end - position);
+          int most = Math.clamp(target.remaining(), CHUNK_BYTES / 4, CHUNK_BYTES);
+          int count = (int) Math.min(most, end - position);
           try {
-            reading = reading != null ? reading : start(() -> next(count));
+            reading = reading != null ? reading : start(() -> reader.read(position, count));
             chunk = reading.get(timeoutNanos, TimeUnit.NANOSECONDS);
           } catch (TimeoutException e) {
             return 0;
@@ -214,7 +211,7 @@ public abstract class FileSystemOrigin<F extends FileSystemOrigin.File> implemen
             throw new IOException(calls.errors.withRoute(calls.translate(question, cause)));
           }
           reading = null;
-          position += count;
+          position += chunk.remaining();
         }
         return Origin.Body.move(chunk, target);
       }

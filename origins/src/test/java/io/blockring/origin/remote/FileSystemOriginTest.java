@@ -9,7 +9,9 @@ import io.blockring.origin.OriginLimits;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
@@ -74,6 +76,29 @@ class FileSystemOriginTest {
     assertThatThrownBy(() -> threads.run(() -> 1)).hasMessageContaining("threads hang");
   }
 
+  @Test
+  void pieces_grow_with_the_callers_room_up_to_a_mebibyte() throws Exception {
+    List<Integer> kibibytes = new CopyOnWriteArrayList<>();
+    FileSystemOrigin.ChunkReader reader =
+        (_, count) -> {
+          disk.acquire();
+          kibibytes.add(count >> 10);
+          return ByteBuffer.allocate(count);
+        };
+    Found file = new Found(new Identity(Identity.Kind.FILE, "1"), 9 << 20, 0);
+    ByteBuffer block = ByteBuffer.allocate(4 << 20);
+    try (Download<?> download =
+        threads.download(file, new Range("file", 4 << 20, 4 << 20), () -> {}, reader)) {
+      assertThat(download.source().read(block.limit(1), true, 0)).isZero();
+      disk.release(5);
+      block.clear(); // The late piece meets a larger room than it was made for.
+      while (block.hasRemaining()) {
+        download.source().read(block, true, Long.MAX_VALUE);
+      }
+    }
+    assertThat(kibibytes).containsExactly(256, 1024, 1024, 1024, 768);
+  }
+
   private void abandonRead(ByteBuffer target) throws Exception {
     try (Download<?> file = open()) {
       assertThat(file.source().read(target, true, 0)).isZero();
@@ -83,12 +108,12 @@ class FileSystemOriginTest {
 
   private Download<?> open() {
     FileSystemOrigin.ChunkReader reader =
-        (_, buffer, _) -> {
+        (_, _) -> {
           reading.countDown();
           disk.acquireUninterruptibly();
-          buffer[0] = 1;
+          return ByteBuffer.wrap(new byte[] {1});
         };
     Found file = new Found(new Identity(Identity.Kind.FILE, "1"), 1, 0);
-    return threads.download(file, new Range("file", 0, 1), 1, closed::countDown, reader);
+    return threads.download(file, new Range("file", 0, 1), closed::countDown, reader);
   }
 }
