@@ -267,7 +267,9 @@ public final class BlockTiers implements FillTiers {
 
   @Override
   public boolean isOwner(BlockRange block) {
-    return isFirst(block) || owners(block).stream().anyMatch(Routes.Member::isSelf);
+    return isFirst(block)
+        || (volumes.replicasOf(block.version()) > 1
+            && owners(block).stream().anyMatch(Routes.Member::isSelf));
   }
 
   /** Returns as many owners as the volume has replicas. The first one fills. */

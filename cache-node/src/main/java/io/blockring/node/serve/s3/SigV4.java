@@ -1,6 +1,11 @@
 package io.blockring.node.serve.s3;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.github.benmanes.caffeine.cache.Cache;
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.names.Digest;
 import io.blockring.client.peer.HttpHead;
@@ -9,7 +14,6 @@ import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.serve.s3.S3Request.Parameter;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -42,7 +46,7 @@ record SigV4(InstantSource clock) {
    * The signing keys, by secret and scope. A key lasts a day, and deriving it takes four of a
    * check's five HMACs.
    */
-  private static final Cache<List<String>, byte[]> SIGNING_KEYS = Caches.bounded(256);
+  private static final Cache<List<String>, HashFunction> SIGNING_KEYS = Caches.bounded(256);
 
   /**
    * Returns the key that signed the request.
@@ -66,13 +70,12 @@ record SigV4(InstantSource clock) {
     requireInTime(claim);
     requireAllAmzHeadersSigned(request, claim);
     String canonical = canonicalRequest(request, claim);
-    byte[] signingKey = signingKey(claim, key.secretAccessKey().reveal());
+    HashFunction signingKey = signingKey(claim, key.secretAccessKey().reveal());
     // A header has one character for each byte, and most clients sign those bytes. The Java SDK
     // sends Latin-1, but signs UTF-8.
-    String text = stringToSign(claim, canonical, StandardCharsets.ISO_8859_1);
+    String text = stringToSign(claim, canonical, ISO_8859_1);
     if (!isSignature(claim.signature, signingKey, text)
-        && !isSignature(
-            claim.signature, signingKey, stringToSign(claim, canonical, StandardCharsets.UTF_8))) {
+        && !isSignature(claim.signature, signingKey, stringToSign(claim, canonical, UTF_8))) {
       throw new S3Exception(
               S3Code.SIGNATURE_DOES_NOT_MATCH,
               "The request signature we calculated does not match the signature you provided."
@@ -87,24 +90,25 @@ record SigV4(InstantSource clock) {
 
   private void requireInTime(Claim claim) throws S3Exception {
     Instant now = clock.instant();
+    Instant signedAt = claim.signedAt.instant;
     Duration validity = claim.validity;
-    boolean isEarly = claim.signedAt.isAfter(now.plus(MAX_SKEW));
+    boolean isEarly = signedAt.isAfter(now.plus(MAX_SKEW));
     if (validity == null) {
-      if (isEarly || claim.signedAt.isBefore(now.minus(MAX_SKEW))) {
+      if (isEarly || signedAt.isBefore(now.minus(MAX_SKEW))) {
         throw new S3Exception(
                 S3Code.REQUEST_TIME_TOO_SKEWED,
                 "The difference between the request time and the server's time is too large.")
-            .detail("RequestTime", claim.signedAt.toString())
+            .detail("RequestTime", signedAt.toString())
             .detail("ServerTime", now.toString())
             .detail("MaxAllowedSkewMilliseconds", Long.toString(MAX_SKEW.toMillis()));
       }
     } else if (isEarly) {
       throw new S3Exception(S3Code.ACCESS_DENIED, "Request is not valid yet")
           .detail("ServerTime", now.toString());
-    } else if (!now.isBefore(claim.signedAt.plus(validity))) {
+    } else if (!now.isBefore(signedAt.plus(validity))) {
       throw new S3Exception(S3Code.ACCESS_DENIED, "Request has expired")
           .detail("X-Amz-Expires", Long.toString(validity.toSeconds()))
-          .detail("Expires", claim.signedAt.plus(validity).toString())
+          .detail("Expires", signedAt.plus(validity).toString())
           .detail("ServerTime", now.toString());
     }
   }
@@ -151,28 +155,28 @@ record SigV4(InstantSource clock) {
     return String.join(
         "\n",
         Claim.ALGORITHM,
-        claim.timestamp,
+        claim.signedAt.text,
         claim.scope,
-        HexFormat.of().formatHex(sha256(canonicalRequest.getBytes(charset))));
+        Hashing.sha256().hashString(canonicalRequest, charset).toString());
   }
 
   /** Compares in constant time. */
-  private static boolean isSignature(String given, byte[] key, String text) {
-    byte[] expected = HexFormat.of().formatHex(hmac(key, text)).getBytes(StandardCharsets.UTF_8);
-    return MessageDigest.isEqual(expected, given.getBytes(StandardCharsets.UTF_8));
+  private static boolean isSignature(String given, HashFunction key, String text) {
+    byte[] expected = key.hashString(text, UTF_8).toString().getBytes(UTF_8);
+    return MessageDigest.isEqual(expected, given.getBytes(UTF_8));
   }
 
   /** The secret, hashed with each part of the scope in order. */
-  private static byte[] signingKey(Claim claim, String secret) {
+  private static HashFunction signingKey(Claim claim, String secret) {
     return SIGNING_KEYS.get(List.of(secret, claim.scope), _ -> deriveKey(claim, secret));
   }
 
-  private static byte[] deriveKey(Claim claim, String secret) {
-    byte[] key = ("AWS4" + secret).getBytes(StandardCharsets.UTF_8);
+  private static HashFunction deriveKey(Claim claim, String secret) {
+    byte[] key = ("AWS4" + secret).getBytes(UTF_8);
     for (String part : claim.scope.split("/")) {
-      key = hmac(key, part);
+      key = Digest.hmac(key, part.getBytes(UTF_8));
     }
-    return key;
+    return Hashing.hmacSha256(key);
   }
 
   /** Begins to check the body of a request that {@link #check} found signed by this key. */
@@ -185,15 +189,15 @@ record SigV4(InstantSource clock) {
    * request's.
    */
   static final class Chain {
-    private static final String NO_HEADERS = HexFormat.of().formatHex(sha256(new byte[0]));
+    private static final String NO_HEADERS = Hashing.sha256().hashBytes(new byte[0]).toString();
 
-    private final byte[] key;
+    private final HashFunction key;
     private final String timeAndScope;
     private String previous;
 
     private Chain(Claim claim, String secret) {
       this.key = signingKey(claim, secret);
-      this.timeAndScope = claim.timestamp + "\n" + claim.scope;
+      this.timeAndScope = claim.signedAt.text + "\n" + claim.scope;
       this.previous = claim.signature;
     }
 
@@ -217,14 +221,6 @@ record SigV4(InstantSource clock) {
     }
   }
 
-  private static byte[] sha256(byte[] bytes) {
-    return Digest.newSha256().digest(bytes);
-  }
-
-  private static byte[] hmac(byte[] key, String text) {
-    return Digest.hmac(key, text.getBytes(StandardCharsets.UTF_8));
-  }
-
   /**
    * The key that a request names, and its signature. Both come from its {@code Authorization}
    * header, or from the query of a presigned URL.
@@ -234,12 +230,20 @@ record SigV4(InstantSource clock) {
     static final DateTimeFormatter TIMESTAMP =
         DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
+    /** All requests of a second have the same time. */
+    private static final Cache<String, Time> TIMES = Caches.bounded(64);
+
+    private record Time(Instant instant, String text) {
+      Time(Instant instant) {
+        this(instant, TIMESTAMP.format(instant));
+      }
+    }
+
     private static final long MAX_VALIDITY_SECONDS = 7 * 24 * 3600;
 
     final String accessKey;
     final String signature;
-    final Instant signedAt;
-    final String timestamp;
+    final Time signedAt;
     final String payloadHash;
 
     /** Date, region, service and terminator, joined by slashes. */
@@ -307,7 +311,7 @@ record SigV4(InstantSource clock) {
       return Duration.ofSeconds(Integer.parseInt(expires));
     }
 
-    private static Instant signedAt(S3Request request) throws S3Exception {
+    private static Time signedAt(S3Request request) throws S3Exception {
       String amzDate = request.header("x-amz-date");
       if (amzDate != null) {
         return timestamp(amzDate, S3Code.ACCESS_DENIED);
@@ -317,12 +321,12 @@ record SigV4(InstantSource clock) {
         throw new S3Exception(
             S3Code.ACCESS_DENIED, "AWS authentication requires a valid Date or x-amz-date header");
       }
-      return date;
+      return new Time(date);
     }
 
-    private static Instant timestamp(String text, S3Code malformed) throws S3Exception {
+    private static Time timestamp(String text, S3Code malformed) throws S3Exception {
       try {
-        return TIMESTAMP.parse(text, Instant::from);
+        return TIMES.get(text, _ -> new Time(TIMESTAMP.parse(text, Instant::from)));
       } catch (DateTimeException e) {
         throw new S3Exception(
             malformed, "a signing date is written like 20261120T080000Z, not '" + text + "'");
@@ -354,8 +358,7 @@ record SigV4(InstantSource clock) {
       String signedHeaders = field.apply("SignedHeaders");
       int slash = credential.indexOf('/');
       String[] scope = credential.substring(slash + 1).split("/", -1);
-      timestamp = TIMESTAMP.format(signedAt);
-      String day = timestamp.substring(0, 8);
+      String day = signedAt.text.substring(0, 8);
       if (slash < 1
           || scope.length != 4
           || !scope[0].equals(day)
