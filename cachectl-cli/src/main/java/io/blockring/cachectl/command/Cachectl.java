@@ -7,6 +7,7 @@ import io.blockring.client.credentials.ContextException;
 import io.blockring.client.units.Durations;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import picocli.CommandLine;
@@ -107,7 +109,12 @@ public final class Cachectl {
   }
 
   public static void main(String[] arguments) {
-    System.exit(run(Environment.ofProcess(), arguments));
+    // Jackson needs this class, whose tables take an eighth of a short command's time.
+    Thread.ofPlatform().daemon().start(() -> Objects.requireNonNull(BigDecimal.ONE));
+    int code = run(Environment.ofProcess(), arguments);
+    if (code != 0) {
+      System.exit(code); // It searches all jars for a logger, which takes a fifth.
+    }
   }
 
   /**
