@@ -3,6 +3,7 @@ package io.blockring.node.serve.s3;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.util.concurrent.Futures;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.VolumeId;
@@ -48,10 +49,9 @@ final class Details {
 
   private final Namespace namespace;
   private final Buckets buckets;
-  private final Cache<PartKey, Future<Part>> parts =
-      Caffeine.newBuilder().maximumSize(MAX_KNOWN_PARTS).build();
+  private final Cache<PartKey, Future<Part>> parts = Caches.bounded(MAX_KNOWN_PARTS);
   private final Cache<Digest, Future<Map<String, String>>> checksums =
-      Caffeine.newBuilder().maximumSize(MAX_KNOWN_CHECKSUMS).build();
+      Caches.bounded(MAX_KNOWN_CHECKSUMS);
   private final Cache<VolumeId, Future<Owner>> owners =
       Caffeine.newBuilder().expireAfterWrite(Duration.ofHours(1)).build();
 
@@ -139,7 +139,7 @@ final class Details {
     }
     String key = object.name().key();
     // The same bytes can be written again with another kind of checksum.
-    String written = object.versionId() + "@" + object.lastModifiedEpochMillis();
+    String written = object.version() + object.versionId() + "@" + object.lastModifiedEpochMillis();
     Digest version = Digest.of("checksums", volume.id().toString(), key, object.etag(), written);
     long deadlineNanos = System.nanoTime() + OPTIONAL_DEADLINE.toNanos();
     try {

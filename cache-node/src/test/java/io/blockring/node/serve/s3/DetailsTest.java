@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.blockring.client.names.Identity;
+import io.blockring.client.names.ObjectMetadata;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.OpenObject;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginLimits;
@@ -13,6 +17,7 @@ import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import io.blockring.origin.s3.BucketDetails;
 import io.blockring.origin.s3.S3Origin;
+import io.blockring.origin.s3.S3Relay;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -191,6 +196,26 @@ class DetailsTest {
       RawHttp.Response head = http.exchange("HEAD", "/models/k", mode);
       assertThat(head.status()).isEqualTo(200);
       assertThat(head.headers()).doesNotContainKey(crc);
+    }
+  }
+
+  @Test
+  void the_same_bytes_of_another_write_in_the_same_second_have_their_own_checksum() {
+    Details details = new Details(namespace, namespace::details);
+    ObjectName name = new ObjectName(models.id(), "k");
+    String etag = "\"abc\"";
+    for (String kind : List.of("x-amz-checksum-crc32", "x-amz-checksum-crc32c")) {
+      var written =
+          new ObjectMetadata(Identity.ofWrite(S3Relay.newWriteId(), etag), 100, 0, etag, "");
+      Map<String, String> checksums;
+      long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+      do { // On a busy machine a checksum may come too late.
+        assertThat(System.nanoTime()).isLessThan(deadline);
+        script.clear();
+        script.add(new Answer(200, Map.of("ETag", etag, kind, "AAAAAA=="), ""));
+        checksums = details.checksums(OpenObject.of(models, name, written));
+      } while (checksums.isEmpty());
+      assertThat(checksums).containsKey(kind);
     }
   }
 
