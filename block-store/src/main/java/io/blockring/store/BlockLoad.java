@@ -77,7 +77,7 @@ final class BlockLoad {
     long now = reads.waitedNanos();
     Duration slow = disk.settings.slowReadLimit();
     Duration deadline = disk.settings.readDeadline();
-    if (began != QUEUED && block.waitedNanos() + now - began > slow.toNanos()) {
+    if (began != QUEUED && block.waitedNanos.get() + now - began > slow.toNanos()) {
       IOException late =
           new IOException(
               disk + ": the device took more than " + slow.toMillis() + " ms for one block");
@@ -115,7 +115,7 @@ final class BlockLoad {
               ? block.readInto(room, offset, length, isVerified)
               : block.readFirstInto(room.slice(0, fitting), offset, length);
       disk.watch.loads.remove(this);
-      block.addWait(reads.waitedNanos() - beganNanos);
+      block.waitedNanos.addAndGet(reads.waitedNanos() - beganNanos);
       isHandedOver = done.complete(new Loaded(bytes, release));
       if (isHandedOver) {
         disk.health.reads.succeeded();

@@ -15,6 +15,7 @@ import java.nio.channels.FileChannel;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +49,7 @@ final class StoredBlock implements BlockLease {
   private volatile @Nullable Pieces pieces;
 
   /** How long the finished loads of this lease waited for the device. */
-  private long waitedNanos;
+  final AtomicLong waitedNanos = new AtomicLong();
 
   private volatile boolean hasCachedRest;
 
@@ -406,14 +407,6 @@ final class StoredBlock implements BlockLease {
       verified.add(offset, end - offset);
     }
     return target.flip();
-  }
-
-  synchronized long waitedNanos() {
-    return waitedNanos;
-  }
-
-  synchronized void addWait(long nanos) {
-    waitedNanos += nanos;
   }
 
   @Override

@@ -172,15 +172,6 @@ public final class HttpHead {
     return all.isEmpty() ? null : all.size() == 1 ? all.getFirst() : String.join(",", all);
   }
 
-  /** How many fields have this name (lower case). */
-  public int count(String name) {
-    int found = 0;
-    for (int field = next(0, name); field >= 0; field = next(field + 1, name)) {
-      found++;
-    }
-    return found;
-  }
-
   /**
    * A field's value, without blanks around it.
    *

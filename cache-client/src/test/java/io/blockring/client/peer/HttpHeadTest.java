@@ -66,7 +66,9 @@ class HttpHeadTest {
     }
     HttpHead head = parse(text + "\r\n");
     for (int i = 0; i < 200; i++) {
-      assertThat(head.count("name-" + i)).as("name-" + i).isEqualTo(i < 50 ? 2 : i < 150 ? 1 : 0);
+      assertThat(head.getAll("name-" + i).size())
+          .as("name-" + i)
+          .isEqualTo(i < 50 ? 2 : i < 150 ? 1 : 0);
     }
   }
 
@@ -74,7 +76,7 @@ class HttpHeadTest {
   void refuses_a_field_twice_and_numbers_that_are_none() throws Exception {
     HttpHead head =
         parse("GET / HTTP/1.1\r\na: 1\r\nA: 1\r\nb: +1\r\nc: 1234567890123456789\r\nd:\r\n\r\n");
-    assertThat(head.count("a")).isEqualTo(2);
+    assertThat(head.getAll("a").size()).isEqualTo(2);
     for (String name : List.of("a", "b", "c", "d")) {
       assertThatThrownBy(() -> head.number(name))
           .as(name)

@@ -128,17 +128,6 @@ final class S3Connection implements AutoCloseable {
     return answer;
   }
 
-  /** Most keys need no encoding, and the SDK's takes several passes. */
-  private static String encoded(String key) {
-    for (int i = 0; i < key.length(); i++) {
-      char one = key.charAt(i);
-      if (one > 'z' || !(Character.isLetterOrDigit(one) || "/-_.".indexOf(one) >= 0)) {
-        return SdkHttpUtils.urlEncodeIgnoreSlashes(key);
-      }
-    }
-    return key;
-  }
-
   private static String asUtf8(String bytes) {
     String text = new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     return text.indexOf('\uFFFD') < 0 ? text : bytes;
@@ -162,7 +151,7 @@ final class S3Connection implements AutoCloseable {
     }
     SdkHttpRequest.Builder request = bucket.toBuilder().method(SdkHttpMethod.valueOf(method));
     if (!key.isEmpty()) {
-      request.encodedPath(bucket.encodedPath() + "/" + encoded(key));
+      request.encodedPath(bucket.encodedPath() + "/" + SdkHttpUtils.urlEncodeIgnoreSlashes(key));
     }
     query.forEach(request::putRawQueryParameter);
     request.putHeader(S3Relay.PAYLOAD_HASH, isWrite ? "UNSIGNED-PAYLOAD" : HASH_OF_NOTHING);

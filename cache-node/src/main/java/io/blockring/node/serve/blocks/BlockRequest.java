@@ -173,15 +173,15 @@ final class BlockRequest {
           ? new RefusedException(Refusal.HTTP_VERSION, "only HTTP/1.1 is spoken here")
           : malformed("the request line does not end in HTTP/1.1");
     }
-    if (head.count("transfer-encoding") > 0) {
+    if (head.joined("transfer-encoding") != null) {
       throw malformed("a request here has no body, and no transfer-encoding");
     }
     if (head.number("content-length") > 0) {
       throw malformed(
           "a request here has no body, and no content-length of " + head.number("content-length"));
     }
-    if (head.count("host") != 1) {
-      throw malformed("there must be one host, not " + head.count("host"));
+    if (head.getAll("host").size() != 1) {
+      throw malformed("there must be one host, not " + head.getAll("host").size());
     }
   }
 

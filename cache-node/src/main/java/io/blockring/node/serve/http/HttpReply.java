@@ -13,8 +13,9 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
@@ -61,8 +62,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
   private final String traceId;
   private final Semaphore window = new Semaphore(WINDOW - 1);
 
-  /** The names and values of the headers, alternating. */
-  private final List<String> headers = new ArrayList<>();
+  private final Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
   private String encodedHeaders = "";
   private String credential = "";
@@ -277,9 +277,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
   /** Appends the headers that were set so far, each behind a line break. */
   public StringBuilder appendHeaders(StringBuilder head) {
     head.append(encodedHeaders);
-    for (int i = 0; i < headers.size(); i += 2) {
-      head.append("\r\n").append(headers.get(i)).append(": ").append(headers.get(i + 1));
-    }
+    headers.forEach((name, value) -> HttpConnection.field(head, name).append(value));
     return head;
   }
 
@@ -292,24 +290,9 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
       }
     }
     if (isHeader(name, value)) {
-      int index = indexOf(name);
-      if (index < 0) {
-        headers.add(name);
-        headers.add(value);
-      } else {
-        headers.set(index + 1, value);
-      }
+      headers.put(name, value);
     }
     return this;
-  }
-
-  private int indexOf(String name) {
-    for (int i = 0; i < headers.size(); i += 2) {
-      if (headers.get(i).length() == name.length() && headers.get(i).equalsIgnoreCase(name)) {
-        return i;
-      }
-    }
-    return -1;
   }
 
   /** Encodes the head. No other answer can begin afterwards. */
@@ -324,7 +307,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
 
   /** Ends a response without a body, or one to HEAD. */
   public void end() throws IOException {
-    if (status != 204 && status != 304 && indexOf("Content-Length") < 0) {
+    if (status != 204 && status != 304 && !headers.containsKey("Content-Length")) {
       body(0);
     }
     endWith(Unpooled.EMPTY_BUFFER);

@@ -14,7 +14,7 @@ public final class Preconditions {
   /** Whether the request has a conditional header. Most requests have none. */
   public static boolean areIn(HttpHead request) {
     for (String name : HEADERS) {
-      if (request.count(name) > 0) {
+      if (request.joined(name) != null) {
         return true;
       }
     }

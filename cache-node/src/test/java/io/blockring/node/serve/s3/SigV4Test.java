@@ -91,7 +91,7 @@ class SigV4Test {
   private static S3Request received(SdkHttpRequest request) throws S3Exception {
     Headers headers = new Headers();
     request.headers().forEach((name, values) -> values.forEach(v -> headers.add(name, v)));
-    if (headers.head().count("host") == 0) {
+    if (headers.head().getAll("host").isEmpty()) {
       headers.add("Host", request.host() + ":" + request.port());
     }
     String query = request.encodedQueryParameters().map(q -> "?" + q).orElse("");
