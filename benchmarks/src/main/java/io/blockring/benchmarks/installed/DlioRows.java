@@ -228,6 +228,14 @@ record DlioRows(Bench bench) {
       }
       goals("a later checkpoint", seconds, places.subList(0, 1), places.subList(1, 3));
       loadCheckpoints(fleet.servers().getLast(), bytes);
+      for (Place place : places) {
+        if (bench.profiler() != null) {
+          String again = save + place.folder + "/again";
+          bench
+              .profiler()
+              .print(new Side(place.name, place.programs, bytes, _ -> dlio.run(again)), 0);
+        }
+      }
     }
   }
 
