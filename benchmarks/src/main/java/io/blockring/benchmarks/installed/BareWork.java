@@ -66,11 +66,8 @@ public final class BareWork {
   private final List<BareConnection> connections = new ArrayList<>();
   private final List<ByteBuffer> buffers = new ArrayList<>();
 
-  /** The connections of one stream of a save: to the node that takes a part, and to an owner. */
-  private record Peers(ByteChannel relay, ByteChannel owner) {}
-
-  /** It is empty for a lone node. */
-  private final List<Peers> peers = new ArrayList<>();
+  /** Each stream of a save has a connection to an owner. A lone node has none. */
+  private final List<ByteChannel> peers = new ArrayList<>();
 
   private final int[] checksums = new int[(int) (GIB / CELL_BYTES)];
   private final ExecutorService disk =
@@ -193,17 +190,10 @@ public final class BareWork {
                 ByteBuffer part = buffers.get(stream);
                 expect(length, staged.read(part.clear().limit(length), offset));
                 ByteBuffer bytes = part.flip().duplicate().limit(padded(length));
-                long number = room / PART_BYTES;
-                if (!peers.isEmpty() && number % NODES != 0) {
-                  push(peers.get(stream).relay, bytes.duplicate(), room);
-                }
-                boolean isOwn = peers.isEmpty() || number % 2 == 0;
+                boolean isOwn = peers.isEmpty() || room / PART_BYTES % NODES == 0;
                 Future<Integer> stored =
                     disk.submit(
-                        () ->
-                            isOwn
-                                ? store(bytes, room)
-                                : push(peers.get(stream).owner, bytes, room));
+                        () -> isOwn ? store(bytes, room) : push(peers.get(stream), bytes, room));
                 connections.get(stream).put(URI.create(parts + offset), part);
                 start(
                     _ -> {
@@ -224,17 +214,10 @@ public final class BareWork {
         });
   }
 
-  /**
-   * Spreads the saves over three nodes. Two thirds of the parts cross TLS to the owner of their
-   * first block. Two thirds of their other three blocks, which is half of all bytes, cross it to
-   * their own owners.
-   */
+  /** Spreads the saves over three nodes, so two thirds of the bytes cross TLS to their owners. */
   private void addPeers() throws IOException {
     for (int stream = 0; stream < SAVE_STREAMS; stream++) {
-      peers.add(
-          new Peers(
-              BareTls.connect(from -> take(from, false)),
-              BareTls.connect(from -> take(from, true))));
+      peers.add(BareTls.connect(this::take));
     }
   }
 
@@ -249,13 +232,13 @@ public final class BareWork {
     return bytes.limit();
   }
 
-  private void take(ByteChannel sender, boolean isOwner) throws IOException {
+  private void take(ByteChannel sender) throws IOException {
     ByteBuffer block = aligned(BLOCK_BYTES);
     while (true) {
       long room = BareTls.receive(sender, block, 2 * Long.BYTES).getLong();
       for (long end = block.getLong(); room < end; ) {
         BareTls.receive(sender, block, (int) Math.min(BLOCK_BYTES, end - room));
-        room += isOwner ? store(block, room) : block.limit();
+        room += store(block, room);
       }
     }
   }

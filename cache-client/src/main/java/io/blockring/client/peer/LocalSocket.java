@@ -39,12 +39,12 @@ public record LocalSocket(Path folder) {
     return folder.resolve("blocks.address");
   }
 
-  /** Returns whether this peer is the node of this host. Every fault means no. */
-  boolean belongsTo(PeerAddress peer) {
+  /** Returns the {@link PeerAddress} of this host's node as text. Every fault makes it empty. */
+  String address() {
     try {
-      return isSafe() && Files.readString(addressFile()).equals(peer.toString());
+      return isSafe() ? Files.readString(addressFile()) : "";
     } catch (IOException e) {
-      return false;
+      return "";
     }
   }
 

@@ -108,7 +108,7 @@ final class PeerConnections {
 
   private PeerConnection open(ReadScope scope) throws PeerFault {
     LocalSocket local = client.localSocket;
-    if (local != null && local.belongsTo(peer)) {
+    if (local != null && local.address().equals(peer.toString())) {
       try {
         return PeerConnection.open(this, UnixDomainSocketAddress.of(local.socket()), scope);
       } catch (PeerFault fault) {

@@ -1,5 +1,6 @@
 package io.blockring.client.peer;
 
+import com.google.common.base.Suppliers;
 import io.blockring.client.flow.HostShare;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Blocks;
@@ -18,13 +19,16 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Sends changes to the block ports of the nodes, one attempt for each call. A change goes to the
- * owner of its first block, so the parts of a large file spread over the ring. Safe for many
- * threads.
+ * Sends changes to the block ports of the nodes, one attempt for each call. A part goes to the node
+ * of this host if there is one, so that no block crosses the network twice on its way to its owner.
+ * Any other change goes to the owner of its first block. Safe for many threads.
  */
 public final class WriteClient {
   /**
@@ -70,6 +74,8 @@ public final class WriteClient {
   private final Routes routes;
   private final Supplier<String> token;
   private final Map<String, Long> silentSinceNanos = new ConcurrentHashMap<>();
+  private final Supplier<Optional<Routes.Member>> ownNode =
+      Suppliers.memoizeWithExpiration(this::findOwnNode, 1, TimeUnit.SECONDS);
   private final ByteBudget pieces =
       new ByteBudget(HostShare.current().bufferBytes() / 4, PIECE_BYTES);
 
@@ -94,7 +100,7 @@ public final class WriteClient {
     WriteRequest request = WriteRequest.newBuilder().setChange(change).build();
     WriteCall.Body body = (to, offset, maxBytes) -> sendSome(to, bytes, offset, maxBytes, progress);
     WriteReply reply = WriteReply.newBuilder().setMessage("no node takes writes").build();
-    for (Routes.Member node : nodes(placementHash(change))) {
+    for (Routes.Member node : nodes(change)) {
       WriteCall call = new WriteCall(request, body, progress);
       reply = call.send(peers.writesTo(node), token.get());
       if (reply.getNodeIsCutOff() || reply.getIsWorking()) {
@@ -108,16 +114,26 @@ public final class WriteClient {
   }
 
   /** Early in an upgrade, the only node that takes writes may be far from the owner. */
-  private List<Routes.Member> nodes(long hash) {
+  private List<Routes.Member> nodes(Change change) {
+    long hash = placementHash(change);
     List<Routes.Member> near = routes.candidates(hash);
-    boolean areAllAvoided =
-        near.stream().map(Routes.Member::id).allMatch(silentSinceNanos::containsKey);
     Map<String, Long> silent = new HashMap<>(silentSinceNanos); // A sort needs values that stay.
-    return (areAllAvoided ? routes.allCandidates(hash) : near)
-        .stream()
-            .sorted(
-                Comparator.comparingLong(node -> silent.getOrDefault(node.id(), Long.MIN_VALUE)))
-            .toList();
+    boolean areAllAvoided = near.stream().map(Routes.Member::id).allMatch(silent::containsKey);
+    return Stream.concat(
+            change.getKind() == Change.Kind.PUT_PART ? ownNode.get().stream() : Stream.of(),
+            (areAllAvoided ? routes.allCandidates(hash) : near).stream())
+        .distinct()
+        .sorted(Comparator.comparingLong(node -> silent.getOrDefault(node.id(), Long.MIN_VALUE)))
+        .toList();
+  }
+
+  /** Finds the node behind the {@link LocalSocket}, if it is alive and has a weight. */
+  private Optional<Routes.Member> findOwnNode() {
+    String address = peers.localSocket == null ? "" : peers.localSocket.address();
+    return routes.allCandidates(0).stream()
+        .filter(node -> PeerClient.addressOf(node).toString().equals(address))
+        .findAny()
+        .flatMap(node -> routes.member(node.id()));
   }
 
   /**
