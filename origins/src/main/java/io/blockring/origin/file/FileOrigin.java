@@ -5,6 +5,7 @@ import static com.google.common.util.concurrent.MoreExecutors.newDirectExecutorS
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
@@ -13,8 +14,6 @@ import io.blockring.origin.remote.Download;
 import io.blockring.origin.remote.FileSystemOrigin;
 import io.blockring.origin.remote.Range;
 import io.blockring.origin.remote.RangeCheck;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -85,20 +84,20 @@ final class FileOrigin extends FileSystemOrigin<FileState> {
     private final String key;
     private final FileState seen;
     private final AsynchronousFileChannel file;
-    private final ByteBuf buffer;
+    private final Loaded buffer;
 
     OpenFile(String key, FileState seen, int bufferBytes) throws IOException {
       this.key = key;
       this.seen = seen;
       // It reads on this origin's threads. Interrupting a FileChannel would wait for a hung read.
       this.file = AsynchronousFileChannel.open(seen.path(), Set.of(), newDirectExecutorService());
-      this.buffer = ByteBufAllocator.DEFAULT.directBuffer(bufferBytes);
+      this.buffer = borrowDirect(bufferBytes);
     }
 
     @Override
     public synchronized ByteBuffer read(long position, int count) throws Exception {
       try {
-        ByteBuffer chunk = buffer.nioBuffer(0, count).slice();
+        ByteBuffer chunk = buffer.bytes().slice(0, count);
         while (chunk.hasRemaining()) {
           if (file.read(chunk, position + chunk.position()).get() < 0) {
             throw changed(key, "ends at byte " + file.size() + " now");
@@ -119,7 +118,7 @@ final class FileOrigin extends FileSystemOrigin<FileState> {
     @Override
     public synchronized void close() throws IOException {
       if (file.isOpen()) {
-        buffer.release();
+        buffer.close();
         file.close();
       }
     }

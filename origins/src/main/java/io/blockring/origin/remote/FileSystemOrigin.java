@@ -5,12 +5,15 @@ import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.RangeCheck.Expected;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -53,6 +56,12 @@ public abstract class FileSystemOrigin<F extends FileSystemOrigin.File> implemen
 
   /** The most bytes of one read. A caller with less room gets its bytes sooner. */
   protected static final int CHUNK_BYTES = 1 << 20;
+
+  /** Borrows a direct buffer from a pool. Close it exactly once. */
+  protected static Loaded borrowDirect(int bytes) {
+    ByteBuf buffer = ByteBufAllocator.DEFAULT.directBuffer(bytes);
+    return new Loaded(buffer.nioBuffer(0, bytes), buffer::release);
+  }
 
   /** The volume's address, with a slash at its end. */
   protected final String url;
