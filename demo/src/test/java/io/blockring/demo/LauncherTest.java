@@ -129,6 +129,16 @@ class LauncherTest {
     assertThat(Programs.run("sh", launcher, "csi")).doesNotContain(firstOnly);
   }
 
+  @Test
+  void only_the_command_that_decrypts_whole_files_has_the_second_compiler() throws IOException {
+    write("cachectl-cli.jar", "");
+    String launcher = home + "/bin/cachectl";
+    String firstOnly = "-XX:TieredStopAtLevel=1";
+
+    assertThat(Programs.run("sh", launcher, "status")).contains(firstOnly);
+    assertThat(Programs.run("sh", launcher, "cat", "/models/a")).doesNotContain(firstOnly);
+  }
+
   /** Returns what a real JVM makes of the launcher's flags. */
   private Map<String, String> flags(String command, String options) throws IOException {
     List<String> java = new ArrayList<>(List.of(Programs.ofJdk("java"), "-XX:+PrintFlagsFinal"));
