@@ -228,8 +228,8 @@ record DlioRows(Bench bench) {
       }
       goals("a later checkpoint", seconds, places.subList(0, 1), places.subList(1, 3));
       loadCheckpoints(fleet.servers().getLast(), bytes);
-      for (Place place : places) {
-        if (bench.profiler() != null) {
+      if (bench.profiler() != null) {
+        for (Place place : places) {
           String again = save + place.folder + "/again";
           bench
               .profiler()
