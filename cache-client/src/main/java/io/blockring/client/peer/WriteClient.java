@@ -130,6 +130,9 @@ public final class WriteClient {
   /** Finds the node behind the {@link LocalSocket}, if it is alive and has a weight. */
   private Optional<Routes.Member> findOwnNode() {
     String address = peers.localSocket == null ? "" : peers.localSocket.address();
+    if (address.isEmpty()) {
+      return Optional.empty();
+    }
     return routes.allCandidates(0).stream()
         .filter(node -> PeerClient.addressOf(node).toString().equals(address))
         .findAny()
