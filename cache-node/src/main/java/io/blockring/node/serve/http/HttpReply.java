@@ -236,7 +236,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
     return line.method().equals("HEAD");
   }
 
-  boolean isOnEventLoop() {
+  private boolean isOnEventLoop() {
     return thread == null;
   }
 
@@ -444,20 +444,30 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
   @Override
   public int transfer(StoredBytes block, BlockRange range, TierName tier) throws IOException {
     long before = committed;
-    sendAndWait(range.length(), end -> transferOnLoop(block, range, () -> tier, end));
+    sendAndWait(range.length(), end -> transferOnLoop(block, range, false, () -> tier, end));
     return (int) (committed - before);
   }
 
   /**
    * Sends a range as far as the page cache has it.
    *
+   * @param mayLoad whether a disk thread may read the rest
    * @param tier is asked once, when the first bytes leave
    */
   void transferOnLoop(
-      StoredBytes block, BlockRange range, Supplier<TierName> tier, Consumer<Boolean> end) {
+      StoredBytes block,
+      BlockRange range,
+      boolean mayLoad,
+      Supplier<TierName> tier,
+      Consumer<Boolean> end) {
     BlockTransfer.Listener part =
         new BlockTransfer.Listener() {
           private TierName reported = TierName.SSD;
+
+          @Override
+          public @Nullable CompletableFuture<StoredBytes.Loaded> load(int offset, int length) {
+            return mayLoad ? block.load(offset, length, true, null) : null;
+          }
 
           @Override
           public boolean begins() {

@@ -15,9 +15,11 @@ import java.io.IOException;
 /**
  * Sends one version of an object over HTTP, for every port. {@link #of} decides the status and the
  * bytes. The port begins its reply with that status and its own headers, or words the error, and
- * then calls {@link #send}. The reader gets all bytes or a broken connection. See ADR 0051.
+ * then calls {@link #send} or {@link #sendOnLoop}. The reader gets all bytes or a broken
+ * connection. See ADR 0051.
  *
- * <p>An event loop sends the blocks that are in the page cache, and a thread sends the rest.
+ * <p>An event loop sends the blocks that are in the page cache, and small ranges that a disk thread
+ * reads for it. A thread sends the rest.
  *
  * @param status 200 or 206; without bytes 304, 412 or 416
  */
@@ -75,27 +77,44 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
     return "bytes " + offset + "-" + (offset + length - 1) + "/" + object.size();
   }
 
+  /** Ends a reply that has begun with status 200, 206 or 304, on its thread. */
+  public void send(Namespace namespace, HttpReply reply) throws ReadException, IOException {
+    if (announce(reply)) {
+      stream(namespace, reply);
+    }
+  }
+
   /**
-   * Ends a reply that has begun with status 200 or 206, on the event loop or on its thread.
+   * Like {@link #send}, on the event loop.
    *
-   * @return false when the event loop would have to wait for the first byte. Nothing was sent then,
-   *     and the caller answers on a thread
+   * @param anew answers from the start on a thread, if the loop cannot send the first byte
    */
-  public boolean send(ServedObjects objects, HttpReply reply) throws ReadException, IOException {
+  public void sendOnLoop(ServedObjects objects, HttpReply reply, HttpReply.Step anew)
+      throws IOException {
+    if (!announce(reply)) {
+      return;
+    }
+    ResidentRead read = objects.readNonBlocking(object, offset, length, reply.newScope());
+    if (read == null) {
+      reply.continueOnThread(anew);
+    } else {
+      sendNextBlock(read, reply, () -> leaveLoop(objects, reply, anew));
+    }
+  }
+
+  /** Returns whether bytes follow. If none do, the reply has ended. */
+  private boolean announce(HttpReply reply) throws IOException {
     if (status == 206) {
       reply.header("Content-Range", contentRange());
     }
-    reply.body(length);
+    if (status != 304) {
+      reply.body(length);
+    }
     if (reply.isHead() || length == 0) {
       reply.end();
-      return true;
+      return false;
     }
     reply.connection().trace().reads(object.name(), object.version(), offset, length);
-    if (reply.isOnEventLoop()) {
-      ResidentRead read = objects.readNonBlocking(object, offset, length, reply.newScope());
-      return read != null && sendNextBlock(objects, read, reply);
-    }
-    stream(objects, reply);
     return true;
   }
 
@@ -122,12 +141,17 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
     transport.finish();
   }
 
-  /** Runs on the event loop. Returns false when the block is missing or needs a thread. */
-  private boolean sendNextBlock(Namespace namespace, ResidentRead read, HttpReply reply) {
+  /**
+   * Runs on the event loop.
+   *
+   * @param leave runs after the last byte, or when a block is missing or needs a thread
+   */
+  private void sendNextBlock(ResidentRead read, HttpReply reply, Runnable leave) {
     BlockRange range = read.range();
     BlockLease lease = read.lease();
     if (lease == null) {
-      return false;
+      leave.run();
+      return;
     }
     long before = reply.committed();
     boolean isShortEnd = before + range.length() == length && range.length() <= MAX_LOOP_COPY_BYTES;
@@ -135,12 +159,16 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
         && (reply.connection().isEncrypted()
             || !lease.isVerified(range.offset(), range.length()))) {
       lease.close();
-      return false;
+      leave.run();
+      return;
     }
+    // At a busy disk, readers wait in the port's pool, which has fair shares.
+    boolean mayLoad = isShortEnd && range.length() <= BlockLease.PIECE_BYTES && !lease.isDiskBusy();
     reply.counters.active.increment();
     reply.transferOnLoop(
         lease,
         range,
+        mayLoad,
         read::begin,
         isWhole -> {
           lease.close();
@@ -148,26 +176,19 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
           read.sent((int) (reply.committed() - before));
           if (isWhole && reply.committed() < length) {
             // The loop serves its other connections first.
-            reply.connection().later(() -> reply.run(() -> goOn(namespace, read, reply)), 0);
-          } else if (reply.isBegun()) {
-            leaveLoop(namespace, reply);
+            reply.connection().later(() -> reply.run(() -> sendNextBlock(read, reply, leave)), 0);
+          } else {
+            leave.run();
           }
         });
-    return reply.isBegun(); // The first chunk leaves within that call, or not at all.
-  }
-
-  private void goOn(Namespace namespace, ResidentRead read, HttpReply reply) {
-    if (!sendNextBlock(namespace, read, reply)) {
-      leaveLoop(namespace, reply);
-    }
   }
 
   /** Ends the reply, or lets a thread send what the event loop could not. */
-  private void leaveLoop(Namespace namespace, HttpReply reply) {
+  private void leaveLoop(Namespace namespace, HttpReply reply, HttpReply.Step anew) {
     if (reply.committed() == length || !reply.connection().channel().isActive()) {
       reply.endOnLoop(reply.committed() == length);
     } else {
-      reply.continueOnThread(() -> stream(namespace, reply));
+      reply.continueOnThread(reply.isBegun() ? () -> stream(namespace, reply) : anew);
     }
   }
 }

@@ -52,14 +52,17 @@ final class ObjectHandler {
     this.details = details;
   }
 
-  /**
-   * Answers a plain read on the event loop. Returns false, with nothing sent, if it would block.
-   */
-  boolean answerNonBlocking(VolumeInfo volume, S3Request request, S3Reply reply)
+  /** Answers a plain read on the event loop, and leaves to a thread what would block. */
+  void answerOnLoop(VolumeInfo volume, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
+    HttpReply.Step onThread = () -> answer(volume, request, reply);
     OpenObject known =
         wantsChecksums(request) ? null : namespace.openNonBlocking(volume, request.key());
-    return known != null && !expectsAnother(known, request) && send(known, request, reply);
+    if (known == null || expectsAnother(known, request)) {
+      reply.continueOnThread(onThread);
+    } else {
+      begin(known, request, reply).sendOnLoop(namespace, reply, onThread);
+    }
   }
 
   /** Answers on the request's thread. */
@@ -74,7 +77,7 @@ final class ObjectHandler {
         if (expectsAnother(object, request)) {
           object = openAnew(object, reply);
         }
-        send(object, request, reply);
+        begin(object, request, reply).send(namespace, reply);
         return;
       } catch (ReadException e) {
         boolean wasOverwritten = object != null && e.kind() == Kind.CHANGED;
@@ -107,8 +110,8 @@ final class ObjectHandler {
     }
   }
 
-  /** Returns what {@link ObjectResponse#send} returns. */
-  private boolean send(OpenObject opened, S3Request request, S3Reply reply)
+  /** Sets the reply's status and headers. */
+  private ObjectResponse begin(OpenObject opened, S3Request request, S3Reply reply)
       throws S3Exception, ReadException, IOException {
     boolean isPlain = request.isPlainRead();
     boolean needsEtag = !isPlain || Preconditions.areIn(request.headers());
@@ -124,8 +127,7 @@ final class ObjectHandler {
       describe(object, reply.begin(304));
       reply.header("Cache-Control", object.headers().getOrDefault("cache-control", ""));
       reply.header("Expires", object.headers().getOrDefault("expires", ""));
-      reply.end();
-      return true;
+      return response;
     }
     BucketDetails.Part numbered = isPlain ? null : numberedPart(object, request, reply);
     if (numbered != null && object.size() > 0) {
@@ -148,7 +150,7 @@ final class ObjectHandler {
     if (numbered != null && numbered.count() > 0) {
       reply.header("x-amz-mp-parts-count", Integer.toString(numbered.count()));
     }
-    return response.send(namespace, reply);
+    return response;
   }
 
   /**

@@ -129,10 +129,7 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
       }
       return;
     }
-    VolumeInfo volume = allowedVolume(request, asker);
-    if (!objects.answerNonBlocking(volume, request, reply)) {
-      reply.continueOnThread(() -> objects.answer(volume, request, reply));
-    }
+    objects.answerOnLoop(allowedVolume(request, asker), request, reply);
   }
 
   @Override

@@ -16,6 +16,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -222,22 +223,56 @@ class S3HitsTest {
   @Test
   void a_hit_of_several_blocks_takes_no_thread() throws IOException {
     assumeFalse(isEncrypted, "only sendfile needs no permit");
-    assertThat(takesThread("/m/k?response-content-type=text/x")).isTrue();
+    assertThat(takesThread("/m/k?response-content-type=text/x", CONTENT.length)).isTrue();
     Instant deadline = Instant.now().plusSeconds(90);
-    while (takesThread("/m/k")) {
+    while (takesThread("/m/k", CONTENT.length)) {
       assertThat(Instant.now()).as("every hit took a thread").isBefore(deadline);
     }
   }
 
+  /** A read needs a thread when the lease of its name has ended, so the test retries. */
+  @Test
+  void a_small_hit_from_the_disk_takes_no_thread() throws Exception {
+    Instant deadline = Instant.now().plusSeconds(90);
+    do {
+      assertThat(Instant.now()).as("every hit took a thread").isBefore(deadline);
+      dropPages();
+    } while (takesThread("/m/k", 110_000));
+  }
+
+  /** Only an answer that begins anew can open the object again. */
+  @Test
+  void a_small_range_that_rots_after_an_overwrite_comes_from_the_new_version() throws Exception {
+    byte[] old = Arrays.copyOfRange(CONTENT, BLOCK, 2 * BLOCK);
+    Path object = Files.write(folder.resolve("bucket/overwritten"), old);
+    Files.setLastModifiedTime(object, FileTime.fromMillis(0));
+    try (RawHttp http = connect(new Socket())) {
+      while (!http.get("/m/overwritten").header("x-cache").equals(TierName.SSD.label())) {
+        Thread.sleep(20);
+      }
+      Files.write(object, CONTENT);
+      rot(0);
+
+      assertRight(http.get("/m/overwritten", range(0, 110_000)), 0, 110_000);
+    }
+  }
+
+  /** The kernel keeps a page that is dirty, or that a socket holds. */
+  private static void dropPages() throws Exception {
+    String script = "sync \"$0\"; dd if=\"$0\" iflag=nocache count=0";
+    String file = folder.resolve("disk/segment-000000").toString();
+    assertThat(new ProcessBuilder("sh", "-ec", script, file).start().waitFor()).isZero();
+  }
+
   /** A thread dump would be simpler, but can crash the JVM (JDK-8364343). */
-  private static boolean takesThread(String target) throws IOException {
+  private static boolean takesThread(String target, int length) throws IOException {
     String trace = ReadScope.newTraceId();
     Path starts = folder.resolve("threads.jfr");
     try (Recording recording = new Recording();
         RawHttp http = connect(new Socket())) {
       recording.enable("jdk.VirtualThreadStart");
       recording.start();
-      assertThat(http.get(target, "x-blockring-trace: " + trace).body()).isEqualTo(CONTENT);
+      assertRight(http.get(target, range(0, length), "x-blockring-trace: " + trace), 0, length);
       recording.dump(starts);
     }
     return RecordingFile.readAllEvents(starts).stream()
