@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.exc.InvalidFormatException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.Throwables;
 import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
 import io.blockring.node.config.VolumeSettings.Freshness;
@@ -276,14 +277,11 @@ public final class Settings {
               : "a whole number, or is too large";
       return "'" + wrong.getValue() + "' is not " + allowed;
     }
-    Throwable cause = e;
-    while (!(cause instanceof IllegalArgumentException)) {
-      cause = cause.getCause();
-      if (cause == null) {
-        throw new IllegalStateException(e);
-      }
-    }
-    return String.valueOf(cause.getMessage());
+    return Throwables.getCausalChain(e).stream()
+        .filter(IllegalArgumentException.class::isInstance)
+        .map(refusal -> String.valueOf(refusal.getMessage()))
+        .findFirst()
+        .orElseThrow(() -> new IllegalStateException(e));
   }
 
   /** Refuses a section that has one key without the other. */
