@@ -18,7 +18,7 @@ final class FailoverWalk implements Iterator<RingMember> {
   FailoverWalk(Ring ring, int slot) {
     this.ring = ring;
     this.order = ring.raceOrder(slot);
-    this.owner = ring.isEmpty() ? NONE : ring.ownerTable()[slot];
+    this.owner = ring.ownerIndex(slot);
     this.next = owner;
   }
 

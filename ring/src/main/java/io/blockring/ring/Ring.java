@@ -227,11 +227,6 @@ public final class Ring {
     return hash.hex();
   }
 
-  /** Returns the racer that owns each slot. The array is shared and must not be changed. */
-  char[] ownerTable() {
-    return owners;
-  }
-
   Race race() {
     return race;
   }

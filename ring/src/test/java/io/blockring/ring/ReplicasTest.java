@@ -71,7 +71,7 @@ final class ReplicasTest {
         members.stream().map(m -> new RingMember(m.id(), m.weight(), "z" + m.weight())).toList();
     Ring ring = Ring.of(SMALL, members);
     Ring changed = Ring.of(SMALL, relabelled);
-    assertThat(changed.ownerTable()).isEqualTo(ring.ownerTable());
+    assertThat(RingDiff.ownerTable(changed)).isEqualTo(RingDiff.ownerTable(ring));
     assertThat(RingDiff.between(ring, changed).moved().isEmpty()).isTrue();
     assertThat(changed.fingerprint()).isNotEqualTo(ring.fingerprint());
   }

@@ -57,10 +57,19 @@ public final class RingDiff {
     return lost.getOrDefault(memberId, new RoaringBitmap()).clone();
   }
 
+  /** Returns the racer that owns each slot; all 0 in an empty ring. */
+  static char[] ownerTable(Ring ring) {
+    char[] owners = new char[ring.parameters().slotCount()];
+    for (int slot = 0; slot < owners.length; slot++) {
+      owners[slot] = (char) Math.max(0, ring.ownerIndex(slot));
+    }
+    return owners;
+  }
+
   private static RoaringBitmap movedSlots(Ring before, Ring after) {
     int[] sameRacer = racersAfter(before, after);
-    char[] ownersBefore = before.ownerTable();
-    char[] ownersAfter = after.ownerTable();
+    char[] ownersBefore = ownerTable(before);
+    char[] ownersAfter = ownerTable(after);
     RoaringBitmapWriter<RoaringBitmap> moved = RoaringBitmapWriter.writer().get();
     for (int slot = 0; slot < ownersBefore.length; slot++) {
       if (sameRacer[ownersBefore[slot]] != ownersAfter[slot]) {
@@ -87,7 +96,7 @@ public final class RingDiff {
     }
     RoaringBitmap[] byRacer = new RoaringBitmap[ring.race().size()];
     Arrays.setAll(byRacer, racer -> new RoaringBitmap());
-    slots.forEach((int slot) -> byRacer[ring.ownerTable()[slot]].add(slot));
+    slots.forEach((int slot) -> byRacer[ring.ownerIndex(slot)].add(slot));
     for (int racer = 0; racer < byRacer.length; racer++) {
       if (!byRacer[racer].isEmpty()) {
         byMember.put(ring.race().member(racer).id(), byRacer[racer]);

@@ -43,7 +43,7 @@ final class RingOracleTest {
 
   private static void assertEqualsOracle(RingParameters parameters, List<RingMember> members) {
     char[] expected = walk(parameters, members);
-    assertThat(Ring.of(parameters, members).ownerTable())
+    assertThat(RingDiff.ownerTable(Ring.of(parameters, members)))
         .as("%s, %d members", parameters, members.size())
         .isEqualTo(expected);
   }

@@ -60,7 +60,7 @@ final class RingSuccessionTest {
   }
 
   private static void assertSame(Ring ring, Ring scratch) {
-    assertThat(ring.ownerTable()).isEqualTo(scratch.ownerTable());
+    assertThat(RingDiff.ownerTable(ring)).isEqualTo(RingDiff.ownerTable(scratch));
     assertThat(ring.fingerprint()).isEqualTo(scratch.fingerprint());
     assertThat(MemberLoad.of(ring)).isEqualTo(MemberLoad.of(scratch));
     for (int slot = 0; slot < ring.parameters().slotCount(); slot += 211) {

@@ -20,7 +20,7 @@ final class RingTest {
     for (int seed = 0; seed < 5; seed++) {
       Collections.shuffle(members, new Random(seed));
       Ring shuffled = Ring.of(SMALL, members);
-      assertThat(shuffled.ownerTable()).isEqualTo(ring.ownerTable());
+      assertThat(RingDiff.ownerTable(shuffled)).isEqualTo(RingDiff.ownerTable(ring));
       assertThat(shuffled.fingerprint()).isEqualTo(ring.fingerprint());
       assertThat(shuffled.owners(17, 100)).isEqualTo(ring.owners(17, 100));
     }
