@@ -136,12 +136,7 @@ final class Matching {
    * @param refusesAfter per racer, the time of the latest slot it owns if it is at its cap: it
    *     would refuse later ones; {@link Race#NEVER} below the cap
    */
-  record Assignment(char[] owners, int[] counts, long[] refusesAfter) {
-
-    boolean wouldRefuse(long arrival) {
-      return Race.timeOf(arrival) > refusesAfter[Race.racerOf(arrival)];
-    }
-  }
+  record Assignment(char[] owners, int[] counts, long[] refusesAfter) {}
 
   /** A slot that a racer holds. The one that it arrives at latest comes first. */
   private record Held(long time, int slot) implements Comparable<Held> {

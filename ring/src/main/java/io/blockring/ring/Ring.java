@@ -237,7 +237,7 @@ public final class Ring {
   }
 
   boolean wouldRefuse(long arrival) {
-    return assignment.wouldRefuse(arrival);
+    return Race.timeOf(arrival) > assignment.refusesAfter()[Race.racerOf(arrival)];
   }
 
   @Override
