@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import com.google.common.collect.Sets;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
@@ -121,11 +122,6 @@ final class NameChanges {
   /** Some stores show no ETag for a marker, but a change without one would mean a new folder. */
   private static String etagOf(@Nullable OpenObject marker) {
     return marker == null ? "" : marker.etag().isEmpty() ? ETAG_OF_NO_BYTES : marker.etag();
-  }
-
-  /** Returns the prefix of the folder that has a key or a prefix. */
-  static String parentOf(String name) {
-    return name.substring(0, name.lastIndexOf('/', name.length() - 2) + 1);
   }
 
   private static boolean isTop(String prefix) {
@@ -265,7 +261,7 @@ final class NameChanges {
    * Gives a folder a marker before its last name leaves, because it would vanish with that name.
    */
   private void keepFolder(User user, VolumeInfo volume, String leaving) throws ErrnoException {
-    String prefix = parentOf(leaving);
+    String prefix = Folder.ofName(volume.id(), leaving).prefix();
     if (!prefix.isEmpty()
         && !lookups.knowsOtherName(volume, prefix, leaving, files.scope())
         && firstEntries(volume, prefix).stream().allMatch(entry -> entry.name().equals(leaving))) {
@@ -358,7 +354,7 @@ final class NameChanges {
     commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
     OpenObject object = file == null ? files.current(volume, from) : null;
-    if (!parentOf(from).equals(parentOf(to))) {
+    if (!Folder.ofName(volume.id(), from).equals(Folder.ofName(volume.id(), to))) {
       keepFolder(user, volume, file == null && object == null ? from + "/" : from);
     }
     if (object != null) {

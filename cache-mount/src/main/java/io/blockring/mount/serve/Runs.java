@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import java.util.ArrayDeque;
@@ -131,7 +132,7 @@ final class Runs {
     String name = run.lastKnownName;
     if (run.lastKnown < index && run.length >= LONG_RUN && !name.equals(run.listedAfter)) {
       run.listedAfter = name;
-      lookups.listAhead(run.volume, NameChanges.parentOf(name), name);
+      lookups.listAhead(run.volume, Folder.ofName(run.volume.id(), name).prefix(), name);
     }
   }
 }
