@@ -35,7 +35,7 @@ class LocalBucketTest {
   private final LocalBucket own =
       new LocalBucket(
           bucket.copies(),
-          new Breaker(Duration.ofSeconds(2), Duration.ofSeconds(30), clock::get),
+          new Breaker(1, Duration.ofSeconds(2), Duration.ofSeconds(30), clock::get),
           Duration.ofSeconds(1),
           MOST,
           clock::get);

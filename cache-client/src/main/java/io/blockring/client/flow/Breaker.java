@@ -27,11 +27,6 @@ public final class Breaker {
   @GuardedBy("this")
   private String reason = "";
 
-  /** Creates a breaker that opens at the first failure. */
-  public Breaker(Duration firstPause, Duration longestPause, LongSupplier nanoTime) {
-    this(1, firstPause, longestPause, nanoTime);
-  }
-
   /**
    * Creates a closed breaker.
    *

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class BreakerTest {
   private final AtomicLong clock = new AtomicLong();
   private final Breaker breaker =
-      new Breaker(Duration.ofSeconds(2), Duration.ofSeconds(5), clock::get);
+      new Breaker(1, Duration.ofSeconds(2), Duration.ofSeconds(5), clock::get);
 
   @Test
   void leaves_the_bucket_alone_after_one_failure() {

@@ -118,7 +118,7 @@ public record VolumeFactory(
             budgets.counters(name, TierName.ORIGIN));
     return new LocalBucket(
         copies,
-        new Breaker(FIRST_PAUSE, LONGEST_PAUSE, System::nanoTime),
+        new Breaker(/* failuresToOpen= */ 1, FIRST_PAUSE, LONGEST_PAUSE, System::nanoTime),
         timeout,
         limits.maxConcurrentRequests(),
         System::nanoTime);
