@@ -149,12 +149,7 @@ final class CheckedBody {
     return trailer;
   }
 
-  /** The next {@link #PIECE_BYTES}, or the rest. An empty body has one empty piece. */
-  byte[] next() throws S3Exception {
-    return next(PIECE_BYTES);
-  }
-
-  /** Like {@link #next()}, with another size of the piece. */
+  /** The next {@code maxBytes}, or the rest. An empty body has one empty piece. */
   byte[] next(int maxBytes) throws S3Exception {
     byte[] piece = new byte[(int) Math.min(left, maxBytes)];
     try {

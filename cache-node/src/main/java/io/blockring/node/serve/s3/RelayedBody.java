@@ -116,7 +116,7 @@ final class RelayedBody extends InputStream {
     if (refusal == null) {
       try {
         progress.receives(true);
-        byte[] piece = body.next();
+        byte[] piece = body.next(CheckedBody.PIECE_BYTES);
         progress.receives(false);
         queue(piece);
         return;

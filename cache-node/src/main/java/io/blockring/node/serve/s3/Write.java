@@ -153,7 +153,7 @@ final class Write {
     }
     if (remakesOwnedFolder(body)) {
       requireRights(Act.CREATE);
-      body.next();
+      body.next(CheckedBody.PIECE_BYTES);
       return unchanged(new WriteResult(200, Map.of("etag", EMPTY_ETAG), Element.NONE), reply);
     }
     boolean isFree = mayOnlyCreate(request.key());
