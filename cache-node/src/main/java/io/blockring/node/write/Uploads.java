@@ -243,8 +243,7 @@ public final class Uploads {
       crc = Crcs.join(crc, block.getCrc(), block.getLength());
       CompletableFuture<Boolean> ofCaller = new CompletableFuture<>();
       CompletableFuture<?> uses = ofCaller.thenRun(loan::endSave);
-      List<Routes.Member> order = routes.candidates(block.getPlacementHash(), volume.replicas());
-      for (Routes.Member owner : order.subList(0, Math.min(order.size(), volume.replicas()))) {
+      for (Routes.Member owner : routes.owners(block.getPlacementHash(), volume.replicas())) {
         if (!part.getHoldersList().contains(owner.id())) {
           part = part.toBuilder().addHolders(owner.id()).build();
         }
