@@ -251,9 +251,13 @@ class S3HitsTest {
         Thread.sleep(20);
       }
       Files.write(object, CONTENT);
-      rot(0);
+      RawHttp.Response response;
+      do { // The old block may still be on its way to the disk.
+        rot(0);
+        response = http.get("/m/overwritten", range(0, 110_000));
+      } while (Arrays.equals(response.body(), Arrays.copyOf(old, 110_000)));
 
-      assertRight(http.get("/m/overwritten", range(0, 110_000)), 0, 110_000);
+      assertRight(response, 0, 110_000);
     }
   }
 
