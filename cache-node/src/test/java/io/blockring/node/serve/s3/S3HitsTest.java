@@ -3,6 +3,7 @@ package io.blockring.node.serve.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import com.google.common.collect.ObjectArrays;
 import io.blockring.client.credentials.PeerAuthority;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
@@ -237,7 +238,7 @@ class S3HitsTest {
     do {
       assertThat(Instant.now()).as("every hit took a thread").isBefore(deadline);
       dropPages();
-    } while (takesThread("/m/k", 110_000));
+    } while (takesThread("/m/k", 110_000, range(0, 110_000)));
   }
 
   /** Only an answer that begins anew can open the object again. */
@@ -269,14 +270,16 @@ class S3HitsTest {
   }
 
   /** A thread dump would be simpler, but can crash the JVM (JDK-8364343). */
-  private static boolean takesThread(String target, int length) throws IOException {
+  private static boolean takesThread(String target, int length, String... headers)
+      throws IOException {
     String trace = ReadScope.newTraceId();
     Path starts = folder.resolve("threads.jfr");
     try (Recording recording = new Recording();
         RawHttp http = connect(new Socket())) {
       recording.enable("jdk.VirtualThreadStart");
       recording.start();
-      assertRight(http.get(target, range(0, length), "x-blockring-trace: " + trace), 0, length);
+      assertRight(
+          http.get(target, ObjectArrays.concat(headers, "x-blockring-trace: " + trace)), 0, length);
       recording.dump(starts);
     }
     return RecordingFile.readAllEvents(starts).stream()
