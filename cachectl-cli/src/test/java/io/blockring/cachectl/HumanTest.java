@@ -3,7 +3,7 @@ package io.blockring.cachectl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.cachectl.screen.Human;
+import io.blockring.client.units.Human;
 import org.junit.jupiter.api.Test;
 
 class HumanTest {

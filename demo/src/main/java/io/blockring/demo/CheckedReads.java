@@ -1,6 +1,6 @@
 package io.blockring.demo;
 
-import io.blockring.cachectl.screen.Human;
+import io.blockring.client.units.Human;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.DemoFiles.Entry;
 import io.blockring.demo.DemoFiles.Verifier;

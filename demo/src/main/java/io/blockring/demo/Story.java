@@ -3,7 +3,7 @@ package io.blockring.demo;
 import io.blockring.cachectl.Environment;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.command.Cachectl;
-import io.blockring.cachectl.screen.Human;
+import io.blockring.client.units.Human;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.CheckedReads.Pass;

@@ -2,8 +2,8 @@ package io.blockring.warmup;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.read.ReadException;
-import io.blockring.client.units.ByteSize;
 import io.blockring.client.units.Durations;
+import io.blockring.client.units.Human;
 import io.blockring.warmup.WarmupPass.Kind;
 import io.blockring.warmup.WarmupResult.Outcome;
 import io.blockring.wire.v1.RoomReply;
@@ -276,10 +276,10 @@ final class WarmupRun {
               set.getPaths(0),
               "needs %s on %s, which has %s beside pins and kept sets: short by %s"
                   .formatted(
-                      ByteSize.rounded(need.getValue()),
+                      Human.bytes(need.getValue()),
                       owner,
-                      ByteSize.rounded(room),
-                      ByteSize.rounded(need.getValue() - room)));
+                      Human.bytes(room),
+                      Human.bytes(need.getValue() - room)));
         }
       } catch (ReadException e) {
         // A dry run cannot say that the set fits. A real run goes on with the next owners.

@@ -1,7 +1,5 @@
 package io.blockring.client.units;
 
-import java.util.List;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -61,17 +59,5 @@ public record ByteSize(long bytes) {
       power++;
     }
     return power == 0 ? Long.toString(value) : value + LETTERS.substring(power - 1, power) + ending;
-  }
-
-  /** Formats a size for people, with one decimal: {@code 1.5 TiB}. */
-  public static String rounded(long bytes) {
-    List<String> units = List.of("B", "KiB", "MiB", "GiB", "TiB", "PiB");
-    double amount = bytes;
-    int unit = 0;
-    while (amount >= 1024 && unit < units.size() - 1) {
-      amount /= 1024;
-      unit++;
-    }
-    return String.format(Locale.ROOT, "%.1f %s", amount, units.get(unit));
   }
 }

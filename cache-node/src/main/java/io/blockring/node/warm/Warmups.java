@@ -3,7 +3,7 @@ package io.blockring.node.warm;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Digest;
-import io.blockring.client.units.ByteSize;
+import io.blockring.client.units.Human;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
@@ -228,7 +228,7 @@ public final class Warmups implements AutoCloseable {
             .findFirst()
             .map(failure -> failure.getPath() + ": " + failure.getReason())
             .orElse(
-                ByteSize.rounded(end.getBytes().getTotal() - end.getBytes().getResident())
+                Human.bytes(end.getBytes().getTotal() - end.getBytes().getResident())
                     + " are missing");
     String more = end.getFailures() < 2 ? "" : "; and " + (end.getFailures() - 1) + " more";
     long seconds = Math.max(0, System.currentTimeMillis() - end.getCheckedEpochMillis()) / 1_000;

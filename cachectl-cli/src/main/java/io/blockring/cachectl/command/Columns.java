@@ -2,8 +2,8 @@ package io.blockring.cachectl.command;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.Json;
-import io.blockring.cachectl.screen.Human;
 import io.blockring.cachectl.screen.Table;
+import io.blockring.client.units.Human;
 import java.io.PrintStream;
 import java.util.LinkedHashMap;
 import java.util.List;

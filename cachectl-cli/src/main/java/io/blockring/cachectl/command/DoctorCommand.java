@@ -4,6 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
+import io.blockring.client.units.Human;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
@@ -45,7 +46,8 @@ final class DoctorCommand extends Subcommand {
     for (Json finding : findings) {
       List<String> targets = finding.texts("targets");
       String where =
-          names(finding.texts("nodes")) + (targets.isEmpty() ? "" : " -> " + names(targets));
+          Human.firstOf(finding.texts("nodes"), NAMES_SHOWN)
+              + (targets.isEmpty() ? "" : " -> " + Human.firstOf(targets, NAMES_SHOWN));
       out.printf(
           "%s: %s: %s (%s)%n",
           finding.text("severity"),
@@ -61,12 +63,5 @@ final class DoctorCommand extends Subcommand {
         report.number("nodes"),
         findings.isEmpty() ? "none" : findings.size(),
         omitted == 0 ? "" : ", and " + omitted + " that are not shown");
-  }
-
-  private static String names(List<String> nodes) {
-    int more = nodes.size() - NAMES_SHOWN;
-    return more <= 0
-        ? String.join(", ", nodes)
-        : String.join(", ", nodes.subList(0, NAMES_SHOWN)) + " and " + more + " more";
   }
 }

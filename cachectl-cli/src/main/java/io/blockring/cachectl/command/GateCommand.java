@@ -5,7 +5,7 @@ import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
-import io.blockring.cachectl.screen.Human;
+import io.blockring.client.units.Human;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -4,7 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
-import io.blockring.cachectl.screen.Human;
+import io.blockring.client.units.Human;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@ import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.admin.AdminClient;
 import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
-import io.blockring.cachectl.screen.Human;
+import io.blockring.client.units.Human;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.blockring.cachectl.screen;
 
+import io.blockring.client.units.Human;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Arrays;

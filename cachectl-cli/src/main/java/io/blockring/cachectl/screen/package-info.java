@@ -1,7 +1,4 @@
-/**
- * Formats output for people: tables, sizes, times and the terminal's screen. Nothing here knows of
- * clusters.
- */
+/** Draws tables and the terminal's screen. Nothing here knows of clusters. */
 @NullMarked
 package io.blockring.cachectl.screen;
 

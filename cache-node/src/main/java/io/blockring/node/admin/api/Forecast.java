@@ -1,6 +1,6 @@
 package io.blockring.node.admin.api;
 
-import io.blockring.client.units.ByteSize;
+import io.blockring.client.units.Human;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import io.blockring.store.BlockStore;
@@ -197,17 +197,11 @@ final class Forecast {
       if (member.hasStats() && coming > 0 && pins > room) {
         overfull.add(
             "%s would pin %s and can pin %s"
-                .formatted(member.getId(), ByteSize.rounded(pins), ByteSize.rounded(room)));
+                .formatted(member.getId(), Human.bytes(pins), Human.bytes(room)));
       }
     }
     return overfull.isEmpty()
         ? ""
-        : "pinned blocks would have no room: " + shortened(overfull) + PINS_ADVICE;
-  }
-
-  private static String shortened(List<String> texts) {
-    int shown = Math.min(5, texts.size());
-    String more = shown < texts.size() ? ", and %d more".formatted(texts.size() - shown) : "";
-    return String.join(", ", texts.subList(0, shown)) + more;
+        : "pinned blocks would have no room: " + Human.firstOf(overfull, 5) + PINS_ADVICE;
   }
 }

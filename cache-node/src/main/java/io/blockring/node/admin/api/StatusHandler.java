@@ -1,6 +1,7 @@
 package io.blockring.node.admin.api;
 
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.units.Human;
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Route;
@@ -22,7 +23,6 @@ import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsSample;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -135,7 +135,7 @@ public record StatusHandler(
                         "volume_bypassed",
                         volume,
                         "reads go to the bucket only, for "
-                            + seconds(until - System.currentTimeMillis())
+                            + Human.millis(until - System.currentTimeMillis())
                             + " more")));
     more.forEach(others -> problems.addAll(others.get()));
     return causes(problems);
@@ -219,14 +219,14 @@ public record StatusHandler(
               "repair_held",
               clusterName,
               "too much weight vanished at once, so no blocks are moved: waiting for "
-                  + firstOf(held, 5)
+                  + Human.firstOf(held, 5)
                   + ". Check their power and network: they return with their blocks. If they are"
                   + " lost, run cachectl repair --start, and the bucket sends their blocks again"));
     }
   }
 
   private void addAbsence(Member member, List<Problem> problems) {
-    String unseen = "unseen for " + seconds(cluster.unseenMillis(member.id()));
+    String unseen = "unseen for " + Human.millis(cluster.unseenMillis(member.id()));
     switch (member.liveness()) {
       case ALIVE -> {}
       case AWAY ->
@@ -253,16 +253,7 @@ public record StatusHandler(
               "peers_unreachable",
               view.selfId(),
               "these addresses of cluster.join do not answer: %s (%s)"
-                  .formatted(firstOf(seeds.keySet(), 10), seeds.values().iterator().next())));
+                  .formatted(Human.firstOf(seeds.keySet(), 10), seeds.values().iterator().next())));
     }
-  }
-
-  private static String firstOf(Collection<?> all, int most) {
-    String first = String.join(", ", all.stream().limit(most).map(Object::toString).toList());
-    return all.size() > most ? first + " and " + (all.size() - most) + " more" : first;
-  }
-
-  private static String seconds(long millis) {
-    return millis / 1_000 + " s";
   }
 }

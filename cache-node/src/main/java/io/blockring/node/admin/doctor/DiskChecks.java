@@ -1,6 +1,6 @@
 package io.blockring.node.admin.doctor;
 
-import io.blockring.client.units.ByteSize;
+import io.blockring.client.units.Human;
 import io.blockring.store.StoreStatistics;
 import io.blockring.wire.v1.Finding;
 import java.io.IOException;
@@ -36,9 +36,7 @@ public final class DiskChecks {
                 "store.disks",
                 "the block index, not the budget, makes %s evict: it holds %s of a budget of %s"
                     .formatted(
-                        disk.path(),
-                        ByteSize.rounded(disk.bytes()),
-                        ByteSize.rounded(disk.budgetBytes()))));
+                        disk.path(), Human.bytes(disk.bytes()), Human.bytes(disk.budgetBytes()))));
       }
     }
     double fill = (double) store.usedBytes() / Math.max(1, store.capacityBytes());
@@ -80,7 +78,7 @@ public final class DiskChecks {
           Diagnosis.DISK_OVERCOMMITTED.of(
               "store.disks",
               "the file system of %s has room for %s of blocks, but budgets of %s"
-                  .formatted(first.path(), ByteSize.rounded(room), ByteSize.rounded(budget))));
+                  .formatted(first.path(), Human.bytes(room), Human.bytes(budget))));
     }
   }
 }

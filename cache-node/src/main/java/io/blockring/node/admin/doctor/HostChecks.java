@@ -2,7 +2,7 @@ package io.blockring.node.admin.doctor;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockring.client.flow.HostShare;
-import io.blockring.client.units.ByteSize;
+import io.blockring.client.units.Human;
 import io.blockring.node.config.Amount;
 import io.blockring.node.config.MemoryPlan;
 import io.blockring.node.config.NodeSettings;
@@ -48,7 +48,7 @@ public final class HostChecks {
           Diagnosis.MEMORY_LOW.of(
               "limits.memory",
               "the node may take %s of %s, which leaves the page cache less than a quarter"
-                  .formatted(ByteSize.rounded(nodeBytes), ByteSize.rounded(hostBytes))));
+                  .formatted(Human.bytes(nodeBytes), Human.bytes(hostBytes))));
     }
     int processors = system.getAvailableProcessors();
     if (settings.limits().cpu() > processors) {
@@ -89,8 +89,8 @@ public final class HostChecks {
       findings.add(
           heldBack(
               isSet ? "limits.bytesInFlight" : isSqueezed ? "limits.memory" : CONTAINER,
-              ByteSize.rounded(memory.inFlightBytes()) + " in flight",
-              ByteSize.rounded(whole.bufferBytes())));
+              Human.bytes(memory.inFlightBytes()) + " in flight",
+              Human.bytes(whole.bufferBytes())));
     }
     return findings;
   }

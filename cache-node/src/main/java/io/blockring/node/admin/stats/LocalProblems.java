@@ -3,7 +3,7 @@ package io.blockring.node.admin.stats;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerHealth;
-import io.blockring.client.units.ByteSize;
+import io.blockring.client.units.Human;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.read.ReadCounters;
@@ -124,8 +124,7 @@ public final class LocalProblems {
           add.accept(
               "disk_full",
               "is full: its file system has %s free, and freeSpaceFloor is %s"
-                  .formatted(
-                      ByteSize.rounded(disk.freeBytes()), ByteSize.rounded(disk.freeFloorBytes())));
+                  .formatted(Human.bytes(disk.freeBytes()), Human.bytes(disk.freeFloorBytes())));
         }
       }
       case READ_ONLY -> add.accept("disk_read_only", "takes no new blocks: " + disk.trouble());

@@ -1,12 +1,12 @@
-package io.blockring.cachectl.screen;
+package io.blockring.client.units;
 
-import io.blockring.client.units.ByteSize;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Formats sizes, rates and times for people. */
+/** Formats sizes, rates, times and lists for people. */
 public final class Human {
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
 
@@ -19,6 +19,12 @@ public final class Human {
 
   public static String orDash(String text) {
     return text.isEmpty() ? "-" : text;
+  }
+
+  /** Names the first items and counts the others: {@code a, b and 3 more}. */
+  public static String firstOf(Collection<?> all, int most) {
+    String first = String.join(", ", all.stream().limit(most).map(Object::toString).toList());
+    return all.size() > most ? first + " and " + (all.size() - most) + " more" : first;
   }
 
   /** Formats a size as {@code 1.5 GiB}, in powers of 1024. */
