@@ -105,6 +105,7 @@ final class Ports {
           node.metadata,
           node.store,
           node.fills,
+          node.tiers::awaitCommit,
           node.memory,
           node.takeover(),
           node.background),

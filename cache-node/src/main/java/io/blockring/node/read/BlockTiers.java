@@ -159,6 +159,12 @@ public final class BlockTiers implements FillTiers {
   }
 
   private Answer readOwnDisks(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
+    awaitCommit(range);
+    return ownDisks.readIfWorthWaiting(range, sink, scope);
+  }
+
+  /** Waits up to 3 s for the key of a block that a write has just sent here. */
+  public void awaitCommit(BlockRange range) {
     CompletableFuture<?> commit = commits.getIfPresent(range.placementHash());
     if (commit != null
         && older.getIfPresent(range.version()) == null
@@ -168,7 +174,6 @@ public final class BlockTiers implements FillTiers {
             .join()) {
       older.put(range.version(), true);
     }
-    return ownDisks.readIfWorthWaiting(range, sink, scope);
   }
 
   /** Notes the end of a save. After a rename, its blocks are awaited as after a commit. */

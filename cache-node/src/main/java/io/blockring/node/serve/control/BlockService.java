@@ -55,6 +55,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -78,6 +79,7 @@ public final class BlockService extends Service {
   private final MetadataCache metadata;
   private final BlockStore store;
   private final Fills fills;
+  private final Consumer<BlockRange> awaitCommit;
   private final MemoryTier memory;
   private final ThreadFactory background;
 
@@ -93,6 +95,7 @@ public final class BlockService extends Service {
       MetadataCache metadata,
       BlockStore store,
       Fills fills,
+      Consumer<BlockRange> awaitCommit,
       MemoryTier memory,
       Takeover takeover,
       ThreadFactory background) {
@@ -101,6 +104,7 @@ public final class BlockService extends Service {
     this.metadata = metadata;
     this.store = store;
     this.fills = fills;
+    this.awaitCommit = awaitCommit;
     this.memory = memory;
     this.background = background;
     this.warmUps = new Semaphore(fills.forOthersThanReaders(), true);
@@ -201,9 +205,16 @@ public final class BlockService extends Service {
 
   private KeepCounts keep(KeepAction action, KeepBlocksRequest request) {
     Version version = version(request.getVersion());
-    KeepCounts sum = KeepCounts.NONE;
-    for (int block : ControlWire.blocks(request.getBlocks())) {
+    RoaringBitmap blocks = ControlWire.blocks(request.getBlocks());
+    // A save ends before its blocks have their keys. Those would outlast an eviction.
+    for (int block : blocks) {
       checkBlock(version, block);
+      if (!store.contains(version.block(block))) {
+        awaitCommit.accept(BlockRange.whole(version, block));
+      }
+    }
+    KeepCounts sum = KeepCounts.NONE;
+    for (int block : blocks) {
       if (action == KeepAction.EVICT) {
         memory.forget(BlockRange.whole(version, block));
       }

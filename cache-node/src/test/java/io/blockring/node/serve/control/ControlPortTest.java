@@ -53,6 +53,7 @@ import io.blockring.node.volumes.BucketHealth;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.origin.OriginSource;
+import io.blockring.store.CellChecksums;
 import io.blockring.wire.v1.BlockOfferReply;
 import io.blockring.wire.v1.BlockOfferReply.Outcome;
 import io.blockring.wire.v1.BlocksGrpc;
@@ -89,6 +90,7 @@ import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -125,6 +127,7 @@ class ControlPortTest {
   private final MemberClient client =
       new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
   private Duration handshakeTimeout = DEADLINE;
+  private volatile Consumer<BlockRange> commit = _ -> {};
   private final List<MetadataCache> caches = new ArrayList<>();
   private ClusterState state;
   private Cluster cluster;
@@ -199,7 +202,14 @@ class ControlPortTest {
             _ -> Warmup.getDefaultInstance()),
         new NamesService(volumes, metadata),
         new BlockService(
-            volumes, metadata, store, fills, memory, takeover, Thread.ofVirtual().factory()));
+            volumes,
+            metadata,
+            store,
+            fills,
+            block -> commit.accept(block),
+            memory,
+            takeover,
+            Thread.ofVirtual().factory()));
   }
 
   /** One sample whose time is the window; a window of 0 breaks it. */
@@ -584,6 +594,29 @@ class ControlPortTest {
 
     assertThat(client.purge(address, List.of(version), scope).getDone()).isEqualTo(1);
     assertThat(client.residency(address, version, DEADLINE).isEmpty()).isTrue();
+  }
+
+  @Test
+  void an_eviction_right_after_a_save_waits_until_the_blocks_have_their_keys() throws Exception {
+    origin.put("k", "\"1\"", new byte[VOLUME.blockBytes() + 7]);
+    Version saved = origin.version(new ObjectName(VOLUME.id(), "k"), VOLUME.blockBytes());
+    // The first block has arrived long ago, so only the last one is known to await its key.
+    commit =
+        awaited -> {
+          for (int block = 0; block < 2 && awaited.blockIndex() == 1; block++) {
+            try (var room = store.reserve(saved.block(block), VOLUME.id(), 0, 7)) {
+              Objects.requireNonNull(room)
+                  .commit(ByteBuffer.allocate(7), new CellChecksums(7), false)
+                  .join();
+            }
+          }
+        };
+
+    KeepBlocksReply evicted =
+        client.keepBlocks(
+            address, saved, RoaringBitmap.bitmapOf(0, 1), KeepBlocksRequest.Action.EVICT, DEADLINE);
+
+    assertThat(evicted.getDone()).isEqualTo(2);
   }
 
   @Test
