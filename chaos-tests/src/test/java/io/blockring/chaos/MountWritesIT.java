@@ -224,7 +224,7 @@ class MountWritesIT {
               .redirectErrorStream(true)
               .redirectOutput(log.toFile())
               .start();
-      await("the warm rows begin", () -> Files.readString(log).contains("warm, one stream"));
+      await("the warm rows begin", () -> Files.readString(log).contains("measuring: warm"));
       if (isSignal) {
         bench.destroy();
       } else {
@@ -240,9 +240,9 @@ class MountWritesIT {
 
   @Test
   @Tag("long")
-  void bench_repeats_a_warm_row_that_the_bucket_has_helped() throws Exception {
+  void bench_reads_its_partly_cached_save_and_repeats_a_row_that_the_bucket_has_helped()
+      throws Exception {
     Path folder = Files.createDirectories(here.path("bench-again"));
-    Files.readAllBytes(Files.write(folder.resolve("large"), new byte[16 << 20]));
     Path log = home.resolve("bench-again.log");
     AtomicInteger reports = new AtomicInteger();
     HttpServer admin = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -258,7 +258,8 @@ class MountWritesIT {
             try (InputStream answer = node.openStream()) {
               String json =
                   new String(answer.readAllBytes(), UTF_8)
-                      .replaceAll("(\"bucketBytes\": ?\"?)\\d+", "$1" + helped);
+                      .replaceAll("(\"bucketBytes\": ?\"?)\\d+", "$1" + helped)
+                      .replaceAll("(\"residentBytes\": ?\"?)\\d+", "$1" + 7);
               call.sendResponseHeaders(200, json.getBytes(UTF_8).length);
               call.getResponseBody().write(json.getBytes(UTF_8));
             }
