@@ -84,7 +84,7 @@ public record StoreSettings(
    * is a miss, and the disk has failed once.
    */
   Duration slowReadLimit() {
-    return readDeadline.dividedBy(4);
+    return Duration.ofNanos(readDeadline.toNanos() / 4);
   }
 
   /** With more bytes that are not yet durable, the disk cannot keep up. */
