@@ -175,8 +175,11 @@ public final class FileCache implements AutoCloseable {
   public void keepSmall(Version version, ByteBuffer bytes, Runnable release) {
     Runnable write =
         () -> {
-          packs.write(version, bytes);
-          release.run();
+          try {
+            packs.write(version, bytes);
+          } finally {
+            release.run();
+          }
         };
     if (!packer.tryExecute(write)) {
       release.run();

@@ -301,17 +301,17 @@ public final class WriteMarks {
   }
 
   private static void uninterrupted(Step step) throws IOException {
-    CompletableFuture<@Nullable Exception> failure = new CompletableFuture<>();
+    CompletableFuture<@Nullable Throwable> failure = new CompletableFuture<>();
     Thread.startVirtualThread(
         () -> {
           try {
             step.run();
             failure.complete(null);
-          } catch (IOException | InterruptedException | RuntimeException e) {
+          } catch (Exception | Error e) {
             failure.complete(e);
           }
         });
-    Exception cause = failure.join();
+    Throwable cause = failure.join();
     if (cause != null) {
       throw new IOException(cause.getMessage(), cause);
     }
