@@ -45,7 +45,7 @@ record DiskPins(Disk disk, BlockTable table) {
   KeepCounts evict(long fingerprint) {
     synchronized (table) {
       if (isPinned(fingerprint)) {
-        return KeepCounts.ofRefused("it is pinned: unpin it first");
+        return KeepCounts.ofRefused("it is pinned: remove the warm-up that pins it");
       }
       KeepCounts counts = doneIfHere(fingerprint);
       disk.drop(fingerprint, BlockStore.DropReason.ASKED);

@@ -55,7 +55,10 @@ final class JournalCommand implements Callable<Integer> {
   @Option(names = "--id", paramLabel = "ID", description = "Retry or discard only this file.")
   private String id = "";
 
-  @Option(names = "--output", paramLabel = "FORMAT", description = "table or json. Default: table.")
+  @Option(
+      names = {"-o", "--output"},
+      paramLabel = "FORMAT",
+      description = "table or json. Default: table.")
   private Output output = Output.table;
 
   @Override

@@ -724,11 +724,14 @@ class CommandsTest {
   @Test
   void warmups_are_listed_shown_and_changed() {
     String one =
-        node.example("GET /api/v1/warmups/w-1").replaceFirst("(\"freshness\": ?\")", "$1immutable");
+        node.example("GET /api/v1/warmups/w-1")
+            .replaceFirst("(\"freshness\": ?\")", "$1immutable")
+            .replaceFirst("(\"pin\": ?)\\w+", "$1true")
+            .replaceFirst("(\"keep\": ?)\\w+", "$1false");
     node.script("GET /api/v1/warmups", Reply.json("{\"warmups\":[" + one + "]}"));
     node.script("GET /api/v1/warmups/w-1/history", Reply.json("{\"runs\":[" + one + "]}"));
     assertThat(cli.run("warmup", "list").out())
-        .contains("CHECKED", "FRESHNESS", "immutable")
+        .contains("CHECKED", "OPTIONS", "pin immutable")
         .containsPattern("w-1   gpu-01  fetching .* ago");
     assertThat(cli.run("warmup", "show", "w-1").out()).contains("vae.safetensors: the bucket");
     for (String action : List.of("pause", "resume", "cancel")) {
@@ -737,6 +740,14 @@ class CommandsTest {
     }
     node.script("DELETE /api/v1/warmups/w-1", Reply.json(one));
     assertThat(cli.run("warmup", "remove", "w-1").out()).isEqualTo("w-1 is forgotten\n");
+  }
+
+  @Test
+  void a_wrong_time_is_named_as_it_was_written() {
+    assertThat(cli.run("status", "--timeout", "30m").err()).contains("30m", "from 1ms to 5m");
+    assertThat(cli.run("status", "--timeout", "5").err())
+        .contains("'--timeout': '5' is not a duration")
+        .doesNotContain("Exception");
   }
 
   @Test

@@ -744,7 +744,7 @@ class MountWritesIT {
     try (LocalCluster cluster = LocalCluster.start(home.resolve("keyed"), plan)) {
       cluster.awaitReady(WITHIN);
       LocalNode node = cluster.node(1);
-      assertThat(refusal(node, "/models")).contains("none of them has the mount's write token");
+      assertThat(refusal(node, "/models")).contains("none has the token of --write-token-file");
       assertThat(refusal(node, "/models", "--write-token-file=" + token))
           .contains("key team has the paths /models/team/");
       Path directory = Files.createDirectories(home.resolve("all"));

@@ -94,13 +94,13 @@ public final class Human {
   /**
    * Reads {@code 500MB/s}, or {@code 500MB}.
    *
-   * @return bytes a second, more than 0
+   * @return bytes a second, at least a million
    * @throws IllegalArgumentException names the text and the form
    */
   public static long rate(String text) {
     long bytes = ByteSize.parse(text.replaceFirst("/s$", "")).bytes();
-    if (bytes == 0) {
-      throw new IllegalArgumentException("'" + text + "' is not above 0");
+    if (bytes < 1_000_000) { // Whoever writes 500 does not mean bytes.
+      throw new IllegalArgumentException("'" + text + "' is not 1MB/s or more");
     }
     return bytes;
   }

@@ -99,7 +99,7 @@ public record WriteService(
       ApiKey writer = now.isEmpty() ? ApiKey.ANYONE : now.ofToken(WireText.unescape(caller.token));
       if (writer == null) {
         return refusal(
-            Status.DENIED, "the nodes have keys, and none of them has the mount's write token");
+            Status.DENIED, "the nodes have keys, and none has the token of --write-token-file");
       } else if (!writer.mayWrite()) {
         asked.learn(writer, request);
         return refusal(Status.DENIED, "key " + writer.name() + " needs the role mount or writer");

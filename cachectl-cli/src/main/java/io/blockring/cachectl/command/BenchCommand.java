@@ -86,7 +86,7 @@ final class BenchCommand extends Subcommand {
       long bytes = Math.min(Math.min(room(), staging / 3), Math.max(16, streams) * PIECE_BYTES);
       List<Piece> saved = bytes >= 16 * MIB ? List.of(new Piece(own, 0, bytes)) : List.of();
       String lack = bytes < staging / 3 ? FULL : "the staging disk has little room";
-      String refusal = "this user cannot write there, or the mount did not tell its staging room";
+      String refusal = "the mount is read-only for this user, or has not told its staging room";
       measure("save", Work.SAVE, saved, 1, staging < 0 ? refusal : lack);
       evict(own);
       List<Piece> large = readCold("large", own, 16 * MIB, Long.MAX_VALUE, streams);

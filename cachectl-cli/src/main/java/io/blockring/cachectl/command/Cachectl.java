@@ -169,13 +169,21 @@ public final class Cachectl {
       node.addSubcommand(new DrainCommand());
     }
     root.prepare(line);
-    return line.registerConverter(Duration.class, Durations::parse)
+    return line.registerConverter(Duration.class, Cachectl::duration)
         .setUsageHelpWidth(100)
         .setAllowSubcommandsAsOptionParameters(true)
         .setOut(new PrintWriter(environment.out(), true, StandardCharsets.UTF_8))
         .setErr(new PrintWriter(environment.err(), true, StandardCharsets.UTF_8))
         .setParameterExceptionHandler((failure, _) -> root.refuse(failure))
         .setExecutionExceptionHandler((failure, command, parsed) -> root.fail(failure));
+  }
+
+  private static Duration duration(String text) {
+    try {
+      return Durations.parse(text);
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.TypeConversionException(e.getMessage()); // Shown without its class.
+    }
   }
 
   static Set<String> commandNames() {

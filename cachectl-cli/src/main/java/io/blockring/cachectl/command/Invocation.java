@@ -9,6 +9,7 @@ import io.blockring.cachectl.admin.Login;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.credentials.ContextFile;
 import io.blockring.client.host.Mounted;
+import io.blockring.client.units.Durations;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -147,7 +148,7 @@ public final class Invocation {
   public AdminClient client(Duration otherwise) throws CommandFailure {
     Duration chosen = timeout == null ? otherwise : timeout;
     if (chosen.isZero() || chosen.compareTo(MAX_TIMEOUT) > 0) {
-      throw CommandFailure.mustBe("--timeout", chosen.toMillis() + " ms", "from 1ms to 5m");
+      throw CommandFailure.mustBe("--timeout", Durations.format(chosen), "from 1ms to 5m");
     }
     return clientWithin(chosen);
   }

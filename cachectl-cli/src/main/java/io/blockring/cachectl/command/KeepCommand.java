@@ -132,7 +132,7 @@ abstract sealed class KeepCommand extends Subcommand {
       name = "evict",
       description = {
         "Lets every node forget what it has of everything below a path; readers fetch it anew.",
-        "Pinned blocks stay, and the exit status is 4: unpin them first."
+        "Pinned blocks stay, and the exit status is 4: remove the warm-up that pins them."
       },
       footer = "  cachectl evict /models/old")
   static final class Evict extends KeepCommand {

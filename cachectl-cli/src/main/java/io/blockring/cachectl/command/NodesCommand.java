@@ -98,7 +98,7 @@ final class NodesCommand extends Subcommand {
 
     @Command(
         description = {
-          "Pins a node's share of the ring.",
+          "Sets a node's share of the ring.",
           "With weight 0 the node owns nothing and serves what it holds. The change is refused when"
               + " pinned blocks have no room where they go."
         },

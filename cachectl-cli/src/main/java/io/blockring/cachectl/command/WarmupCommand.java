@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
       "  cachectl warmup /models/sd --wait",
       "  cachectl warmup hf://sentence-transformers/all-MiniLM-L6-v2@main --wait",
       "  cachectl warmup /data/imagenet --freshness 24h",
-      "  cachectl warmup /models/sd --name sd --keep --pin --include *.safetensors",
+      "  cachectl warmup /models/sd --name sd --keep --pin --include '*.safetensors'",
       "  cachectl warmup --from-file list.txt --rate 5GB/s --wait --timeout 15m",
       "  cachectl warmup list"
     })

@@ -129,7 +129,13 @@ record WarmupView(Invocation invocation) {
         .addBytes(">OF", "bytes", "total")
         .add(">FAILED", one -> one.number("failures"))
         .add("STARTED", one -> Human.instant(one.number("startedEpochMillis")))
-        .add("FRESHNESS", one -> Human.orDash(one.object("set").text("freshness")))
+        .add("OPTIONS", one -> options(one.object("set")))
         .add("PATHS", one -> String.join(" ", one.object("set").texts("paths")));
+  }
+
+  /** Names what lasts until the warm-up is removed. */
+  private static String options(Json set) throws CommandFailure {
+    String flags = (set.flag("pin") ? "pin " : "") + (set.flag("keep") ? "keep " : "");
+    return Human.orDash((flags + set.text("freshness")).strip());
   }
 }

@@ -26,7 +26,7 @@ class ReferencePageTest {
       `./mvnw -pl cachectl-cli -am test -Dtest=ReferencePageTest -Dsurefire.failIfNoSpecifiedTests=false -Dreference=write`.
 
       Tables round sizes (1 KiB = 1024 bytes); `-o json` prints the [admin API](openapi.yaml)'s own answers with exact numbers:
-      `ls` and `context list` one object a line, `warmup --wait` one document for each new state. ProgressLine and errors go to standard error.
+      `ls` and `context list` one object a line, `warmup --wait` one document for each new state. Progress and errors go to standard error.
 
       Several addresses are tried in turn: the next when one cannot be reached; after something was sent, only for questions, never for
       orders. The configuration file:

@@ -1,9 +1,8 @@
-package io.blockring.cachectl;
+package io.blockring.client.units;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.units.Human;
 import org.junit.jupiter.api.Test;
 
 class HumanTest {
@@ -38,10 +37,10 @@ class HumanTest {
   }
 
   @Test
-  void rates_are_sizes_above_zero() {
+  void rates_are_sizes_of_at_least_a_megabyte() {
     assertThat(Human.rate("500MB/s")).isEqualTo(500_000_000);
     assertThat(Human.rate("1GiB")).isEqualTo(1 << 30);
-    for (String wrong : new String[] {"0MB/s", "fast", "5MB/h"}) {
+    for (String wrong : new String[] {"0MB/s", "500", "fast", "5MB/h"}) {
       assertThatThrownBy(() -> Human.rate(wrong))
           .as(wrong)
           .isInstanceOf(IllegalArgumentException.class)
