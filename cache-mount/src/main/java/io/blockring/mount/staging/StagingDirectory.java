@@ -16,6 +16,7 @@ import io.blockring.mount.kernel.ErrnoException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.lang.ScopedValue.CallableOp;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.CharacterCodingException;
@@ -57,11 +58,6 @@ public final class StagingDirectory implements AutoCloseable {
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
   private static final String RENAME = "rename-";
   private static final Pattern FILE = Pattern.compile("([0-9a-f]{12})\\.(data|sums|state|next)");
-
-  /** Work that may block in the kernel. */
-  interface DiskWork<T> {
-    T run() throws IOException;
-  }
 
   /** The id of the running kernel. What was written under another id may have met a power loss. */
   final String boot;
@@ -273,13 +269,13 @@ public final class StagingDirectory implements AutoCloseable {
   }
 
   /** Does work of the disk on a platform thread. The caller is not interrupted out of it. */
-  <T> T onDisk(DiskWork<T> work) throws ErrnoException {
+  <T> T onDisk(CallableOp<T, IOException> work) throws ErrnoException {
     addWorking(1);
     try {
       if (!Thread.currentThread().isVirtual()) {
-        return work.run();
+        return work.call();
       }
-      return Futures.getUnchecked(Futures.submit(work::run, disk));
+      return Futures.getUnchecked(Futures.submit(work::call, disk));
     } catch (IOException
         | UncheckedExecutionException
         | ExecutionError
