@@ -80,10 +80,8 @@ public final class HostChecks {
               "threads for %d processors".formatted(processors),
               whole.processors()));
     }
-    if (whole.bufferBytes() <= HostShare.BASE_BUFFER_BYTES) {
-      return findings;
-    }
-    if (memory.inFlightBytes() <= whole.bufferBytes() / 2) {
+    if (whole.bufferBytes() > HostShare.BASE_BUFFER_BYTES
+        && memory.inFlightBytes() <= whole.bufferBytes() / 2) {
       boolean isSet = settings.limits().bytesInFlight().unit() != Amount.Unit.AUTO;
       boolean isSqueezed = memory.inFlightBytes() < seen.bufferBytes();
       findings.add(
