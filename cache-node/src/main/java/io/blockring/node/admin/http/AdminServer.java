@@ -1,5 +1,6 @@
 package io.blockring.node.admin.http;
 
+import com.google.common.collect.Maps;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.client.flow.Permits;
 import io.blockring.node.serve.http.ConnectionLimit;
@@ -10,7 +11,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,7 +47,8 @@ public final class AdminServer implements AutoCloseable {
   private final @Nullable TlsIdentity tls;
   private final AdminAccess access;
   private final Consumer<AuditEntry.Builder> audit;
-  private final Map<RequestKind, Permits> pools = new EnumMap<>(RequestKind.class);
+  private final Map<RequestKind, Permits> pools =
+      Maps.toMap(List.of(RequestKind.values()), kind -> new Permits(kind.label, kind.limit));
   private final List<Route> routes;
   private final ConnectionLimit connections =
       new ConnectionLimit("admin", AdminLimits.MAX_CONNECTIONS, new LongAdder());
@@ -72,9 +73,6 @@ public final class AdminServer implements AutoCloseable {
     addConsole();
     routes.add(
         probe("/metrics", () -> Reply.text(200, "text/plain; version=0.0.4", metrics.get())));
-    for (RequestKind kind : RequestKind.values()) {
-      pools.put(kind, new Permits(kind.label, kind.limit));
-    }
   }
 
   /** {@code /readyz}: 200 while the node should get readers, else 503. */
