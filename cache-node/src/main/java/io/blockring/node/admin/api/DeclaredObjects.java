@@ -33,19 +33,15 @@ import org.jspecify.annotations.Nullable;
  * owner's document says is written before the thing itself, and removed after it: whatever breaks
  * off in between shows as drift, and the same request again ends it.
  */
-public final class DeclaredObjects {
+public record DeclaredObjects(ClusterState clusterState, Map<Kind, Declarable> kinds) {
   private static final Set<State> DRIFT = Set.of(State.CHANGED, State.MISSING);
   private static final String OWNER = "[A-Za-z0-9][A-Za-z0-9._/-]{0,62}";
 
   /** Kind of the records with what each owner applied last; changes by hand differ from them. */
   private static final String APPLIED = "declared";
 
-  private final ClusterState clusterState;
-  private final Map<Kind, Declarable> kinds = new EnumMap<>(Kind.class);
-
-  public DeclaredObjects(ClusterState clusterState, Map<Kind, Declarable> kinds) {
-    this.clusterState = clusterState;
-    this.kinds.putAll(kinds);
+  public DeclaredObjects {
+    kinds = new EnumMap<>(kinds);
   }
 
   /**
