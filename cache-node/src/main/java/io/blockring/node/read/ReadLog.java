@@ -49,7 +49,9 @@ public final class ReadLog {
    */
   public void ended(ReadScope scope, long begunNanos, Object step, @Nullable Object failure) {
     long now = nanoTime.getAsLong();
-    if (failure != null || now - begunNanos >= SLOW_NANOS || scope.traceId().startsWith(DEBUG)) {
+    // A reader that has left is no failure of the cluster.
+    boolean hasFailed = failure != null && !Thread.currentThread().isInterrupted();
+    if (hasFailed || now - begunNanos >= SLOW_NANOS || scope.traceId().startsWith(DEBUG)) {
       write(scope, (now - begunNanos) / 1_000_000, step, failure);
     }
   }

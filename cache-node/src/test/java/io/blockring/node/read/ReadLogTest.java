@@ -15,6 +15,18 @@ class ReadLogTest {
   private final ReadLog log = new ReadLog(lines::add, () -> now);
 
   @Test
+  void a_reader_that_has_left_is_not_logged_as_a_failure() {
+    Thread.currentThread().interrupt();
+    try {
+      log.ended(ReadScope.forReader(1_000), now, "open of /models/a", "no member could tell");
+    } finally {
+      assertThat(Thread.interrupted()).isTrue();
+    }
+
+    assertThat(lines).isEmpty();
+  }
+
+  @Test
   void logs_failed_slow_and_marked_reads_only() {
     now = 999_000_000;
     log.ended(SCOPE, 0, "quick", null);
