@@ -748,6 +748,7 @@ class CommandsTest {
     assertThat(cli.run("status", "--timeout", "5").err())
         .contains("'--timeout': '5' is not a duration")
         .doesNotContain("Exception");
+    assertThat(cli.run("bench", "/mnt/models", "--time", "0s").code()).isEqualTo(64);
   }
 
   @Test

@@ -70,6 +70,9 @@ final class BenchCommand extends Subcommand {
     if (streams < 1 || streams > 128) {
       throw CommandFailure.mustBe("--streams", streams, "from 1 to 128");
     }
+    if (time.isZero()) {
+      throw CommandFailure.mustBe("--time", "0s", "1ms or more");
+    }
     Path folder = isMounted(Path.of(path)) ? Path.of(path) : Path.of("/mnt", invocation.path(path));
     if (!isMounted(folder)) {
       throw new CommandFailure(
