@@ -147,7 +147,8 @@ abstract sealed class KeepCommand extends Subcommand {
         "Makes every node forget everything below a path; readers fetch it anew.",
         "Nodes forget the blocks, also pinned ones, and which versions are current. Kept warm-ups"
             + " bring theirs in again. Asks before it does so. Exits with status 3 when nodes did"
-            + " not answer: they still have what they had."
+            + " not answer: they still have what they had.",
+        "Purge a file before you overwrite or delete it: nodes soon forget the name of its blocks."
       },
       footer = {"  cachectl purge /models/sd", "  cachectl purge /models/sd /models/llm --yes"})
   static final class Purge extends KeepCommand {
