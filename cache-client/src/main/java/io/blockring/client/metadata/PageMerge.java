@@ -1,5 +1,6 @@
 package io.blockring.client.metadata;
 
+import io.blockring.client.names.Blocks;
 import io.blockring.wire.v1.PageChanges;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -20,6 +21,10 @@ public final class PageMerge {
 
   private final PageChanges.Builder changes = PageChanges.newBuilder();
   private final Collection<Page> emptied = new ConcurrentLinkedQueue<>();
+  private final List<Replaced> replaced = new ArrayList<>();
+
+  /** What was known of a file before it was deleted or changed. */
+  public record Replaced(Folder folder, Fact fact) {}
 
   /** Consecutive ranges that have the same listing. */
   private record Run(String after, Span listed, List<Fact> facts) {}
@@ -31,6 +36,11 @@ public final class PageMerge {
   /** Returns the empty listings of the folders that are absent, but may still have names. */
   public Collection<Page> emptiedFolders() {
     return emptied;
+  }
+
+  /** Returns the files of 4 MiB or more that may be deleted or changed. */
+  public List<Replaced> replaced() {
+    return replaced;
   }
 
   /**
@@ -144,6 +154,12 @@ public final class PageMerge {
     boolean isOther = before == null || !now.agreesWith(before);
     if (isKnown && (isOther || (before != null && before.isSettled() && !now.isSettled()))) {
       changes.setContradicted(changes.getContradicted() + 1);
+    }
+    if (isOther
+        && before != null
+        && before.entry() != null
+        && before.entry().size() >= Blocks.DEFAULT_BLOCK_BYTES) {
+      replaced.add(new Replaced(folder, before));
     }
     if (folder.isChild(now.name())) {
       // A doubt or a late answer may have left names in a folder that was never known here.

@@ -84,6 +84,7 @@ public final class MetadataCache implements AutoCloseable {
   public final Notes notes;
   final Refresher refresher;
   final PageHandoff handoff;
+  final DeadVersions dead;
   private final PeriodicTask renewals;
   private final PeriodicTask expiry =
       PeriodicTask.onVirtualThread("lease-expiry", Validity.REVOCABLE_LEASE, this::expire);
@@ -140,6 +141,7 @@ public final class MetadataCache implements AutoCloseable {
     resolver = new Resolver(pages, lookups, sweeps, refresher, rules, clock, counters);
     listings = new Listings(volumes, client, pages, clock);
     notes = new Notes(pages, calls, clock);
+    dead = new DeadVersions(pages, volumes, members);
     members.cluster().onChange(this::follow);
   }
 
@@ -201,6 +203,7 @@ public final class MetadataCache implements AutoCloseable {
     refresher.start();
     renewals.start();
     handoff.start();
+    dead.task.start();
   }
 
   /** Returns when the members that answer have the pages that they own. */
@@ -231,6 +234,7 @@ public final class MetadataCache implements AutoCloseable {
     renewals.close();
     refresher.close();
     handoff.close();
+    dead.task.close();
     marked.awaitRecorded(_ -> true);
     store.close();
   }

@@ -36,9 +36,11 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -61,6 +63,7 @@ public final class OwnedPages {
   private static final int MAX_COMPLETED_RANGES = 50_000;
   private static final int MAX_PAGES_IN_OFFER = 2_000;
   private static final int MAX_CONCURRENT_OFFERS = 32;
+  private static final int MAX_REPLACED = 10_000;
   private static final int EMPTYING_SECONDS = 2;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -74,6 +77,9 @@ public final class OwnedPages {
 
   /** The shards that have taken evidence since {@link PageHandoff} last looked at their sizes. */
   final Set<Shard> grown = ConcurrentHashMap.newKeySet();
+
+  /** The files that {@link DeadVersions} has yet to look at. One that does not fit is left out. */
+  final BlockingQueue<PageMerge.Replaced> replaced = new LinkedBlockingQueue<>(MAX_REPLACED);
 
   /** The end of each range that was completed from other members, by its start. */
   private final Cache<Folder, NavigableMap<String, String>> completed =
@@ -319,6 +325,7 @@ public final class OwnedPages {
     if (merge.changes().getContradicted() > 0) {
       store.commit();
     }
+    merge.replaced().forEach(replaced::offer);
     urgent.forEach(this::sendCopies);
     evidence.stream()
         .filter(page -> page.data().getHasDoubts())
@@ -357,11 +364,13 @@ public final class OwnedPages {
   /** Stores the facts of a write, which the other owner hears of too. The caller commits them. */
   void keep(Collection<Page> evidence) {
     Placement placement = placement();
+    PageMerge merge = new PageMerge();
     for (Page page : evidence.stream().flatMap(one -> placement.cut(one).stream()).toList()) {
       Shard shard = placement.shardOf(page);
-      store.merge(page, new PageMerge(), placement.otherHolders(shard));
+      store.merge(page, merge, placement.otherHolders(shard));
       grown.add(shard);
     }
+    merge.replaced().forEach(replaced::offer);
   }
 
   /** Gives pages to another holder. Returns whether it has taken them. */

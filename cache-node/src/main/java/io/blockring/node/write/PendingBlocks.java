@@ -222,6 +222,7 @@ public final class PendingBlocks implements AutoCloseable {
           .thenCompose(_ -> store.rename(key, named, version.blockLength(key.index())))
           .completeOnTimeout(false, waitMillis, TimeUnit.MILLISECONDS)
           .join();
+      store.setCopy(named, false); // The same version may have been deleted before.
       return store.contains(named);
     } finally {
       pending.invalidate(key);
@@ -236,12 +237,13 @@ public final class PendingBlocks implements AutoCloseable {
     List<BlockRange> owned =
         IntStream.range(0, version.blockCount())
             .mapToObj(index -> BlockRange.whole(version, index))
-            .filter(block -> tiers.isOwner(block) && !store.contains(block.key()))
+            .filter(tiers::isOwner)
             .toList();
+    owned.forEach(block -> store.setCopy(block.key(), false));
     try {
       BoundedThreads.forEach(
           CONCURRENT_BLOCKS,
-          owned,
+          owned.stream().filter(block -> !store.contains(block.key())).toList(),
           block -> {
             ReadScope scope = ReadScope.of(TrafficClass.WARM_UP, STEP_DEADLINE);
             if (mayAskBucket) {

@@ -36,6 +36,8 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.ParallelListing;
 import io.blockring.wire.v1.BlocksGrpc;
+import io.blockring.wire.v1.KeepBlocksReply;
+import io.blockring.wire.v1.KeepBlocksRequest;
 import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.ResidencyReply;
@@ -117,8 +119,18 @@ final class TestedCaches implements AutoCloseable {
   /** A member runs this before it takes pages from another. */
   volatile Consumer<PageOffer> beforeOffer = _ -> {};
 
+  /** What the members were asked to do with their blocks. */
+  final Queue<KeepBlocksRequest> keepRequests = new ConcurrentLinkedQueue<>();
+
   private final BindableService blocks =
       new BlocksGrpc.BlocksImplBase() {
+        @Override
+        public void keepBlocks(KeepBlocksRequest request, StreamObserver<KeepBlocksReply> reply) {
+          keepRequests.add(request);
+          reply.onNext(KeepBlocksReply.getDefaultInstance());
+          reply.onCompleted();
+        }
+
         @Override
         public void getResidency(ResidencyRequest request, StreamObserver<ResidencyReply> reply) {
           RoaringBitmap held = RoaringBitmap.bitmapOfRange(0, isResident ? 1 : 0);

@@ -195,11 +195,12 @@ public final class BlockService extends Service {
           case UNPIN -> keep(KeepAction.UNPIN, request);
           case EVICT -> keep(KeepAction.EVICT, request);
           case UNPIN_ALL -> store.unpinAll();
+          case DEMOTE -> demote(request);
           case NONE, UNRECOGNIZED ->
               throw new IllegalArgumentException(
                   "action "
                       + request.getActionValue()
-                      + " is none of PIN, UNPIN, EVICT, UNPIN_ALL");
+                      + " is none of PIN, UNPIN, EVICT, UNPIN_ALL, DEMOTE");
         });
   }
 
@@ -224,6 +225,16 @@ public final class BlockService extends Service {
       }
     }
     return sum;
+  }
+
+  /** An owned block that becomes a local copy is the first to be evicted. */
+  private KeepCounts demote(KeepBlocksRequest request) {
+    Version version = version(request.getVersion());
+    for (int block : ControlWire.blocks(request.getBlocks())) {
+      checkBlock(version, block);
+      store.setCopy(version.block(block), true);
+    }
+    return KeepCounts.NONE;
   }
 
   private static KeepBlocksReply message(KeepCounts counts) {

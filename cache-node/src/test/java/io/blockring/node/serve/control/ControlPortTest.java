@@ -592,6 +592,9 @@ class ControlPortTest {
         .isInstanceOf(ControlException.class)
         .hasMessageContaining("PIN, UNPIN, EVICT");
 
+    client.keepBlocks(address, version, both, KeepBlocksRequest.Action.DEMOTE, DEADLINE);
+    assertThat(store.isCopy(version.block(0))).as("a dead block goes first").isTrue();
+
     assertThat(client.purge(address, List.of(version), scope).getDone()).isEqualTo(1);
     assertThat(client.residency(address, version, DEADLINE).isEmpty()).isTrue();
   }

@@ -1,0 +1,94 @@
+package io.blockring.node.metadata;
+
+import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.PeriodicTask;
+import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.PageMerge.Replaced;
+import io.blockring.client.metadata.Shard;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
+import io.blockring.client.names.Version;
+import io.blockring.client.names.VolumeInfo;
+import io.blockring.node.cluster.membership.ClusterView;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.volumes.Volume;
+import io.blockring.node.volumes.VolumeTable;
+import io.blockring.wire.v1.KeepBlocksRequest.Action;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.roaringbitmap.RoaringBitmap;
+
+/**
+ * Has the blocks of deleted and overwritten files evicted first, so that rotated checkpoints do not
+ * push a data set out. Open files can read them until then. See ADR 0077.
+ */
+final class DeadVersions {
+  /** A version waits for one to two of these, in which a rename copies its blocks. */
+  private static final Duration PAUSE = Duration.ofMinutes(1);
+
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+  private static final int CONCURRENT_MEMBERS = 32;
+
+  final PeriodicTask task = PeriodicTask.onVirtualThread("dead-versions", PAUSE, this::step);
+  private final OwnedPages pages;
+  private final VolumeTable volumes;
+  private final MetadataCache.Members members;
+  private List<Replaced> waiting = new ArrayList<>();
+
+  DeadVersions(OwnedPages pages, VolumeTable volumes, MetadataCache.Members members) {
+    this.pages = pages;
+    this.volumes = volumes;
+    this.members = members;
+  }
+
+  void step() throws InterruptedException {
+    List<Replaced> due = waiting;
+    waiting = new ArrayList<>();
+    pages.replaced.drainTo(waiting);
+    for (Replaced old : due) {
+      Volume volume = volumes.byId(old.folder().volume());
+      Version version = volume == null ? null : OriginLookups.version(volume.info(), old.fact());
+      if (volume != null && version != null && isDead(volume.info(), old, version)) {
+        demote(version, volume.info().replicas());
+      }
+    }
+  }
+
+  /** The key may have its old bytes again. Other names may share those that a hash identifies. */
+  private boolean isDead(VolumeInfo volume, Replaced old, Version version) {
+    String key = old.fact().name();
+    Shard shard = pages.placement().shardOf(old.folder(), key);
+    Fact now = pages.readStored(shard, key, "", 1).getFirst().fact(key);
+    if (now == null || !now.hasValue() || version.identity().isContent()) {
+      return false;
+    }
+    ListPage.Entry entry = now.entry();
+    return entry == null
+        || !entry.etag().equals(Objects.requireNonNull(old.fact().entry()).etag())
+        || (now.details() != null && !Objects.equals(version, OriginLookups.version(volume, now)));
+  }
+
+  private void demote(Version version, int replicas) throws InterruptedException {
+    ClusterView view = members.cluster().view();
+    ObjectName.Placement placement = version.name().placement();
+    Map<Member, RoaringBitmap> byOwner = new HashMap<>();
+    for (int block = 0; block < version.blockCount(); block++) {
+      for (Member owner : view.owners(placement.hash(block), replicas)) {
+        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
+      }
+    }
+    BoundedThreads.forEach(
+        CONCURRENT_MEMBERS,
+        byOwner.entrySet(),
+        one ->
+            members.tryAsk(
+                one.getKey().route(),
+                (control, node) ->
+                    control.keepBlocks(
+                        node, version, one.getValue(), Action.DEMOTE, CALL_TIMEOUT)));
+  }
+}
