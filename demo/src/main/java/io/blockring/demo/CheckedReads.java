@@ -1,7 +1,7 @@
 package io.blockring.demo;
 
-import io.blockring.client.units.Human;
 import io.blockring.client.read.TierName;
+import io.blockring.client.units.Human;
 import io.blockring.demo.DemoFiles.Entry;
 import io.blockring.demo.DemoFiles.Verifier;
 import java.io.IOException;
