@@ -2,13 +2,14 @@ package io.blockring.node.metadata;
 
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.PeriodicTask;
-import io.blockring.client.metadata.Fact;
+import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.PageMerge.Replaced;
-import io.blockring.client.metadata.Shard;
-import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.volumes.Volume;
@@ -35,12 +36,15 @@ final class DeadVersions {
 
   final PeriodicTask task = PeriodicTask.onVirtualThread("dead-versions", PAUSE, this::step);
   private final OwnedPages pages;
+  private final MetadataClient names;
   private final VolumeTable volumes;
   private final MetadataCache.Members members;
   private List<Replaced> waiting = new ArrayList<>();
 
-  DeadVersions(OwnedPages pages, VolumeTable volumes, MetadataCache.Members members) {
+  DeadVersions(
+      OwnedPages pages, MetadataClient names, VolumeTable volumes, MetadataCache.Members members) {
     this.pages = pages;
+    this.names = names;
     this.volumes = volumes;
     this.members = members;
   }
@@ -52,24 +56,22 @@ final class DeadVersions {
     for (Replaced old : due) {
       Volume volume = volumes.byId(old.folder().volume());
       Version version = volume == null ? null : OriginLookups.version(volume.info(), old.fact());
-      if (volume != null && version != null && isDead(volume.info(), old, version)) {
+      if (volume != null && version != null && isDead(volume.info(), version)) {
         demote(version, volume.info().replicas());
       }
     }
   }
 
-  /** The key may have its old bytes again. Other names may share those that a hash identifies. */
-  private boolean isDead(VolumeInfo volume, Replaced old, Version version) {
-    String key = old.fact().name();
-    Shard shard = pages.placement().shardOf(old.folder(), key);
-    Fact now = pages.readStored(shard, key, "", 1).getFirst().fact(key);
-    if (now == null || !now.hasValue() || version.identity().isContent()) {
-      return false;
+  /** Asks the bucket, because the file may be back. Other names may share a content identity. */
+  private boolean isDead(VolumeInfo volume, Version version) {
+    ReadScope scope = ReadScope.of(TrafficClass.REPAIR, CALL_TIMEOUT);
+    try {
+      return !version.identity().isContent()
+          && !Objects.equals(
+              version, names.openAnew(volume, version.name().key(), scope).version());
+    } catch (ReadException e) {
+      return e.kind() == ReadException.Kind.NOT_FOUND;
     }
-    ListPage.Entry entry = now.entry();
-    return entry == null
-        || !entry.etag().equals(Objects.requireNonNull(old.fact().entry()).etag())
-        || (now.details() != null && !Objects.equals(version, OriginLookups.version(volume, now)));
   }
 
   private void demote(Version version, int replicas) throws InterruptedException {

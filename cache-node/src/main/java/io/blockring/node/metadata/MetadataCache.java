@@ -141,7 +141,7 @@ public final class MetadataCache implements AutoCloseable {
     resolver = new Resolver(pages, lookups, sweeps, refresher, rules, clock, counters);
     listings = new Listings(volumes, client, pages, clock);
     notes = new Notes(pages, calls, clock);
-    dead = new DeadVersions(pages, volumes, members);
+    dead = new DeadVersions(pages, client, volumes, members);
     members.cluster().onChange(this::follow);
   }
 

@@ -106,6 +106,29 @@ class DeadVersionsTest {
   }
 
   @Test
+  void a_file_that_was_restored_straight_in_the_bucket_is_left_alone() throws Exception {
+    putAndOpen("restored", LARGE);
+    delete("restored");
+    assertThat(caches.open(0, "restored")).isZero();
+    demotedAfterAStep();
+
+    caches.bucket.objects.put("restored", LARGE);
+
+    assertThat(demotedAfterAStep()).isEmpty();
+  }
+
+  @Test
+  void nothing_is_demoted_while_the_bucket_is_away() throws Exception {
+    putAndOpen("unsure", LARGE);
+    delete("unsure");
+    demotedAfterAStep();
+
+    caches.beginOutage();
+
+    assertThat(demotedAfterAStep()).isEmpty();
+  }
+
+  @Test
   void a_version_that_has_come_back_and_a_small_file_are_left_alone() throws Exception {
     putAndOpen("back", LARGE);
     putAndOpen("small", 100_000);
