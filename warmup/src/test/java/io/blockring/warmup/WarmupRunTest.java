@@ -569,7 +569,7 @@ class WarmupRunTest {
         .isEqualTo(State.DOES_NOT_FIT);
     Warmup end = warm("/models/sd/a");
     assertThat(end.getState()).isEqualTo(State.DOES_NOT_FIT);
-    assertThat(reason(end)).contains("on node-", "short by 1.0 B");
+    assertThat(reason(end)).contains("on node-", "short by 1 B");
     assertThat(cluster.fetched()).isZero();
 
     cluster.room = most;
