@@ -21,7 +21,7 @@ public final class PageMerge {
 
   private final PageChanges.Builder changes = PageChanges.newBuilder();
   private final Collection<Page> emptied = new ConcurrentLinkedQueue<>();
-  private final List<Replaced> replaced = new ArrayList<>();
+  private final Collection<Replaced> replaced = new ConcurrentLinkedQueue<>();
 
   /** What was known of a file before it was deleted or changed. */
   public record Replaced(Folder folder, Fact fact) {}
@@ -39,7 +39,7 @@ public final class PageMerge {
   }
 
   /** Returns the files of 4 MiB or more that may be deleted or changed. */
-  public List<Replaced> replaced() {
+  public Collection<Replaced> replaced() {
     return replaced;
   }
 
