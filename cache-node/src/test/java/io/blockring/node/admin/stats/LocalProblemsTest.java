@@ -131,7 +131,7 @@ class LocalProblemsTest {
                 assertThat(problem.getSeverity()).isEqualTo(Health.DEGRADED);
                 assertThat(problem.getSubject()).isEqualTo("gpu-01");
                 assertThat(problem.getMessage())
-                    .contains(directory + " is full", "iB free", "freeSpaceFloor is 1024.0 PiB");
+                    .contains(directory + " is full", "iB free", "freeSpaceFloor is 1.0 EiB");
               });
     }
   }
