@@ -27,6 +27,7 @@ import io.blockring.node.serve.s3.S3Endpoint;
 import io.blockring.node.serve.s3.S3Settings;
 import io.blockring.node.write.WriteService;
 import io.blockring.wire.v1.AuditGrpc;
+import io.blockring.wire.v1.BlocksGrpc;
 import io.blockring.wire.v1.DoctorGrpc;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.MountReportReply;
@@ -97,18 +98,21 @@ final class Ports {
             node.warmups::checkGate);
     NamesService names = new NamesService(node.volumes, node.metadata);
     var checks = admin.checks();
+    var takeover = node.takeover();
     BindableService[] services = {
       control,
       names,
       new BlockService(
-          node.volumes,
-          node.metadata,
-          node.store,
-          node.fills,
-          node.tiers::awaitCommit,
-          node.memory,
-          node.takeover(),
-          node.background),
+              node.volumes,
+              node.metadata,
+              node.store,
+              node.fills,
+              node.tiers::awaitCommit,
+              node.memory,
+              node.background)
+          .on(
+              BlocksGrpc.getOfferBlocksMethod(),
+              offer -> takeover.take(offer.getFromMember(), offer.getBlocksList())),
       new Service(MountsGrpc.SERVICE_NAME).on(MountsGrpc.getReportMethod(), this::report),
       new Service(WritesGrpc.SERVICE_NAME)
           .on(

@@ -15,7 +15,6 @@ import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.read.fill.Fills.FillEnd;
@@ -65,8 +64,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets members, and this node itself, ask which blocks this node stores, have it fill, pin or drop
- * blocks, and offer it blocks. Block bytes never come this way.
+ * Lets members, and this node itself, ask which blocks this node stores, and have it fill, pin or
+ * drop blocks. Block bytes never come this way.
  */
 public final class BlockService extends Service {
   private static final Logger LOG = LoggerFactory.getLogger(BlockService.class);
@@ -88,7 +87,7 @@ public final class BlockService extends Service {
 
   /**
    * @param metadata keeps the versions that fills of small objects find
-   * @param takeover takes blocks over from other members
+   * @param awaitCommit waits for the key of a block that a write has just sent here
    */
   public BlockService(
       VolumeTable volumes,
@@ -97,7 +96,6 @@ public final class BlockService extends Service {
       Fills fills,
       Consumer<BlockRange> awaitCommit,
       MemoryTier memory,
-      Takeover takeover,
       ThreadFactory background) {
     super(BlocksGrpc.SERVICE_NAME);
     this.volumes = volumes;
@@ -108,9 +106,6 @@ public final class BlockService extends Service {
     this.memory = memory;
     this.background = background;
     this.warmUps = new Semaphore(fills.forOthersThanReaders(), true);
-    on(
-        BlocksGrpc.getOfferBlocksMethod(),
-        offer -> takeover.take(offer.getFromMember(), offer.getBlocksList()));
     on(BlocksGrpc.getGetRoomMethod(), this::getRoom);
     on(BlocksGrpc.getGetResidencyMethod(), this::getResidency);
     on(BlocksGrpc.getGetHeldObjectsMethod(), this::getHeldObjects);

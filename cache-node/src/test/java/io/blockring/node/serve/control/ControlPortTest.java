@@ -31,7 +31,6 @@ import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.node.TestMetadata;
 import io.blockring.node.cluster.MemberClient;
-import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Eventually;
 import io.blockring.node.cluster.membership.MemberAddress;
@@ -88,7 +87,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -178,17 +176,6 @@ class ControlPortTest {
                 new FirstBlocks.Blocks(
                     key -> store.contains(key) || fills.isRunning(key), fills::adopt));
     caches.add(metadata);
-    Takeover takeover =
-        new Takeover(
-            cluster::view,
-            store,
-            volumes::volumes,
-            (previousOwner, key, length, sink, scope) -> {
-              throw new AssertionError("nobody offers blocks");
-            },
-            buffers,
-            new LongAdder(),
-            DEADLINE);
     return new ControlServer(
         "127.0.0.1",
         port,
@@ -208,7 +195,6 @@ class ControlPortTest {
             fills,
             block -> commit.accept(block),
             memory,
-            takeover,
             Thread.ofVirtual().factory()));
   }
 
