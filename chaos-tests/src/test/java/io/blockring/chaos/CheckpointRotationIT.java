@@ -58,11 +58,11 @@ class CheckpointRotationIT {
             () -> copyBytes(stage) >= 7L * CHECKPOINT_BYTES ? null : copyBytes(stage) + " bytes");
         assertThat(opened.readAllBytes()).isEqualTo(bytesOf(0));
       }
-      for (int step = 5; step < 8; step++) {
+      for (int step = 5; !hasEvicted(stage, 1) || !hasEvicted(stage, 2); step++) {
+        assertThat(step).as("both nodes are full by now").isLessThan(20);
         save(writer, step);
       }
 
-      assertThat(Stage.metric(stage.node(1), "blockring_store_evicted_bytes_total")).isPositive();
       CachectlRun.at(stage.node(1), "gate", "/models/data", "--once").assertSuccess();
     }
   }
@@ -81,6 +81,10 @@ class CheckpointRotationIT {
     byte[] bytes = new byte[CHECKPOINT_BYTES];
     new Random(step).nextBytes(bytes);
     return bytes;
+  }
+
+  private static boolean hasEvicted(Stage stage, int node) throws Exception {
+    return stage.metric(node, "blockring_store_evicted_bytes_total") > 0;
   }
 
   private static long copyBytes(Stage stage) {
