@@ -8,7 +8,6 @@ import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.tree.Inode;
 import java.time.Duration;
@@ -93,7 +92,7 @@ final class BucketTimes {
 
   /** Returns attributes without a request. If they are not valid, a {@code stat} asks again. */
   FolderTimes.Shown last(Inode.Directory directory) {
-    return shown(directory, known.getIfPresent(path(directory)));
+    return shown(directory, known.getIfPresent(directory.path()));
   }
 
   /**
@@ -107,9 +106,9 @@ final class BucketTimes {
     boolean isChanging =
         lookups.stagedBelow(volume, prefix).keySet().stream()
             .anyMatch(key -> key.indexOf('/', prefix.length()) < 0);
-    Known last = known.getIfPresent(path(directory));
+    Known last = known.getIfPresent(directory.path());
     Stored stored;
-    int burst = Objects.requireNonNullElse(bursts.getIfPresent(path(directory)), 0);
+    int burst = Objects.requireNonNullElse(bursts.getIfPresent(directory.path()), 0);
     if (last != null
         && burst > BURST_NAMES
         && nanoTime.getAsLong() - last.stored.expiresNanos < MAX_BURST_LAG_NANOS) {
@@ -140,13 +139,13 @@ final class BucketTimes {
     Known now =
         new Known(
             stored, time, changesBefore, nanoTime.getAsLong() + (isChanging ? 0 : VALID_NANOS));
-    known.put(path(directory), now);
+    known.put(directory.path(), now);
     return shown(directory, now);
   }
 
   /** Notes that this mount changes names. A rename also changes the folders below them. */
   void change(Inode.Directory directory) {
-    bursts.asMap().merge(path(directory), 1, Integer::sum);
+    bursts.asMap().merge(directory.path(), 1, Integer::sum);
     changes.incrementAndGet();
   }
 
@@ -174,21 +173,12 @@ final class BucketTimes {
   }
 
   private FolderTimes.Shown shown(Inode.Directory directory, @Nullable Known last) {
-    long validNanos =
-        last == null || last.changes != changes.get()
-            ? 0
-            : last.expiresNanos - nanoTime.getAsLong();
+    if (last == null) {
+      return new FolderTimes.Shown(directory.attributes(UNMARKED, UNMARKED), Duration.ZERO);
+    }
+    long validNanos = last.changes != changes.get() ? 0 : last.expiresNanos - nanoTime.getAsLong();
     return new FolderTimes.Shown(
-        new Attributes(
-            directory.attributes().inode(),
-            Attributes.Type.DIRECTORY,
-            0,
-            last == null ? UNMARKED : last.time,
-            last == null ? UNMARKED : last.stored.time),
+        directory.attributes(last.time, last.stored.time),
         Duration.ofNanos(Math.max(0, validNanos)));
-  }
-
-  private static String path(Inode.Directory directory) {
-    return directory.volume() + "/" + directory.prefix();
   }
 }

@@ -51,16 +51,6 @@ final class FolderTimes {
    */
   record Shown(Attributes attributes, Duration valid) {}
 
-  private record Folder(String volume, String prefix) {
-    Folder(Inode.Directory directory) {
-      this(directory.volume(), directory.prefix());
-    }
-
-    int group() {
-      return Math.floorMod(hashCode(), GROUPS);
-    }
-  }
-
   /** The last complete listing of a folder. */
   private static final class Listed {
     long digest;
@@ -88,12 +78,12 @@ final class FolderTimes {
 
   private final Lookups lookups;
   private final LongSupplier nanoTime;
-  private final long mountedEpochMillis;
+  private final Instant mounted;
   private final long startedEpochMillis = System.currentTimeMillis();
 
   // The folder that was read last is last.
   @GuardedBy("this")
-  private final SequencedMap<Folder, Listed> listings = new LinkedHashMap<>();
+  private final SequencedMap<String, Listed> listings = new LinkedHashMap<>();
 
   /** The times of all other folders. Forgetting a folder moves the time of its whole group. */
   @GuardedBy("this")
@@ -106,7 +96,7 @@ final class FolderTimes {
   FolderTimes(Lookups lookups, LongSupplier nanoTime, @Nullable Path marker) {
     this.lookups = lookups;
     this.nanoTime = nanoTime;
-    this.mountedEpochMillis = marker == null ? startedEpochMillis : timeOf(marker);
+    this.mounted = Instant.ofEpochMilli(marker == null ? startedEpochMillis : timeOf(marker));
     Arrays.fill(epochMillisByGroup, startedEpochMillis);
   }
 
@@ -128,10 +118,10 @@ final class FolderTimes {
    */
   synchronized void read(
       Inode.Directory directory, long digest, Duration valid, boolean isOneCall) {
-    Folder folder = new Folder(directory);
+    String folder = directory.path();
     Listed listed = listings.get(folder);
     if (listed == null) {
-      listed = new Listed(digest, epochMillisByGroup[folder.group()]);
+      listed = new Listed(digest, epochMillisByGroup[group(folder)]);
     }
     listings.putLast(folder, listed);
     listed.isOneCall = isOneCall;
@@ -139,7 +129,7 @@ final class FolderTimes {
     compare(listed, digest, kept(directory, valid));
     if (listings.size() > MAX_FOLDERS) {
       var eldest = listings.pollFirstEntry();
-      epochMillisByGroup[eldest.getKey().group()] =
+      epochMillisByGroup[group(eldest.getKey())] =
           Math.max(System.currentTimeMillis(), eldest.getValue().latestEpochMillis + 1);
     }
   }
@@ -148,7 +138,7 @@ final class FolderTimes {
    * Notes that this mount changes a folder's names, so that its programs need not wait to see it.
    */
   synchronized void change(Inode.Directory directory) {
-    Listed listed = listings.get(new Folder(directory));
+    Listed listed = listings.get(directory.path());
     if (listed != null) {
       listed.beginTrial();
     }
@@ -156,7 +146,7 @@ final class FolderTimes {
 
   /** Returns a folder's attributes as they are. They are not valid if its listing has expired. */
   synchronized Shown last(Inode.Directory directory) {
-    Folder folder = new Folder(directory);
+    String folder = directory.path();
     Listed listed = listings.get(folder);
     if (listed != null && !listed.isOnTrial) {
       long leftNanos = Math.max(0, listed.expiresNanos - nanoTime.getAsLong());
@@ -166,13 +156,13 @@ final class FolderTimes {
     VolumeInfo volume = lookups.cluster.volume(directory.volume());
     return shown(
         directory,
-        listed == null ? epochMillisByGroup[folder.group()] : listed.latestEpochMillis,
+        listed == null ? epochMillisByGroup[group(folder)] : listed.latestEpochMillis,
         kept(directory, volume == null ? Duration.ZERO : volume.freshness()));
   }
 
   /** Whether a folder has to be listed again. Any other one that has expired gets a trial time. */
   synchronized boolean needsListing(Inode.Directory directory) {
-    Listed listed = listings.get(new Folder(directory));
+    Listed listed = listings.get(directory.path());
     long now = nanoTime.getAsLong();
     if (listed != null && !listed.isOnTrial && now - listed.expiresNanos >= 0) {
       VolumeInfo volume = lookups.cluster.volume(directory.volume());
@@ -200,7 +190,7 @@ final class FolderTimes {
       digest(digest, new Children(directory.prefix()).of(listing.page().entries()));
     }
     synchronized (this) {
-      Listed listed = listings.get(new Folder(directory));
+      Listed listed = listings.get(directory.path());
       if (listed != null && listing != null && listing.page().isLast()) {
         compare(listed, digest.getValue(), kept(directory, listing.valid()));
       } else if (listed != null) {
@@ -237,15 +227,11 @@ final class FolderTimes {
   }
 
   private Shown shown(Inode.Directory directory, long epochMillis, Duration valid) {
-    long number = directory.attributes().inode();
-    return new Shown(
-        new Attributes(
-            number,
-            Attributes.Type.DIRECTORY,
-            0,
-            Instant.ofEpochMilli(epochMillis),
-            Instant.ofEpochMilli(mountedEpochMillis)),
-        valid);
+    return new Shown(directory.attributes(Instant.ofEpochMilli(epochMillis), mounted), valid);
+  }
+
+  private static int group(String folder) {
+    return Math.floorMod(folder.hashCode(), GROUPS);
   }
 
   private static long timeOf(Path marker) {

@@ -2,6 +2,7 @@ package io.blockring.mount.tree;
 
 import io.blockring.mount.kernel.Attributes;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 
 /**
  * What the kernel knows by an id. A directory is a prefix. A file is one version of a key: another
@@ -36,10 +37,20 @@ public sealed interface Inode {
       return volume.isEmpty();
     }
 
+    /** Returns what the paths of this directory's names begin with. */
+    public String path() {
+      return isListOfVolumes() ? "" : volume + "/" + prefix;
+    }
+
     /** The times are 0, because a bucket has none for a prefix. */
     @Override
     public Attributes attributes() {
-      return new Attributes(number(volume, prefix), Attributes.Type.DIRECTORY, 0, 0);
+      return attributes(Instant.EPOCH, Instant.EPOCH);
+    }
+
+    public Attributes attributes(Instant modified, Instant changed) {
+      long number = number(volume, prefix);
+      return new Attributes(number, Attributes.Type.DIRECTORY, 0, modified, changed);
     }
 
     /** Returns what a name in this directory stands for. The id is 0 until a table gives one. */

@@ -124,7 +124,7 @@ public final class InodeTable {
 
   /** Notes that a name in the kernel no longer leads to any of the inodes that it has had. */
   public synchronized void expire(Inode.Directory parent, String name) {
-    String path = folder(parent) + name;
+    String path = parent.path() + name;
     for (int address = chainsByName[chain(path)]; address != 0; ) {
       ByteBuffer record = records.get(address);
       if (path(record).equals(path)) {
@@ -137,7 +137,7 @@ public final class InodeTable {
   /** Visits the names in a directory that the kernel may still keep, with the table locked. */
   public synchronized void forEachKept(
       Inode.Directory parent, long nowNanos, Consumer<Children.Child> visitor) {
-    String folder = folder(parent);
+    String folder = parent.path();
     for (int address = chainsByFolder[folderChain(folder)]; address != 0; ) {
       ByteBuffer record = records.get(address);
       if (record.get(IS_KEPT) != 0 && record.getLong(KEPT_UNTIL_NANOS) - nowNanos > 0) {
@@ -321,7 +321,7 @@ public final class InodeTable {
     if (inode instanceof Inode.File file) {
       return "/" + file.volume() + "/" + file.key() + "/";
     }
-    return inode instanceof Inode.Directory directory ? "/" + folder(directory) : "";
+    return inode instanceof Inode.Directory directory ? "/" + directory.path() : "";
   }
 
   /** Whether the kernel knows a directory with this prefix. */
@@ -454,11 +454,6 @@ public final class InodeTable {
     return text.charAt(end - 1) == '/'
         ? text.substring(0, end - 1)
         : Children.shown(text.substring(0, end));
-  }
-
-  /** Returns what the paths of a directory's names begin with. */
-  private static String folder(Inode.Directory directory) {
-    return directory.isListOfVolumes() ? "" : directory.volume() + "/" + directory.prefix();
   }
 
   @GuardedBy("this")
