@@ -1,12 +1,12 @@
 package io.blockring.mount.staging;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -45,8 +45,8 @@ final class Changes {
 
   private final Set<Trait> traits = EnumSet.of(Trait.APPENDED);
 
-  /** The ends of the written ranges, by their starts. The next daemon does not know them. */
-  private final NavigableMap<Long, Long> written = new TreeMap<>();
+  /** The written ranges. The next daemon does not know them. */
+  private final RangeSet<Long> written = TreeRangeSet.create();
 
   private long savedEnd;
   private long baseSize;
@@ -94,8 +94,7 @@ final class Changes {
   synchronized void resized(long size) {
     traits.removeAll(List.of(Trait.APPENDED, Trait.APPENDING, Trait.TEXT, Trait.HAS_LINE));
     traits.add(Trait.SKIPPED);
-    written.tailMap(size, true).clear();
-    written.replaceAll((_, end) -> Math.min(end, size));
+    written.remove(Range.atLeast(size));
     if (size == 0) {
       traits.removeAll(List.of(Trait.MERGED, Trait.HOLLOW, Trait.SKIPPED));
       traits.addAll(List.of(Trait.WHOLE, Trait.TEXT));
@@ -127,28 +126,16 @@ final class Changes {
     if (offset > size) {
       traits.add(Trait.SKIPPED);
     }
-    cover(offset, end);
+    written.add(Range.closedOpen(offset, end));
+    if (written.asRanges().size() > MAX_RANGES) {
+      written.remove(Range.closedOpen(offset, end));
+    }
     return !traits.equals(before);
   }
 
   private void keepIf(Trait trait, boolean isStillTrue) {
     if (!isStillTrue) {
       traits.remove(trait);
-    }
-  }
-
-  private void cover(long from, long to) {
-    Map.Entry<Long, Long> earlier = written.floorEntry(from);
-    long start = earlier != null && earlier.getValue() >= from ? earlier.getKey() : from;
-    if (earlier != null && earlier.getValue() == from && written.higherKey(start) == null) {
-      written.put(start, to); // Most writes go on where the last one ended.
-      return;
-    }
-    Map<Long, Long> touched = written.subMap(start, true, to, true);
-    long end = touched.values().stream().reduce(to, Math::max);
-    touched.clear();
-    if (written.size() < MAX_RANGES) {
-      written.put(start, end);
     }
   }
 
@@ -218,9 +205,10 @@ final class Changes {
 
   /** Whether programs have written all of a file of this size, and have asked for no condition. */
   synchronized boolean mayReplace(long size) {
+    boolean isCovered = size == 0 || written.encloses(Range.closedOpen(0L, size));
     return traits.contains(Trait.WHOLE)
         && !isExclusive()
-        && (!traits.contains(Trait.SKIPPED) || written.getOrDefault(0L, 0L) >= size);
+        && (!traits.contains(Trait.SKIPPED) || isCovered);
   }
 
   @Override
