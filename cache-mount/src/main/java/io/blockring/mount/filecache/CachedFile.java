@@ -31,9 +31,6 @@ final class CachedFile {
   @GuardedBy("this")
   private final BitSet queued = new BitSet();
 
-  @GuardedBy("this")
-  private int missing;
-
   // It includes what earlier readers have left on the disk.
   @GuardedBy("this")
   private long bytesRead;
@@ -53,7 +50,6 @@ final class CachedFile {
     this.version = Objects.requireNonNull(object.version());
     this.file = file;
     this.bytesRead = bytesRead + version.size() / 100 * percent;
-    this.missing = percent == 100 ? 0 : version.blockCount();
     present.set(0, version.blockCount(), percent == 100);
   }
 
@@ -73,7 +69,7 @@ final class CachedFile {
    */
   synchronized boolean isWorthCompleting(int count) {
     bytesRead += count;
-    if (isCompleting || missing == 0 || isLook() || bytesRead < version.size() / 2) {
+    if (isCompleting || isComplete() || isLook() || bytesRead < version.size() / 2) {
       return false;
     }
     isCompleting = true;
@@ -108,16 +104,13 @@ final class CachedFile {
 
   /** Ends a fetch; true when it brought the last missing block. */
   synchronized boolean finish(int block, boolean isPresent) {
-    if (isPresent) {
-      present.set(block);
-      missing--;
-    }
+    present.set(block, isPresent);
     Objects.requireNonNull(arriving.remove(block)).complete(isPresent);
-    return missing == 0;
+    return isComplete();
   }
 
   synchronized boolean isComplete() {
-    return missing == 0;
+    return nextMissing(0) == version.blockCount();
   }
 
   /** Ends all use of this file; true for the first caller. */

@@ -109,7 +109,7 @@ public final class FileCache implements AutoCloseable {
    * Reads from the object's cached file, which this call may begin. Waits for at most three
    * quarters of the scope's time, so that the caller can still ask the cluster.
    *
-   * @param maxBytes at most 1 MiB; fewer come only at the end of the object
+   * @param count at least 1, and all within the object. More than 1 MiB is a miss
    * @param nearBlock the blocks between the read and this one are fetched ahead
    * @param receiver takes verified bytes, which are valid only during its call
    * @return false when the receiver did not get the bytes; a slow disk may still deliver them later
@@ -117,16 +117,12 @@ public final class FileCache implements AutoCloseable {
   public boolean read(
       OpenObject object,
       long offset,
-      int maxBytes,
+      int count,
       int nearBlock,
       Consumer<ByteBuffer> receiver,
       ReadScope scope) {
-    int count = Math.clamp(object.size() - offset, 0, maxBytes);
-    Version version = object.version();
-    if (version == null
-        || version.size() < MIN_FILE_BYTES
-        || count <= 0
-        || count > MAX_READ_BYTES) {
+    Version version = Objects.requireNonNull(object.version());
+    if (version.size() < MIN_FILE_BYTES || count > MAX_READ_BYTES) {
       return false;
     }
     long spareNanos = TimeUnit.MILLISECONDS.toNanos(scope.remainingMillis() / 4);

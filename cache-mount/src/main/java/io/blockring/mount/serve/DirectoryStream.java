@@ -37,7 +37,6 @@ final class DirectoryStream {
   private KeptNames.@Nullable Pass pass;
   private List<Children.Child> names = List.of();
   private long firstPosition = AFTER_DOTS;
-  private boolean hasListed;
 
   /** Where the next part starts; null after the last part. */
   private @Nullable String next = "";
@@ -75,7 +74,7 @@ final class DirectoryStream {
       rewind();
     }
     long position = Math.max(AFTER_DOTS, cookie & 0xffff_ffffL);
-    if (hasListed || cookie >>> 32 == 0) {
+    if (pass != null || cookie >>> 32 == 0) {
       return position;
     }
     // The cookie is from another daemon. The nearest name with the cookie's hash is meant.
@@ -127,7 +126,6 @@ final class DirectoryStream {
     }
     firstPosition += names.size();
     names = pass.correct(rules.of(listing.page().entries()), listing.page().isLast());
-    hasListed = true;
     listedNanos = nanoTime.getAsLong();
     // Corrected names must not renew what the kernel keeps.
     expiresNanos = listedNanos + (pass.hasCorrected() ? 0 : listing.valid().toNanos());

@@ -397,7 +397,7 @@ public final class FileSystem {
     } catch (ErrnoException e) {
       // A daemon that was killed before its answer may have saved this handle.
       release(file.id(), asked.header().id());
-      throw e;
+      throw e.errno() == Errno.ENOENT || e.errno() == Errno.ESTALE ? stale(file) : e;
     }
   }
 
@@ -408,15 +408,10 @@ public final class FileSystem {
           Errno.EOPNOTSUPP, "/" + file.volume() + "/" + file.key() + " has no strong identity");
     }
     if (!inodes.bind(file, current)) {
-      throw stale(file);
+      throw new ErrnoException(Errno.ESTALE, file.key() + " has another version");
     }
     long handle = pending.request().header().id();
-    int backingId;
-    try {
-      backingId = backing == null ? 0 : backing.open(file.id(), handle, current);
-    } catch (ErrnoException e) {
-      throw e.errno() == Errno.ESTALE ? stale(file) : e;
-    }
+    int backingId = backing == null ? 0 : backing.open(file.id(), handle, current);
     files.put(handle, current);
     countHandles(file.id(), 1);
     if (!pending.answer(Replies.opened(handle, backingId))) {
@@ -476,16 +471,12 @@ public final class FileSystem {
   /** Returns null rather than block, unless it may. */
   private @Nullable OpenObject current(Inode.File file, boolean mayBlock) throws ErrnoException {
     VolumeInfo volume = lookups.volume(file.volume());
-    try {
-      if (smallFiles.isSmall(file.stamp().size())) {
-        return mayBlock
-            ? smallFiles.open(volume, file, scope())
-            : smallFiles.openCached(volume, file, scope());
-      }
-      return mayBlock ? lookups.open(file, Namespace.Intent.BIND, scope()) : null;
-    } catch (ErrnoException e) {
-      throw e.errno() == Errno.ENOENT || e.errno() == Errno.ESTALE ? stale(file) : e;
+    if (smallFiles.isSmall(file.stamp().size())) {
+      return mayBlock
+          ? smallFiles.open(volume, file, scope())
+          : smallFiles.openCached(volume, file, scope());
     }
+    return mayBlock ? lookups.open(file, Namespace.Intent.BIND, scope()) : null;
   }
 
   private ErrnoException stale(Inode.File file) {

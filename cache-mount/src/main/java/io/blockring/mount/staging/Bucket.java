@@ -1,7 +1,6 @@
 package io.blockring.mount.staging;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
@@ -61,7 +60,7 @@ public final class Bucket {
    */
   public Bucket(Nodes nodes, User everyUser, Duration timeout, Duration maxLate) {
     this.maxLate = maxLate;
-    this.doubts = Caffeine.newBuilder().maximumSize(10_000).expireAfterWrite(maxLate).build();
+    this.doubts = Caches.expiring(10_000, maxLate);
     this.everyUser = everyUser;
     this.nodes = nodes;
     this.timeout = timeout;
