@@ -13,7 +13,6 @@ import io.blockring.origin.Registry;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,12 +69,11 @@ final class BucketDiff {
   }
 
   /** A registry cannot list its names. The cluster knows those that readers have asked for. */
-  private ListPage listSource(@Nullable String startAfter) throws OriginException {
+  private ListPage listSource(String after) throws OriginException {
     if (source.origin().unwrap(Registry.class) == null) {
-      return source.origin().list("", "", startAfter, PAGE, deadline());
+      return source.origin().list("", "", after, PAGE, deadline());
     }
     ReadScope scope = ReadScope.of(TrafficClass.MIRROR, Duration.ofNanos(callNanos));
-    String after = Objects.requireNonNullElse(startAfter, "");
     try {
       return source.cluster().list(source.volume(), "", "", after, PAGE, scope);
     } catch (ReadException e) {
@@ -132,15 +130,15 @@ final class BucketDiff {
   /** The names of one bucket in order, with one page of them in memory. */
   private static final class Listing {
 
-    /** Asks for the page after a name; null for the first. */
+    /** Asks for the page after a name; empty for the first. */
     @FunctionalInterface
     interface Pages {
-      ListPage after(@Nullable String startAfter) throws OriginException;
+      ListPage after(String startAfter) throws OriginException;
     }
 
     private final Pages pages;
     private final Deque<ListPage.Entry> page = new ArrayDeque<>();
-    private @Nullable String next;
+    private String next = "";
     private boolean isLastPage;
 
     Listing(Pages pages) {

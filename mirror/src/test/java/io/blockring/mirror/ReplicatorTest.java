@@ -104,7 +104,7 @@ class ReplicatorTest {
     replicator.run(); // Each mark is read once more, as the copies were new.
     bucket.asked.clear();
     replicator.run();
-    assertThat(bucket.asked).containsExactly("LIST null");
+    assertThat(bucket.asked).containsExactly("LIST ");
   }
 
   @Test

@@ -31,9 +31,7 @@ public final class TreePage {
   public boolean mayMatter(String key) {
     boolean mayMatch = key.startsWith(prefix) || prefix.startsWith(key + "/");
     return mayMatch
-        && (KeyOrder.UTF_8.compare(key + "/", startAfter) > 0
-            || KeyOrder.UTF_8.compare(key, startAfter) > 0
-            || startAfter.startsWith(key + "/"));
+        && (KeyOrder.UTF_8.compare(key + "/", startAfter) > 0 || startAfter.startsWith(key + "/"));
   }
 
   /** Returns whether a directory that {@link #mayMatter} can still add a name. */

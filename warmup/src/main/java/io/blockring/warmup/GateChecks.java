@@ -10,7 +10,6 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -41,7 +40,6 @@ public final class GateChecks implements AutoCloseable {
   private static final class Gate {
     private @Nullable Result result;
     private @Nullable WarmupRun running;
-    private Permits.@Nullable Permit permit;
     private long restsUntilNanos;
     private long askedNanos;
 
@@ -148,14 +146,12 @@ public final class GateChecks implements AutoCloseable {
     WarmupRun run = WarmupRun.ofGate(view, set, clock);
     String ownersNow = owners.get();
     gate.running = run;
-    gate.permit = permit;
     remember(set, gate);
     threads.execute(
-        () ->
-            end(
-                gate,
-                new Result(verdict(run.run(), view.excused()), now, ownersNow),
-                run.requests()));
+        () -> {
+          Result result = new Result(verdict(run.run(), view.excused()), now, ownersNow);
+          end(gate, permit, result, run.requests());
+        });
   }
 
   /** A folder with only empty files, such as {@code .keep}, has no model yet. */
@@ -167,13 +163,13 @@ public final class GateChecks implements AutoCloseable {
         .build();
   }
 
-  private synchronized void end(Gate gate, Result result, long requests) {
+  private synchronized void end(Gate gate, Permits.Permit permit, Result result, long requests) {
     long now = clock.nanoTime();
     long costNanos = Math.max(now - result.beganNanos(), requests * REST_PER_REQUEST.toNanos());
     gate.restsUntilNanos = now + Math.max(REST.toNanos(), costNanos);
     gate.result = result.end().getState() == State.CANCELLED ? null : result;
     gate.running = null;
-    Objects.requireNonNull(gate.permit).close();
+    permit.close();
   }
 
   /** Returns the pool of checks, for metrics. */

@@ -12,8 +12,6 @@ import java.util.Map;
  * mask stands for the state in which n characters of the pattern, stars aside, have matched.
  */
 public final class Glob {
-  public static final int MAX_CHARACTERS = 1024;
-
   private final boolean isOfWholePath;
   private final int finalState;
   private final Map<Integer, long[]> literals = new HashMap<>();
@@ -21,15 +19,7 @@ public final class Glob {
   private final long[] stars;
   private final long[] doubleStars;
 
-  /**
-   * @throws IllegalArgumentException when the pattern has more than 1,024 characters
-   */
   public Glob(String pattern) {
-    if (pattern.length() > MAX_CHARACTERS) {
-      throw new IllegalArgumentException(
-          "pattern '%.20s…' has %d characters, but must have at most %d"
-              .formatted(pattern, pattern.length(), MAX_CHARACTERS));
-    }
     int[] text = pattern.codePoints().toArray();
     int words = text.length / Long.SIZE + 1;
     questionMarks = new long[words];

@@ -19,6 +19,7 @@ public final class WarmSets {
 
   private static final Duration MAX_FRESHNESS = Duration.ofDays(3650);
   private static final int MAX_PATTERNS = 100;
+  private static final int MAX_PATTERN_LENGTH = 1024;
   private static final int MAX_REPLICAS = 3;
   private static final int MAX_ORIGIN_REQUESTS = 10_000;
   private static final long MAX_TTL_SECONDS = Duration.ofDays(3650).toSeconds();
@@ -57,7 +58,7 @@ public final class WarmSets {
     requireAtMost("number of exclude", set.getExcludeCount(), MAX_PATTERNS);
     Stream.concat(sent.getIncludeList().stream(), sent.getExcludeList().stream())
         .forEach(
-            pattern -> requireAtMost("length of a pattern", pattern.length(), Glob.MAX_CHARACTERS));
+            pattern -> requireAtMost("length of a pattern", pattern.length(), MAX_PATTERN_LENGTH));
     requireAtMost("replicas", sent.getReplicas(), MAX_REPLICAS);
     requireAtMost("maxOriginRequests", set.getMaxOriginRequests(), MAX_ORIGIN_REQUESTS);
     requireAtMost("ttlSeconds", set.getTtlSeconds(), MAX_TTL_SECONDS);

@@ -13,10 +13,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -164,14 +164,9 @@ public final class SortedListings {
 
   private synchronized Scan take(Query query) {
     parked.removeIf(scan -> System.nanoTime() - scan.parkedNanos > MAX_PARKED_TIME.toNanos());
-    for (Iterator<Scan> scans = parked.iterator(); scans.hasNext(); ) {
-      Scan scan = scans.next();
-      if (scan.query.equals(query)) {
-        scans.remove();
-        return scan;
-      }
-    }
-    return new Scan(query, !isKnownUnordered);
+    Optional<Scan> begun = parked.stream().filter(scan -> scan.query.equals(query)).findFirst();
+    begun.ifPresent(parked::remove);
+    return begun.orElseGet(() -> new Scan(query, !isKnownUnordered));
   }
 
   private synchronized void park(Scan scan) {
