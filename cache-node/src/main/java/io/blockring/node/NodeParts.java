@@ -15,7 +15,6 @@ import io.blockring.node.cluster.handoff.Handoff;
 import io.blockring.node.cluster.handoff.Takeover;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterRoutes;
-import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.HazelcastGroup;
 import io.blockring.node.cluster.membership.HazelcastMembership;
 import io.blockring.node.cluster.membership.JoinList;
@@ -168,7 +167,8 @@ final class NodeParts {
     budgets =
         closing(new Budgets(state.path().resolve("budgets"), () -> cluster.view().shareOfSelf()));
     peers = closing(peers());
-    follow(view -> volumes.bypass(view.bypasses()));
+    volumes.bypass(cluster.view().bypasses());
+    cluster.onChange(view -> volumes.bypass(view.bypasses()));
 
     // Bring blocks in, and find the versions of names.
     tiers = new BlockTiers(routes, peers, volumes, store, buffers);
@@ -214,12 +214,6 @@ final class NodeParts {
   /** Returns the part, which is closed before all parts that were made earlier. */
   <T extends AutoCloseable> T closing(T part) {
     return closeables.add(part);
-  }
-
-  /** Shows a listener the current view of the cluster, and each later one. */
-  private void follow(Consumer<ClusterView> listener) {
-    listener.accept(cluster.view());
-    cluster.onChange(listener);
   }
 
   private static int largestBlock(NodeSettings settings) {

@@ -23,7 +23,7 @@ final class ContextCommand extends Subcommand {
   @Command(
       description = "Lists the contexts; a star marks the current one.",
       footer = "  cachectl context list")
-  void list() throws CommandFailure {
+  void list() {
     ContextFile file = invocation.contexts();
     Table table = new Table("", "CONTEXT", "ADDRESSES");
     for (String name : file.names()) {
@@ -43,8 +43,7 @@ final class ContextCommand extends Subcommand {
   }
 
   @Command(description = "Makes a context the current one.", footer = "  cachectl context use prod")
-  void use(@Parameters(paramLabel = "CONTEXT", description = KNOWN) String name)
-      throws CommandFailure {
+  void use(@Parameters(paramLabel = "CONTEXT", description = KNOWN) String name) {
     ContextFile file = invocation.contexts();
     file.use(name);
     file.write();
@@ -86,8 +85,7 @@ final class ContextCommand extends Subcommand {
   }
 
   @Command(description = "Forgets a context.", footer = "  cachectl context remove old")
-  void remove(@Parameters(paramLabel = "CONTEXT", description = KNOWN) String name)
-      throws CommandFailure {
+  void remove(@Parameters(paramLabel = "CONTEXT", description = KNOWN) String name) {
     ContextFile file = invocation.contexts();
     file.remove(name);
     file.write();

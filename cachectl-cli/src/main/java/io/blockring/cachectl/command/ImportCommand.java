@@ -70,13 +70,11 @@ final class ImportCommand extends Subcommand {
 
   private static void showProgress(ProgressLine progress, Json one) throws CommandFailure {
     long listed = one.number("listed");
-    double fraction = Math.min(1, (double) listed / Math.max(1, one.number("expected")));
+    long expected = one.number("expected");
+    double fraction = expected == 0 ? 0 : Math.min(1, (double) listed / expected);
     long perSecond = 1000 * listed / Math.max(1, one.number("elapsedMillis"));
     progress.show(
-        one,
-        one.text("state"),
-        one.number("expected") == 0 ? 0 : fraction,
-        "listed " + listed + ", " + perSecond + " keys/s");
+        one, one.text("state"), fraction, "listed " + listed + ", " + perSecond + " keys/s");
   }
 
   private void printEnd(Json one) throws CommandFailure {

@@ -231,7 +231,7 @@ public final class Invocation {
   }
 
   /** Returns the context's name; empty when addresses were given, or no context is chosen. */
-  private String chosenContext() throws CommandFailure {
+  private String chosenContext() {
     boolean areNamed =
         !addresses.isEmpty()
             || (context.isEmpty() && !environment.variable("CACHECTL_ADDRESS").isEmpty());
@@ -247,7 +247,7 @@ public final class Invocation {
     return ContextFile.pathIn(environment.variables());
   }
 
-  public ContextFile contexts() throws CommandFailure {
+  public ContextFile contexts() {
     return ContextFile.read(contextPath());
   }
 }

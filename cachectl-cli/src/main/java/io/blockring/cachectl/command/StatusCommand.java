@@ -133,12 +133,8 @@ final class StatusCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandFailure {
-      invocation.print(
-          invocation.client().ask(Request.post("{}", "unsaved", host, "forget")),
-          answer ->
-              invocation
-                  .out()
-                  .printf("forgot %d unsaved files of %s%n", answer.number("files"), host));
+      Json answer = invocation.client().ask(Request.post("{}", "unsaved", host, "forget"));
+      invocation.print(answer, "forgot " + answer.number("files") + " unsaved files of " + host);
       return ExitCode.OK.code();
     }
   }

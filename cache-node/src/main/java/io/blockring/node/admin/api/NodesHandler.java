@@ -196,8 +196,8 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   }
 
   private NodeStatus node(String id) throws OperationException, InterruptedException {
-    member(cluster.view(), id); // This refuses an unknown id.
-    return nodes().stream().filter(node -> node.getId().equals(id)).findFirst().orElseThrow();
+    Gatherer.Gathered gathered = gatherer.recent();
+    return node(member(cluster.view(), id), askedLast(gathered), gathered);
   }
 
   /** A key with paths learns where it can read, but no operator's notes and no inner address. */
@@ -219,15 +219,13 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
 
   private List<NodeStatus> nodes() throws InterruptedException {
     Gatherer.Gathered gathered = gatherer.recent();
-    ClusterView view = cluster.view();
     Map<String, String> askedLast = askedLast(gathered);
-    return view.members().stream()
-        .map(member -> node(member, view.ring().loadOf(member.id()), askedLast, gathered))
-        .toList();
+    return cluster.view().members().stream().map(one -> node(one, askedLast, gathered)).toList();
   }
 
   private NodeStatus node(
-      Member member, int slots, Map<String, String> askedLast, Gatherer.Gathered gathered) {
+      Member member, Map<String, String> askedLast, Gatherer.Gathered gathered) {
+    int slots = cluster.view().ring().loadOf(member.id());
     MemberAddress address = member.address();
     NodeStatus.Builder node =
         NodeStatus.newBuilder()

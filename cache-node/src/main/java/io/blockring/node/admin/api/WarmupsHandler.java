@@ -4,6 +4,7 @@ import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.admin.http.AdminLimits;
 import io.blockring.node.admin.http.Call;
+import io.blockring.node.admin.http.MessageJson;
 import io.blockring.node.admin.http.Reply;
 import io.blockring.node.admin.http.RequestKind;
 import io.blockring.node.admin.http.Route;
@@ -46,7 +47,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
 
   private List<Warmup> newest(Call call) {
     return warmups.all().stream()
-        .filter(warmup -> maySee(call, warmup))
+        .filter(warmup -> maySee(call, warmup.getSet()))
         .limit(AdminLimits.MAX_WARMUPS_SHOWN)
         .map(warmup -> shown(call, warmup))
         .toList();
@@ -54,10 +55,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
 
   private Warmup atEnd(Call call) throws OperationException, InterruptedException {
     long millis = Math.min(call.wholeNumber("waitMillis"), call.scope().remainingMillis() / 2);
-    warmups.awaitEnd(
-        call.variable("id"),
-        set -> maySee(call, Warmup.newBuilder().setSet(set).build()),
-        Duration.ofMillis(millis));
+    warmups.awaitEnd(call.variable("id"), set -> maySee(call, set), Duration.ofMillis(millis));
     return visible(call, warmups.one(call.variable("id")));
   }
 
@@ -73,12 +71,12 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
     return shown(call, warmups.setGoal(call.variable("id"), goal));
   }
 
-  private static boolean maySee(Call call, Warmup warmup) {
-    return warmup.getSet().getPathsList().stream().allMatch(call.asker()::mayRead);
+  private static boolean maySee(Call call, WarmSet set) {
+    return set.getPathsList().stream().allMatch(call.asker()::mayRead);
   }
 
   private static Warmup visible(Call call, Warmup warmup) throws OperationException {
-    if (!maySee(call, warmup)) {
+    if (!maySee(call, warmup.getSet())) {
       throw Warmups.notFound(warmup.getSet().getName());
     }
     return shown(call, warmup);
@@ -91,7 +89,7 @@ public record WarmupsHandler(Warmups warmups, Namespace namespace, Urls urls) {
 
   private Reply post(Call call) throws OperationException {
     WarmSet.Builder sent = WarmSet.newBuilder();
-    call.read(sent);
+    MessageJson.read(Call.object("body", call.body()), sent);
     for (int i = 0; i < Math.min(sent.getPathsCount(), WarmSets.MAX_PATHS); i++) {
       sent.setPaths(i, call.readable(urls.pathOf(sent.getPaths(i), call.scope())));
       VolumePath.of(namespace, call.asker(), "paths", sent.getPaths(i));

@@ -71,19 +71,15 @@ public final class AdminServer implements AutoCloseable {
     this.vertx = HttpServers.start(connections);
     this.routes = new ArrayList<>(api);
     addConsole();
-    routes.add(
-        probe("/metrics", () -> Reply.text(200, "text/plain; version=0.0.4", metrics.get())));
+    Route.Handler scrape = _ -> Reply.text(200, "text/plain; version=0.0.4", metrics.get());
+    routes.add(new Route("GET", "/metrics", Set.of(), RequestKind.PROBES, scrape));
   }
 
   /** {@code /readyz}: 200 while the node should get readers, else 503. */
   public static Route readiness(BooleanSupplier isReady) {
     Reply ready = Reply.text(200, "application/json", "{\"ready\":true}");
     Reply notReady = Reply.text(503, "application/json", "{\"ready\":false}");
-    return probe("/readyz", () -> isReady.getAsBoolean() ? ready : notReady);
-  }
-
-  private static Route probe(String path, Supplier<Reply> reply) {
-    return new Route("GET", path, Set.of(), RequestKind.PROBES, call -> reply.get());
+    return page("/readyz", () -> isReady.getAsBoolean() ? ready : notReady);
   }
 
   List<Route> routes() {
@@ -151,7 +147,7 @@ public final class AdminServer implements AutoCloseable {
     routes.add(page("/ui", () -> there));
   }
 
-  /** Browsers must not take the few turns of readiness and metrics. */
+  /** A page takes no turn in any pool: see {@link AdminAccess#isPublic}. */
   private static Route page(String path, Supplier<Reply> reply) {
     return new Route("GET", path, Set.of(), RequestKind.REQUESTS, _ -> reply.get());
   }

@@ -2,7 +2,6 @@ package io.blockring.node.admin.http;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.google.protobuf.Message;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -117,15 +116,6 @@ public record Call(
       onlyKnown("field", field.getKey(), known);
     }
     return new Fields(tree);
-  }
-
-  /**
-   * Sets the fields of a message that the body, a JSON object, names.
-   *
-   * @throws OperationException when one is not known, or its value is not of the field's type
-   */
-  public void read(Message.Builder message) throws OperationException {
-    MessageJson.read(object("body", body), message);
   }
 
   /** Parses an input that must be a JSON object. */
