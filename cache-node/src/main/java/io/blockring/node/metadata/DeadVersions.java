@@ -4,24 +4,18 @@ import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.PageMerge.Replaced;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
-import io.blockring.node.cluster.membership.ClusterView;
-import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.wire.v1.KeepBlocksRequest.Action;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import org.roaringbitmap.RoaringBitmap;
 
 /**
  * Has the blocks of deleted and overwritten files evicted first, so that rotated checkpoints do not
@@ -75,17 +69,9 @@ final class DeadVersions {
   }
 
   private void demote(Version version, int replicas) throws InterruptedException {
-    ClusterView view = members.cluster().view();
-    ObjectName.Placement placement = version.name().placement();
-    Map<Member, RoaringBitmap> byOwner = new HashMap<>();
-    for (int block = 0; block < version.blockCount(); block++) {
-      for (Member owner : view.owners(placement.hash(block), replicas)) {
-        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
-      }
-    }
     BoundedThreads.forEach(
         CONCURRENT_MEMBERS,
-        byOwner.entrySet(),
+        members.cluster().view().blocksByOwner(version, replicas).entrySet(),
         one ->
             members.tryAsk(
                 one.getKey().route(),

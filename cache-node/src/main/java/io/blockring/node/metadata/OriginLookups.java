@@ -21,7 +21,6 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.cluster.MemberClient;
-import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.metadata.Listings.Query;
 import io.blockring.node.metadata.MetadataCache.Members;
@@ -29,7 +28,6 @@ import io.blockring.node.volumes.Volume;
 import io.blockring.wire.v1.FirstReply;
 import io.blockring.wire.v1.FirstRequest;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -148,20 +146,14 @@ final class OriginLookups {
         || resident.getIfPresent(version.digest()) != null) {
       return true;
     }
-    ClusterView view = pages.placement().view();
-    Map<Member, RoaringBitmap> byOwner = new HashMap<>();
-    for (int block = 0; block < version.blockCount(); block++) {
-      Member owner = view.owner(version.placement().hash(block)).orElse(null);
-      if (owner != null && (byOwner.size() < MAX_SAMPLED_OWNERS || byOwner.containsKey(owner))) {
-        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
-      }
-    }
+    Map<Member, RoaringBitmap> byOwner = pages.placement().view().blocksByOwner(version, 1);
+    List<Member> sampled = byOwner.keySet().stream().limit(MAX_SAMPLED_OWNERS).toList();
     MemberClient control = members.control();
     BoundedThreads.Mapping<Member, Boolean, ControlException> hasItsBlocks =
         one ->
             control.residency(one.control(), version, RESIDENCY_TIMEOUT).contains(byOwner.get(one));
     try {
-      if (BoundedThreads.map(MAX_SAMPLED_OWNERS, byOwner.keySet(), hasItsBlocks).contains(false)) {
+      if (BoundedThreads.map(MAX_SAMPLED_OWNERS, sampled, hasItsBlocks).contains(false)) {
         return false;
       }
     } catch (ControlException e) {

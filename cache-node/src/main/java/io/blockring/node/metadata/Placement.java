@@ -6,12 +6,12 @@ import io.blockring.client.metadata.Shard;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.VolumeId;
+import io.blockring.node.cluster.handoff.Targets;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
 import io.blockring.ring.Ring;
-import io.blockring.ring.RingMember;
 import io.blockring.wire.v1.SplitRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -80,11 +80,7 @@ record Placement(ClusterView view, Map<Folder, NavigableSet<String>> splits) {
   /** Returns the members that the ring names for a shard, even those that are away. */
   Set<String> owners(Shard shard) {
     Ring ring = view.ring();
-    Set<String> owners = new HashSet<>();
-    for (RingMember owner : ring.owners(ring.slotOf(shard.placementHash()), Shard.OWNERS)) {
-      owners.add(owner.id());
-    }
-    return owners;
+    return new HashSet<>(Targets.owners(ring, ring.slotOf(shard.placementHash()), Shard.OWNERS));
   }
 
   /** Returns the {@link #owners}, and the members that stand in for those that are away. */

@@ -163,10 +163,7 @@ public record WriteService(
     for (String key : named) {
       String path = "/" + volume.name() + "/" + key;
       if (!writer.mayRead(path)) {
-        return refusal(
-            Status.DENIED,
-            "key %s has the paths %s, not %s"
-                .formatted(writer.name(), String.join(", ", writer.paths()), path));
+        return refusal(Status.DENIED, writer.whyNot(path));
       }
       if (Writes.hasDotSegment(key)
           || (key.isEmpty() && change.getKind() != Change.Kind.CHECK_STORE)) {

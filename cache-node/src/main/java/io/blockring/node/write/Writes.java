@@ -140,12 +140,7 @@ public final class Writes {
    * @throws IOException when the origin is away, or this node is cut off: nothing may be sent
    * @throws IllegalArgumentException when the keys lie in too many folders
    */
-  public WriteMarks.Mark begin(Volume volume, List<String> keys, boolean mayDelete)
-      throws IOException {
-    return begin(volume, keys, mayDelete, OwnLease.getDefaultInstance());
-  }
-
-  WriteMarks.Mark begin(Volume volume, List<String> keys, boolean mayDelete, OwnLease own)
+  public WriteMarks.Mark begin(Volume volume, List<String> keys, boolean mayDelete, OwnLease own)
       throws IOException {
     // A write that cannot succeed must not take the last known version from readers.
     requireOrigin(volume);
@@ -225,7 +220,7 @@ public final class Writes {
     String series = Long.toHexString(Digest.of(nodeId(), volume.name() + conditional).high());
     String key = folder + Origin.PROBE_KEY + "-" + series + "-" + ReadScope.newTraceId();
     try {
-      WriteMarks.Mark mark = begin(volume, List.of(key), true);
+      WriteMarks.Mark mark = begin(volume, List.of(key), true, OwnLease.getDefaultInstance());
       try {
         return new Finding(
             Objects.requireNonNull(volume.origin().writer()).honours(conditional, key), null);

@@ -1,10 +1,12 @@
 package io.blockring.node.cluster.membership;
 
+import io.blockring.client.names.Version;
 import io.blockring.client.read.Routes;
 import io.blockring.ring.Ring;
 import io.blockring.ring.RingMember;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -118,6 +120,17 @@ public record ClusterView(
     return replicas == 1
         ? owner(placementHash).stream().toList()
         : candidates(placementHash, replicas).stream().limit(replicas).toList();
+  }
+
+  /** Returns the blocks of a version by their {@link #owners}, in the order of the first blocks. */
+  public Map<Member, RoaringBitmap> blocksByOwner(Version version, int replicas) {
+    Map<Member, RoaringBitmap> byOwner = new LinkedHashMap<>();
+    for (int block = 0; block < version.blockCount(); block++) {
+      for (Member owner : owners(version.placement().hash(block), replicas)) {
+        byOwner.computeIfAbsent(owner, _ -> new RoaringBitmap()).add(block);
+      }
+    }
+    return byOwner;
   }
 
   /** Whether this node is the {@link #owner}. */

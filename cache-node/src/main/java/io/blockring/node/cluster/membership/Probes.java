@@ -127,9 +127,6 @@ final class Probes {
 
   /** Returns the calls that should start now. */
   synchronized List<Call> due() {
-    if (isIdle()) {
-      return List.of();
-    }
     long now = nanoTime.getAsLong();
     List<Target> waiting =
         targets.values().stream()

@@ -357,7 +357,7 @@ public final class ClusterState implements AutoCloseable {
         changed.addAll(follow(theirs, cleared));
       }
       changed.addAll(apply(others));
-      saveIfAffordable();
+      flush();
     }
     notifyListeners(changed);
     return changed;
@@ -442,15 +442,10 @@ public final class ClusterState implements AutoCloseable {
   /** Writes what peers have sent and is not in the file yet, if the rate of writes allows. */
   public void flush() {
     synchronized (writeLock) {
-      saveIfAffordable();
-    }
-  }
-
-  @GuardedBy("writeLock")
-  private void saveIfAffordable() {
-    if (isUnsaved && saves.pauseNanos(0) == 0) {
-      saves.take(bytes());
-      save();
+      if (isUnsaved && saves.pauseNanos(0) == 0) {
+        saves.take(bytes());
+        save();
+      }
     }
   }
 

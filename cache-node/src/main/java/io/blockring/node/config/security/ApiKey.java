@@ -67,6 +67,11 @@ public record ApiKey(
         || (paths.stream().anyMatch(path::startsWith) && !ObjectName.hasParentSegment(path));
   }
 
+  /** Returns why it may not use a path for a write. */
+  public String whyNot(String path) {
+    return "key %s has the paths %s, not %s".formatted(name, String.join(", ", paths), path);
+  }
+
   /** Whether it may read anything in a volume. */
   public boolean maySee(String volume) {
     return !isLimited() || paths.stream().anyMatch(path -> path.startsWith("/" + volume + "/"));

@@ -166,11 +166,6 @@ public final class BlockService extends Service {
     return store.contains(key) && !store.isCopy(key);
   }
 
-  /** A caller that has this node fill a block relies on it, so a local copy becomes owned. */
-  private void own(Version version, int block) {
-    store.setCopy(version.block(block), false);
-  }
-
   private static RoaringBitmap those(int count, IntPredicate isWanted) {
     return RoaringBitmap.bitmapOf(IntStream.range(0, count).filter(isWanted).toArray());
   }
@@ -358,11 +353,10 @@ public final class BlockService extends Service {
   }
 
   private FillResult bringIn(Version version, int block, ReadScope scope) {
-    if (store.contains(version.block(block))) {
-      own(version, block);
-      return ControlWire.filled(block, Outcome.RESIDENT_BEFORE, "");
-    }
     try {
+      if (store.contains(version.block(block))) {
+        return ControlWire.filled(block, Outcome.RESIDENT_BEFORE, "");
+      }
       while (true) {
         CompletableFuture<FillEnd> fill = fills.bringIn(version, block, scope);
         if (!TimerWheel.await(fill, scope.deadlineNanos() - System.nanoTime())) {
@@ -382,7 +376,8 @@ public final class BlockService extends Service {
     } catch (ExecutionException e) {
       return failed(block, String.valueOf(e.getCause()));
     } finally {
-      own(version, block);
+      // A caller that has this node fill a block relies on it, so a local copy becomes owned.
+      store.setCopy(version.block(block), false);
     }
   }
 

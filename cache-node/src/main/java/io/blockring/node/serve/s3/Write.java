@@ -24,6 +24,7 @@ import io.blockring.origin.OriginWriter;
 import io.blockring.origin.cloud.Element;
 import io.blockring.origin.s3.S3Origin;
 import io.blockring.origin.s3.S3Relay;
+import io.blockring.wire.v1.OwnLease;
 import io.blockring.wire.v1.ReadCause;
 import io.blockring.wire.v1.UploadName;
 import io.blockring.wire.v1.WriteMark.Outcome;
@@ -426,7 +427,7 @@ final class Write {
     try {
       boolean mayDelete =
           operation == WriteOperation.DELETE_OBJECT || operation == WriteOperation.DELETE_OBJECTS;
-      return writes.begin(volume, changed, mayDelete);
+      return writes.begin(volume, changed, mayDelete, OwnLease.getDefaultInstance());
     } catch (IOException e) {
       throw notDone(e);
     } catch (IllegalArgumentException e) {
@@ -604,7 +605,7 @@ final class Write {
   private String allowed(String bucket, String key) throws S3Exception {
     String path = "/" + bucket + "/" + withoutDotSegment("Key", key);
     if (!writer.mayRead(path)) {
-      throw outsideOfPaths(writer, path);
+      throw S3Exception.denied(writer.whyNot(path));
     }
     return key;
   }
@@ -616,12 +617,6 @@ final class Write {
           name, value, name + " has a segment . or .., which some stores resolve to another key");
     }
     return value;
-  }
-
-  static S3Exception outsideOfPaths(ApiKey writer, String path) {
-    return S3Exception.denied(
-        "key %s has the paths %s, not %s"
-            .formatted(writer.name(), String.join(", ", writer.paths()), path));
   }
 
   private static S3Exception notDone(Exception cause) {

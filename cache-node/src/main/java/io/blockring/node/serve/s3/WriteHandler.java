@@ -80,7 +80,7 @@ final class WriteHandler {
       S3Request request, ApiKey asker, S3Reply reply, WriteEntries entries, WriteProgress progress)
       throws S3Exception, IOException, InterruptedException {
     if (!asker.maySee(request.bucket())) {
-      throw Write.outsideOfPaths(asker, "/" + request.bucket() + "/" + request.key());
+      throw S3Exception.denied(asker.whyNot("/" + request.bucket() + "/" + request.key()));
     }
     Volume volume = writable(request);
     if (writes == null || volume == null) {
