@@ -5,6 +5,7 @@ import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
 import io.blockring.store.BlockWalk.BlockHome;
 import io.blockring.store.Place.Encoding;
@@ -154,8 +155,8 @@ final class BlockHeader {
         .putLong(home.placementHash())
         .putLong(home.volume())
         .put(new byte[RESERVED_BYTES])
-        .putInt(crc(target.duplicate().position(FIXED_BYTES), 4 * Blocks.cells(length)));
-    target.putInt(crc(target.duplicate().rewind(), CRC_AT)).rewind();
+        .putInt(Crcs.of(target.slice(FIXED_BYTES, 4 * Blocks.cells(length))));
+    target.putInt(Crcs.of(target.slice(0, CRC_AT))).rewind();
   }
 
   /**
@@ -184,8 +185,7 @@ final class BlockHeader {
     if (stored < least || stored > most) {
       return "header says " + stored + " bytes are stored, " + most + " at most";
     }
-    ByteBuffer table = header.duplicate().position(FIXED_BYTES);
-    return crc(table, wanted - FIXED_BYTES) == header.getInt(TABLE_CRC_AT)
+    return Crcs.of(header.slice(FIXED_BYTES, wanted - FIXED_BYTES)) == header.getInt(TABLE_CRC_AT)
         ? null
         : "checksum of the cell checksums differs";
   }
@@ -196,7 +196,7 @@ final class BlockHeader {
         header.limit() >= FIXED_BYTES
             && header.getInt(0) == MAGIC
             && header.get(4) == VERSION
-            && crc(header.duplicate().rewind(), CRC_AT) == header.getInt(CRC_AT);
+            && Crcs.of(header.slice(0, CRC_AT)) == header.getInt(CRC_AT);
     return isRight
         ? new BlockKey(new Digest(header.getLong(8), header.getLong(16)), header.getInt(24))
         : null;
@@ -210,14 +210,10 @@ final class BlockHeader {
         .putLong(8, key.version().high())
         .putLong(16, key.version().low())
         .putInt(24, key.index());
-    return header.putInt(CRC_AT, crc(header.duplicate().rewind(), CRC_AT));
+    return header.putInt(CRC_AT, Crcs.of(header.slice(0, CRC_AT)));
   }
 
   /** CRC32C of the next bytes, which are consumed. */
-  static int crc(ByteBuffer bytes, int length) {
-    return crc(new CRC32C(), bytes, length);
-  }
-
   static int crc(CRC32C crc, ByteBuffer bytes, int length) {
     crc.reset();
     int limit = bytes.limit();

@@ -484,9 +484,7 @@ final class BlockTable {
     int extent = place.extent();
     move(extent, share, false);
     eviction.setMark(extent, tenants.markNow(share));
-    if (extents.isCommitted(extent)) {
-      changes.accept(record(extent + 1));
-    }
+    copyExtent(extent, false, changes);
     return true;
   }
 

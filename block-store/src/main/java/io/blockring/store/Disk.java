@@ -258,9 +258,7 @@ final class Disk implements AutoCloseable {
   /** Forgets a block that was found wrong, if it is still where it was. */
   void dropCorrupt(long fingerprint, Place place) {
     verifiedCells.forget(place);
-    synchronized (table) {
-      counters.corruptBlocks.add(table.remove(fingerprint, place) ? 1 : 0);
-    }
+    counters.corruptBlocks.add(table.remove(fingerprint, place) ? 1 : 0);
   }
 
   int queuedTasks() {

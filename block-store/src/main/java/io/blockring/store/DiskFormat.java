@@ -3,6 +3,7 @@ package io.blockring.store;
 import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
 
 import io.blockring.client.host.DurableFile;
+import io.blockring.client.names.Crcs;
 import io.blockring.store.disk.Directory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -96,7 +97,7 @@ record DiskFormat(long diskId, int segmentExtents) {
     String head =
         "blockring block store\nformat %d\ndisk %016x\nslot-bytes %d\nsegment-slots %d\n"
             .formatted(BlockHeader.VERSION, diskId, EXTENT_BYTES, segmentExtents);
-    int crc = BlockHeader.crc(StandardCharsets.ISO_8859_1.encode(head), head.length());
+    int crc = Crcs.of(StandardCharsets.ISO_8859_1.encode(head));
     return head + "crc32c %08x\n".formatted(crc);
   }
 

@@ -3,6 +3,7 @@ package io.blockring.store;
 import static io.blockring.client.names.Digest.mix;
 
 import io.blockring.client.names.BlockKey;
+import java.util.Arrays;
 import java.util.function.IntToLongFunction;
 
 /**
@@ -43,11 +44,7 @@ final class FingerprintMap {
     // Shards differ in size a little.
     long each = (count >>> SHARD_BITS) * 10 / 7;
     int places = (int) Math.min(Integer.MAX_VALUE / 2, each + each / 32 + FIRST_PLACES);
-    for (int i = 0; i < shards.length; i++) {
-      if (sizes[i] == 0) {
-        shards[i] = new int[places];
-      }
-    }
+    Arrays.setAll(shards, _ -> new int[places]);
   }
 
   /** Releases the room that {@link #expect} reserved and that stayed empty. */

@@ -75,9 +75,7 @@ final class GroupCommit {
       }
       Iterables.partition(flushed.entrySet(), ADDED_PER_BATCH).forEach(this::addToIndex);
     } catch (IOException e) {
-      synchronized (table) {
-        flushed.forEach(table::remove);
-      }
+      flushed.forEach(table::remove);
       throw e;
     }
     boolean isAnythingAdded = log.write();

@@ -3,6 +3,7 @@ package io.blockring.store;
 import static io.blockring.store.ExtentFiles.EXTENT_BYTES;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.names.Crcs;
 import io.blockring.store.disk.Directory;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
@@ -279,9 +280,7 @@ final class IndexLog {
         records.next().write(page);
       }
       page.putShort(COUNT_AT, count);
-      while (page.hasRemaining()) {
-        page.put((byte) 0);
-      }
+      page.put(new byte[page.remaining()]);
       return page.putInt(CRC_AT, crc(page)).flip();
     }
 
@@ -318,7 +317,7 @@ final class IndexLog {
     private static int crc(ByteBuffer page) {
       int stored = page.getInt(CRC_AT);
       page.putInt(CRC_AT, 0);
-      int crc = BlockHeader.crc(page.duplicate().clear(), BYTES);
+      int crc = Crcs.of(page.slice(0, BYTES));
       page.putInt(CRC_AT, stored);
       return crc;
     }

@@ -3,6 +3,7 @@ package io.blockring.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockKey;
+import io.blockring.client.names.Crcs;
 import io.blockring.store.IndexLog.IndexPage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -143,7 +144,7 @@ class DamageTest {
     Path format = directory.resolve("format");
     String old =
         Files.readString(format).replace("format 2", "format 1").replaceFirst("crc32c .*\n", "");
-    int crc = BlockHeader.crc(StandardCharsets.ISO_8859_1.encode(old), old.length());
+    int crc = Crcs.of(StandardCharsets.ISO_8859_1.encode(old));
     Files.writeString(format, old + "crc32c %08x\n".formatted(crc));
     try (SsdBlockStore store = open()) {
       assertThat(store.statistics().blocks()).isZero();

@@ -5,6 +5,7 @@ import static io.blockring.store.TestBlocks.packedKey;
 import static io.blockring.store.TestBlocks.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Crcs;
 import io.blockring.store.StoreSettings.DiskSettings;
 import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.VolumeKeeping.Priority;
@@ -28,7 +29,7 @@ class DiskFormatTest {
         "blockring block store\nformat 2\ndisk 8123456789abcdef\nslot-bytes 4194304\nsegment-slots "
             + segmentExtents
             + "\n";
-    int crc = BlockHeader.crc(StandardCharsets.US_ASCII.encode(head), head.length());
+    int crc = Crcs.of(StandardCharsets.US_ASCII.encode(head));
     Files.writeString(path.resolve("format"), head + "crc32c %08x\n".formatted(crc));
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
+import io.blockring.client.names.Crcs;
 import io.blockring.store.VolumeKeeping.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -54,8 +55,8 @@ class PackedBlockTest {
         ByteBuffer checksums = ByteBuffer.allocate(Integer.BYTES * Blocks.cells(EXTENT));
         lease.checksums(0, Blocks.cells(EXTENT), checksums);
         checksums.flip();
-        while (plain.hasRemaining()) {
-          assertThat(checksums.getInt()).isEqualTo(BlockHeader.crc(plain, Blocks.CELL_BYTES));
+        for (int at = 0; at < EXTENT; at += Blocks.CELL_BYTES) {
+          assertThat(checksums.getInt()).isEqualTo(Crcs.of(plain.slice(at, Blocks.CELL_BYTES)));
         }
       }
     }

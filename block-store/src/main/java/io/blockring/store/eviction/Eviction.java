@@ -193,8 +193,8 @@ public final class Eviction {
   /** Counts a use of what the entry holds. */
   public void use(int entry) {
     admit(entry);
+    Order order = orders[share(entry)];
     if (isCopy(entry)) {
-      Order order = orders[share(entry)];
       usedNow.set(entry);
       order.copies.remove(entry);
       order.copies.add(entry);
@@ -205,7 +205,6 @@ public final class Eviction {
     if (recent[place] != fingerprint) {
       recent[place] = fingerprint;
       counts.add(fingerprint);
-      Order order = orders[share(entry)];
       if (order.choice == null) {
         order.choice = new PolicyChoice(likelyEntries(shares.get(share(entry))), counts);
       }
