@@ -116,7 +116,7 @@ public final class NodeBlocks implements ServedBlocks {
 
   @Override
   public void delivered(TierName tier, TrafficClass trafficClass, long bytes) {
-    counters.onDelivered(tier, trafficClass, bytes);
+    counters.bytes.add(tier, trafficClass, bytes);
   }
 
   private void verify(BlockKey key) {

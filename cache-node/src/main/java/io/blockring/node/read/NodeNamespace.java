@@ -132,7 +132,7 @@ public final class NodeNamespace implements ServedObjects {
       names.readFailed(object, e, scope);
       throw e;
     } finally {
-      counters.onDelivered(counted.deepest(), scope.trafficClass(), counted.delivered());
+      counters.bytes.add(counted.deepest(), scope.trafficClass(), counted.delivered());
     }
   }
 

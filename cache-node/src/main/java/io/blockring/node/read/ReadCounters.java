@@ -45,10 +45,6 @@ public final class ReadCounters {
     latencies.get(tier.ordinal()).accept(Duration.ofNanos(nanos));
   }
 
-  void onDelivered(TierName tier, TrafficClass trafficClass, long count) {
-    bytes.add(tier, trafficClass, count);
-  }
-
   /**
    * Counts an error that reaches a reader. Errors of warm-ups and of readers that have left do not.
    */

@@ -68,7 +68,7 @@ public final class ResidentRead {
   /** Moves on by the bytes that have left, which may be fewer than the range has. */
   public void sent(int bytes) {
     position += bytes;
-    blocks.counters().onDelivered(tier, scope.trafficClass(), bytes);
+    blocks.counters().bytes.add(tier, scope.trafficClass(), bytes);
     if (position < end) {
       range = BlockRange.first(version, position, end - position);
     } else {

@@ -550,11 +550,8 @@ public final class Fills {
           ? look(block.after(fill.arriving.arrived()), fill, scope)
           : answer;
     }
-    if (first == 0) {
-      return look(block, fill, scope);
-    }
     Answer answer = look(block.after(first), fill, scope);
-    return answer instanceof Answer.Complete
+    return first > 0 && answer instanceof Answer.Complete
         ? look(new BlockRange(block.version(), block.blockIndex(), 0, first), fill, scope)
         : answer;
   }

@@ -225,7 +225,6 @@ final class FillingReply extends Reply {
     if (!exchange.isHeadSent || isClosing || !isQuiet || heartbeatsLeft == 0) {
       return;
     }
-    port.counters().keepAlives.increment();
     int there = Math.min(BlockWire.FRAME_BYTES, available() - sent);
     if (there == 0) {
       heartbeatsLeft--;

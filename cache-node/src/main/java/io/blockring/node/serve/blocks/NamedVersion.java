@@ -6,9 +6,7 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
-import io.blockring.client.peer.Refusal;
 import io.blockring.client.peer.WireText;
-import io.blockring.node.serve.http.RefusedException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +26,7 @@ final class NamedVersion {
   private @Nullable Version version;
   private String digest = "";
 
-  private NamedVersion(String volumeText, String escapedKey, String escapedIdentity, long size)
-      throws RefusedException {
+  private NamedVersion(String volumeText, String escapedKey, String escapedIdentity, long size) {
     this.volumeText = volumeText;
     this.escapedKey = escapedKey;
     this.escapedIdentity = escapedIdentity;
@@ -52,10 +49,10 @@ final class NamedVersion {
   }
 
   /** Returns the version of a block that a request names by its digest. */
-  static NamedVersion held(String digest, int blockIndex, long length) throws RefusedException {
+  static NamedVersion held(String digest, int blockIndex, long length) {
     if (length < 1 || length > Integer.MAX_VALUE) {
-      throw new RefusedException(
-          Refusal.MALFORMED, BlockWire.SIZE + " of a block is 1 to 2^31-1, not " + length);
+      throw new IllegalArgumentException(
+          BlockWire.SIZE + " of a block is 1 to 2^31-1, not " + length);
     }
     return new NamedVersion(Version.unnamed(Digest.parse(digest), blockIndex, (int) length));
   }
@@ -74,8 +71,7 @@ final class NamedVersion {
       String volumeText,
       String escapedKey,
       String escapedIdentity,
-      long size)
-      throws RefusedException {
+      long size) {
     if (previous != null
         && previous.size == size
         && previous.escapedIdentity.equals(escapedIdentity)
@@ -86,15 +82,15 @@ final class NamedVersion {
     return new NamedVersion(volumeText, escapedKey, escapedIdentity, size);
   }
 
-  private static String key(String escaped) throws RefusedException {
+  private static String key(String escaped) {
     if (escaped.indexOf('?') >= 0 || escaped.indexOf('#') >= 0) {
-      throw new RefusedException(Refusal.MALFORMED, "? and # in a key must be escaped");
+      throw new IllegalArgumentException("? and # in a key must be escaped");
     }
     String key = WireText.unescape(escaped);
     int bytes = key.getBytes(StandardCharsets.UTF_8).length;
     if (bytes > BlockWire.MAX_KEY_BYTES) {
-      throw new RefusedException(
-          Refusal.MALFORMED, "a key of " + bytes + " bytes, at most " + BlockWire.MAX_KEY_BYTES);
+      throw new IllegalArgumentException(
+          "a key of " + bytes + " bytes, at most " + BlockWire.MAX_KEY_BYTES);
     }
     return key;
   }

@@ -240,7 +240,6 @@ final class PortExchange implements HttpConnection.Exchange {
   void sendInterim(String name, @Nullable String value) {
     if (!isHeadSent && connection.channel().isWritable()) {
       connection.channel().writeAndFlush(connection.interim(name, value));
-      port.counters().keepAlives.increment();
     }
   }
 

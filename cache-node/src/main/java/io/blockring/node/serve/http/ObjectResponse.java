@@ -53,9 +53,6 @@ public record ObjectResponse(OpenObject object, int status, long offset, long le
   public static ObjectResponse of(OpenObject object, String etag, HttpHead request) {
     long modified = object.lastModifiedEpochMillis();
     String range = request.joined("range");
-    if (!Preconditions.areIn(request)) {
-      return of(object, ByteRange.of(range, object.size()));
-    }
     int status = Preconditions.check(request, etag, modified);
     boolean isAllowed = Preconditions.isRangeAllowed(request, etag, modified);
     return status == 200

@@ -35,9 +35,6 @@ public final class PortCounters {
   /** Replies that wait in the block port's queue now. */
   public final LongAdder queued = new LongAdder();
 
-  /** The block port's 102 replies and empty frames. */
-  public final LongAdder keepAlives = new LongAdder();
-
   private final Map<Enum<?>, LongAdder> errors = new ConcurrentHashMap<>();
 
   /** Returns the counter of the errors with this code of the port's protocol. */

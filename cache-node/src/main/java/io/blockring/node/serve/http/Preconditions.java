@@ -28,19 +28,19 @@ public final class Preconditions {
    * @param lastModifiedEpochMillis 0 when unknown: conditions on it are then ignored
    */
   static int check(HttpHead request, String etag, long lastModifiedEpochMillis) {
-    String ifMatch = request.joined("If-Match");
+    String ifMatch = request.joined("if-match");
     long modified = lastModifiedEpochMillis / 1000;
     Instant until =
-        modified == 0 ? null : HttpHead.parseDate(request.joined("If-Unmodified-Since"));
+        modified == 0 ? null : HttpHead.parseDate(request.joined("if-unmodified-since"));
     boolean isTooNew = until != null && modified > until.getEpochSecond();
     if (ifMatch != null ? !matches(ifMatch, etag, true) : isTooNew) {
       return 412;
     }
-    String ifNoneMatch = request.joined("If-None-Match");
+    String ifNoneMatch = request.joined("if-none-match");
     if (ifNoneMatch != null) {
       return matches(ifNoneMatch, etag, false) ? 304 : 200;
     }
-    Instant since = modified == 0 ? null : HttpHead.parseDate(request.joined("If-Modified-Since"));
+    Instant since = modified == 0 ? null : HttpHead.parseDate(request.joined("if-modified-since"));
     return since != null && modified <= since.getEpochSecond() ? 304 : 200;
   }
 
@@ -48,7 +48,7 @@ public final class Preconditions {
    * Whether a range may be answered with a part: {@code If-Range} is absent or names this version.
    */
   static boolean isRangeAllowed(HttpHead request, String etag, long lastModifiedEpochMillis) {
-    String ifRange = request.joined("If-Range");
+    String ifRange = request.joined("if-range");
     if (ifRange == null) {
       return true;
     }

@@ -211,7 +211,7 @@ class BlockPortReadTest {
     Collected collected = new Collected(1 << 20);
     CompletableFuture<Answer> answer = readLater(range, collected);
     // Twice longer than the silence that the reader bears: before the head, and between frames.
-    PortFixture.eventually("twelve 102s", () -> fixture.port.counters().keepAlives.sum() >= 12);
+    PortFixture.eventually("twelve 102s", () -> client.counters().keepAlives.sum() >= 12);
     filling.advance(100_000);
     // A full frame at once, what is there of the next with the next sign.
     PortFixture.eventually("two frames", () -> client.counters().bytes.sum() == 100_000);

@@ -378,7 +378,7 @@ class BlockPortWireTest {
     filling.advance(70_000);
     try (RawReader reader = fixture.reader()) {
       reader.send(PortFixture.request(cold, 0, VERIFIED, BlockWire.DEADLINE + ": 9000"));
-      PortFixture.eventually("a sign", () -> fixture.port.counters().keepAlives.sum() > 0);
+      PortFixture.eventually("a sign", () -> fixture.port.counters().bytes.sum() == 70_000);
       filling.complete();
       RawReader.Reply reply = reader.reply(false);
       int heartbeats = Integer.parseInt(reply.field(BlockWire.HEARTBEATS));
