@@ -39,7 +39,6 @@ import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TierName;
-import io.blockring.ring.Ring;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.ListRequest;
 import io.blockring.wire.v1.MountReport;
@@ -63,6 +62,8 @@ import org.jspecify.annotations.Nullable;
 public final class CacheClient implements Namespace, AutoCloseable {
   /** The unit of local memory: a smaller read fetches this much. */
   private static final int SEGMENT_BYTES = 256 * 1024;
+
+  private static final int PARALLEL_BLOCKS = 8;
 
   private final ControlClient control;
   private final ClusterWatch cluster;
@@ -98,8 +99,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
         new ObjectReads(
             (range, sink, scope) -> memory.read(this::fetch, range, sink, scope),
             new ByteBudget(Math.max(inFlight, 4L * largestBlock), largestBlock),
-            new ReadAhead(this, (int) (2 * inFlight / largestBlock)),
-            settings.parallelBlocks());
+            new ReadAhead(this, (int) (2 * inFlight / largestBlock)));
     this.owners = new OwnerCalls(cluster, peers::silentElsewhere);
     this.names =
         new MetadataClient(
@@ -173,7 +173,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
     if (count > 0) {
       ByteBuffer part = target.slice(target.position(), count);
       try {
-        reads.bulk(version(object), position, part, scope);
+        reads.bulk(version(object), position, part, PARALLEL_BLOCKS, scope);
       } catch (ReadException e) {
         names.readFailed(object, e, scope);
         throw e;
@@ -322,11 +322,6 @@ public final class CacheClient implements Namespace, AutoCloseable {
         end.run();
       }
     };
-  }
-
-  /** The ring as this client sees it. */
-  public Ring ring() {
-    return cluster.ring();
   }
 
   @Override

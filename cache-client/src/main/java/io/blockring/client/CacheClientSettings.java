@@ -12,7 +12,6 @@ import java.util.List;
  * @param memoryBytes off-heap bytes of local memory; 0 keeps nothing
  * @param bytesInFlight the off-heap bytes for blocks that travel ahead of their readers. The owners
  *     fill twice as many bytes ahead. 0 reads nothing ahead
- * @param parallelBlocks how many blocks a bulk read fetches at once
  * @param credentials what the cluster's block and control ports ask for
  * @param zone the zone of this process, whose nodes are preferred where several keep a block; empty
  *     for no preference
@@ -21,7 +20,6 @@ public record CacheClientSettings(
     List<ControlAddress> nodes,
     long memoryBytes,
     long bytesInFlight,
-    int parallelBlocks,
     PeerCredentials credentials,
     String zone) {
 
@@ -30,22 +28,19 @@ public record CacheClientSettings(
     if (nodes.isEmpty()) {
       throw new IllegalArgumentException("a client needs the address of at least one node");
     }
-    if (memoryBytes < 0 || parallelBlocks < 1) {
-      throw new IllegalArgumentException(
-          "memoryBytes %s must not be negative, parallelBlocks %s at least 1"
-              .formatted(memoryBytes, parallelBlocks));
+    if (memoryBytes < 0) {
+      throw new IllegalArgumentException("memoryBytes " + memoryBytes + " must not be negative");
     }
   }
 
   /** Returns these settings with credentials, for a cluster whose ports ask for them. */
   public CacheClientSettings withCredentials(PeerCredentials shown) {
-    return new CacheClientSettings(nodes, memoryBytes, bytesInFlight, parallelBlocks, shown, zone);
+    return new CacheClientSettings(nodes, memoryBytes, bytesInFlight, shown, zone);
   }
 
   /**
-   * Returns the defaults: no local memory, and 8 concurrent blocks. The bytes in flight are a
-   * quarter of the {@link HostShare}, so 64 MiB to 1 GiB, and beyond 64 MiB at most a quarter of
-   * the heap.
+   * Returns the defaults: no local memory. The bytes in flight are a quarter of the {@link
+   * HostShare}, so 64 MiB to 1 GiB, and beyond 64 MiB at most a quarter of the heap.
    */
   public static CacheClientSettings of(ControlAddress... nodes) {
     // By default, a JVM allows as much direct memory as heap.
@@ -54,7 +49,6 @@ public record CacheClientSettings(
         List.of(nodes),
         0,
         Math.min(HostShare.current().bufferBytes(), heapBytes) / 4,
-        8,
         PeerCredentials.none(),
         "");
   }

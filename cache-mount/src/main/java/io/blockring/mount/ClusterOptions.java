@@ -32,8 +32,6 @@ final class ClusterOptions {
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
-  private static final int PARALLEL_BLOCKS = 4;
-
   @Option(
       names = "--node",
       paramLabel = "HOST[:PORT][,...]",
@@ -189,7 +187,7 @@ final class ClusterOptions {
     // The page cache is this reader's memory, so the client keeps nothing itself. The mount has its
     // own read-ahead, which knows what the kernel has.
     return CacheClient.connect(
-        new CacheClientSettings(nodes(), 0, 0, PARALLEL_BLOCKS, credentials(), zone), topologyFile);
+        new CacheClientSettings(nodes(), 0, 0, credentials(), zone), topologyFile);
   }
 
   /**

@@ -77,7 +77,6 @@ import java.util.function.Consumer;
  */
 final class NodeParts {
 
-  private static final int PARALLEL_BLOCKS = 8;
   private static final int SEGMENT_BYTES = 256 << 10;
   private static final int USUAL_CONTROL_PORT = 7072;
   private static final Duration FOLLOWER_LAG = Duration.ofSeconds(1);
@@ -306,7 +305,7 @@ final class NodeParts {
     return new NodeNamespace(
         volumes,
         metadata,
-        new ObjectReads(reads, buffers, new ReadAhead(reads, buffers.buffers()), PARALLEL_BLOCKS),
+        new ObjectReads(reads, buffers, new ReadAhead(reads, buffers.buffers())),
         blocks);
   }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.client.CacheClient;
+import io.blockring.client.cluster.ClusterWatch;
+import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Blocks;
@@ -45,9 +47,11 @@ record Residency(Set<String> own, String ring) {
   /** One for each node, in their order. */
   static List<Residency> ofNodes(Stage stage, List<SampleFile> samples) throws Exception {
     List<Residency> all = new ArrayList<>();
+    List<ControlAddress> seeds = stage.nodes().stream().map(LocalNode::controlAddress).toList();
     try (CacheClient cache = JavaReads.connect(stage.nodes());
-        MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
-      Ring ring = cache.ring();
+        MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
+        ClusterWatch watch = new ClusterWatch(control, seeds, "", null, ANSWER)) {
+      Ring ring = watch.ring();
       for (LocalNode node : stage.nodes()) {
         Set<String> own = new TreeSet<>();
         for (SampleFile file : samples) {

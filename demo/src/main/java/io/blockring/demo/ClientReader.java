@@ -14,7 +14,6 @@ import java.nio.ByteBuffer;
 final class ClientReader implements CheckedReads.Reader, AutoCloseable {
   private static final long DEADLINE_MILLIS = 60_000;
   private static final long MEMORY_BYTES = 256L << 20;
-  private static final int PARALLEL_BLOCKS = 4;
 
   private final CacheClient client;
 
@@ -25,7 +24,6 @@ final class ClientReader implements CheckedReads.Reader, AutoCloseable {
                 cluster.nodes().stream().map(LocalNode::controlAddress).toList(),
                 MEMORY_BYTES,
                 MEMORY_BYTES,
-                PARALLEL_BLOCKS,
                 PeerCredentials.none(),
                 ""));
   }

@@ -145,11 +145,6 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   @Override
-  public List<Member> previousOwners(long placementHash) {
-    return List.of();
-  }
-
-  @Override
   public Optional<Member> member(String id) {
     return Optional.ofNullable(view.byId().get(id))
         .filter(member -> member.getAlive() && !member.getIsolated())
@@ -259,7 +254,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
         ControlException.Kind.UNAVAILABLE,
         "none of %s sent the topology%s"
             .formatted(nodes, last == null ? "" : "; the last error: " + last.getMessage()),
-        last == null ? new IllegalArgumentException("no address given") : last);
+        last);
   }
 
   private static View view(Topology topology, @Nullable View before) {

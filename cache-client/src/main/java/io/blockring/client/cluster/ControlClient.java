@@ -171,8 +171,7 @@ public class ControlClient implements AutoCloseable {
       if (versionWarnings.isDue()) {
         LOG.warn("{}", conflict);
       }
-      throw new ControlException(
-          ControlException.Kind.REFUSED, conflict, new IllegalStateException(conflict));
+      throw new ControlException(ControlException.Kind.REFUSED, conflict, null);
     }
   }
 

@@ -32,7 +32,7 @@ public final class ControlException extends IOException {
 
   private final Kind kind;
 
-  public ControlException(Kind kind, String message, Throwable cause) {
+  public ControlException(Kind kind, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.kind = kind;
   }

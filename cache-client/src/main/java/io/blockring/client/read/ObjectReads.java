@@ -17,11 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Reads any bytes of one version through a read path: cuts them into blocks, reads ahead where a
  * reader goes from block to block, in one read or in many, waits when the cluster or the bucket is
  * busy, and turns the read path's answers into what readers catch.
- *
- * @param parallelBlocks how many blocks of one bulk read are fetched at once
  */
-public record ObjectReads(
-    BlockSource readPath, ByteBudget budget, ReadAhead readAhead, int parallelBlocks) {
+public record ObjectReads(BlockSource readPath, ByteBudget budget, ReadAhead readAhead) {
   private static final int MAX_ATTEMPTS = 10;
   private static final Backoff PAUSES = new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
@@ -90,10 +87,11 @@ public record ObjectReads(
    * Fills the rest of a buffer from {@code offset} on, many blocks at once, each straight into its
    * place.
    *
+   * @param parallel how many blocks are fetched at once
    * @throws ReadException the first failure; the buffer's contents are then undefined, its position
    *     unchanged
    */
-  public void bulk(Version version, long offset, ByteBuffer target, ReadScope scope)
+  public void bulk(Version version, long offset, ByteBuffer target, int parallel, ReadScope scope)
       throws ReadException {
     List<BlockRange> ranges = cut(version, offset, target.remaining());
     AtomicBoolean hasFailed = new AtomicBoolean();
@@ -101,7 +99,7 @@ public record ObjectReads(
       read.waits(true);
       // This waits for all threads, so nobody writes into the buffer afterwards.
       BoundedThreads.forEach(
-          parallelBlocks,
+          parallel,
           ranges,
           range -> {
             long at = (long) range.blockIndex() * version.blockBytes() + range.offset() - offset;

@@ -62,7 +62,9 @@ public interface Routes {
    * Members that may still hold the block although they do not own it (any more). Without this
    * process.
    */
-  List<Member> previousOwners(long placementHash);
+  default List<Member> previousOwners(long placementHash) {
+    return List.of();
+  }
 
   /** A member by its id; empty when it is unknown, away or isolated. */
   default Optional<Member> member(String id) {

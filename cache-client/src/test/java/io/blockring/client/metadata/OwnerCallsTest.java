@@ -172,11 +172,6 @@ class OwnerCallsTest {
       }
 
       @Override
-      public List<Member> previousOwners(long placementHash) {
-        return List.of();
-      }
-
-      @Override
       public String fingerprint() {
         return "";
       }

@@ -612,11 +612,6 @@ class PeerClientTest {
     }
 
     @Override
-    public List<Member> previousOwners(long placementHash) {
-      return List.of();
-    }
-
-    @Override
     public String fingerprint() {
       return "";
     }

@@ -180,10 +180,5 @@ class WriteCallTest {
           .mapToObj(i -> new Member("node-" + i, "127.0.0.1", ports.get(i), 0, false, true))
           .toList();
     }
-
-    @Override
-    public List<Member> previousOwners(long placementHash) {
-      return List.of();
-    }
   }
 }

@@ -87,10 +87,5 @@ class WriteClientTest {
     public Optional<Member> member(String id) {
       return alive.stream().filter(member -> member.id().equals(id)).findAny();
     }
-
-    @Override
-    public List<Member> previousOwners(long placementHash) {
-      return List.of();
-    }
   }
 }

@@ -62,7 +62,7 @@ class ObjectReadsTest {
           .isEqualTo(Content.of(version, offset, length));
 
       ByteBuffer target = ByteBuffer.allocateDirect(length + 10).position(5).limit(length + 5);
-      reads.bulk(version, offset, target, scope);
+      reads.bulk(version, offset, target, 4, scope);
       assertThat(target.position()).isEqualTo(length + 5);
       byte[] got = new byte[length];
       target.get(5, got);
@@ -136,7 +136,7 @@ class ObjectReadsTest {
             return Hint.TAKEN;
           }
         };
-    ObjectReads reads = new ObjectReads(holding, budget, new ReadAhead(holding, 128), 1);
+    ObjectReads reads = new ObjectReads(holding, budget, new ReadAhead(holding, 128));
     ByteSink get =
         new ByteSink() {
           @Override
@@ -192,7 +192,7 @@ class ObjectReadsTest {
   }
 
   private static ObjectReads reads(BlockSource readPath, ByteBudget budget) {
-    return new ObjectReads(readPath, budget, new ReadAhead(readPath, budget.buffers()), 4);
+    return new ObjectReads(readPath, budget, new ReadAhead(readPath, budget.buffers()));
   }
 
   private void assertRefused(BlockSource readPath, ReadException.Kind kind) {
@@ -200,7 +200,7 @@ class ObjectReadsTest {
     assertThatThrownBy(
             () -> reads.stream(version, 0, version.size(), new Content.Reader(100_001, 999), scope))
         .isInstanceOfSatisfying(ReadException.class, e -> assertThat(e.kind()).isEqualTo(kind));
-    assertThatThrownBy(() -> reads.bulk(version, 0, ByteBuffer.allocate(50_000), scope))
+    assertThatThrownBy(() -> reads.bulk(version, 0, ByteBuffer.allocate(50_000), 4, scope))
         .isInstanceOfSatisfying(ReadException.class, e -> assertThat(e.kind()).isEqualTo(kind));
   }
 
@@ -259,7 +259,7 @@ class ObjectReadsTest {
           }
         };
     ObjectReads reads =
-        new ObjectReads(source, budget, new ReadAhead(source, 16, _ -> {}, Runnable::run), 1);
+        new ObjectReads(source, budget, new ReadAhead(source, 16, _ -> {}, Runnable::run));
     Content.Reader reader = new Content.Reader(7 * BLOCK, BLOCK);
 
     assertThatThrownBy(() -> reads.stream(version, 0, 7 * BLOCK, reader, scope))
@@ -326,16 +326,16 @@ class ObjectReadsTest {
             asked.incrementAndGet();
             return no;
           };
-      ObjectReads reads = new ObjectReads(source, budget, new ReadAhead(source, 0), 1);
+      ObjectReads reads = new ObjectReads(source, budget, new ReadAhead(source, 0));
       ByteBuffer target = ByteBuffer.allocate(5 * BLOCK);
-      assertThatThrownBy(() -> reads.bulk(version, 0, target, scope))
+      assertThatThrownBy(() -> reads.bulk(version, 0, target, 1, scope))
           .isInstanceOf(ReadException.class)
           .hasMessageEndingWith("no");
       assertThat(asked).hasValue(1);
       assertThat(target.position()).isZero();
 
       Thread.currentThread().interrupt();
-      assertThatThrownBy(() -> reads.bulk(version, 0, target, scope)).hasMessage("interrupted");
+      assertThatThrownBy(() -> reads.bulk(version, 0, target, 1, scope)).hasMessage("interrupted");
       assertThat(Thread.interrupted()).isTrue();
     }
   }

@@ -188,8 +188,7 @@ public final class MemberClient extends ControlClient {
       String what =
           "node %s answered %d of %d offered blocks"
               .formatted(node, answer.getOutcomesCount(), blocks.size());
-      throw new ControlException(
-          ControlException.Kind.REFUSED, what, new IllegalArgumentException(what));
+      throw new ControlException(ControlException.Kind.REFUSED, what, null);
     }
     return answer;
   }

@@ -15,11 +15,6 @@ record FixedRoutes(List<Routes.Member> members) implements Routes {
   }
 
   @Override
-  public List<Member> previousOwners(long placementHash) {
-    return List.of();
-  }
-
-  @Override
   public String fingerprint() {
     return "";
   }

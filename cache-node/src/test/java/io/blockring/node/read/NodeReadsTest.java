@@ -260,7 +260,7 @@ class NodeReadsTest {
     ResidentRead read =
         new ResidentRead(
             blocks,
-            new ObjectReads(reads, budget, new ReadAhead(owners, 4), 1),
+            new ObjectReads(reads, budget, new ReadAhead(owners, 4)),
             version,
             BLOCK - 10,
             30,
@@ -325,7 +325,7 @@ class NodeReadsTest {
           new NodeNamespace(
               volumes,
               names.cache,
-              new ObjectReads(reads, budget, new ReadAhead(reads, 4), 1),
+              new ObjectReads(reads, budget, new ReadAhead(reads, 4)),
               blocks);
       VolumeInfo data = names.volumes.volumes().getFirst();
       OpenObject object =

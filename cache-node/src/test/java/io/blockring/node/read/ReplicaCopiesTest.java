@@ -110,11 +110,6 @@ class ReplicaCopiesTest {
     }
 
     @Override
-    public List<Member> previousOwners(long placementHash) {
-      return List.of();
-    }
-
-    @Override
     public String fingerprint() {
       return "";
     }
