@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import errno
 import fcntl
+import logging.handlers
 import mmap
 import os
 import random
@@ -180,6 +181,18 @@ def locks_meet_by_name():
     one, other = (sqlite3.connect("db", timeout=0, isolation_level=None) for _ in range(2))
     one.execute("create table t as select 7")
     assert other.execute("select * from t").fetchall() == [(7,)]
+
+
+def a_waiter_sees_that_its_lock_file_was_deleted():
+    """Python's filelock starts again when the file that it has locked has no link."""
+    for remove in [os.unlink, lambda name: (save("next", b""), os.replace("next", name))]:
+        with open("lock", "ab") as holder, open("lock", "ab") as waiter:
+            fcntl.flock(holder, fcntl.LOCK_EX)
+            assert os.fstat(waiter.fileno()).st_nlink == 1
+            remove("lock")
+            holder.close()
+            fcntl.flock(waiter, fcntl.LOCK_EX)
+            assert os.fstat(waiter.fileno()).st_nlink == 0
 
 
 def readers_and_locks_outlive_the_daemon():
@@ -391,6 +404,18 @@ def tar_unpacks_a_link_that_leaves_its_folder():
         os.symlink("../blob", f"{local}/link")
         subprocess.run(["sh", "-ec", 'tar -cC "$0" link | tar -x', local], check=True)
     assert os.readlink(f"{there}/link") == "../blob"
+
+
+def a_logger_notices_each_rotation_of_its_log():
+    """logrotate leaves an empty file, and the logger compares inode numbers."""
+    save("log", b"", "xb")
+    handler = logging.handlers.WatchedFileHandler("log")
+    for day in range(3):
+        handler.emit(logging.makeLogRecord({"msg": day}))
+        os.rename("log", f"log.{day}")
+        save("log", b"", "xb")
+    handler.close()
+    assert [seen(f"log.{day}") for day in range(3)] == [b"0\n", b"1\n", b"2\n"]
 
 
 def a_rotated_log_does_not_come_back():

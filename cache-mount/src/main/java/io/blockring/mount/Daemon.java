@@ -40,9 +40,6 @@ import org.slf4j.LoggerFactory;
 final class Daemon {
   private static final Logger log = LoggerFactory.getLogger(Daemon.class);
 
-  /** The largest read that the kernel sends: 256 pages. */
-  private static final int MAX_READ_BYTES = 1 << 20;
-
   private static final int LAST_LOGS_SECONDS = 8;
   private static final Duration REPORT_PAUSE = Duration.ofSeconds(1);
   private static final int PROCESSORS = HostShare.current().processors();
@@ -200,8 +197,7 @@ final class Daemon {
           options.ownership(),
           options.allowsOthers,
           writing != null);
-      device.handshake(
-          MAX_READ_BYTES, (int) options.kernelReadAhead.bytes(), BACKGROUND_READS, writing != null);
+      device.handshake((int) options.kernelReadAhead.bytes(), BACKGROUND_READS, writing != null);
       return device;
     } catch (SystemCallException e) {
       throw e;

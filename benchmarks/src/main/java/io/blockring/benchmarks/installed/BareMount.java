@@ -30,7 +30,7 @@ record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
 
   static void mount(FuseDevice device, Path directory, boolean isWritable) throws IOException {
     device.mount("probe", "" + directory, REPLIES.owner(), false, isWritable);
-    device.handshake(READ_BYTES, READ_AHEAD_BYTES, 64, isWritable);
+    device.handshake(READ_AHEAD_BYTES, 64, isWritable);
     new MountPoint(directory).setReadAhead(READ_AHEAD_BYTES);
   }
 

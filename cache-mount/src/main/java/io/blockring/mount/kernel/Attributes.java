@@ -14,15 +14,20 @@ import java.time.Instant;
 public record Attributes(long inode, Type type, long size, Instant modified, Instant changed) {
   /** The kinds of inodes. */
   public enum Type {
-    DIRECTORY(4),
-    FILE(8),
-    LINK(10);
+    DIRECTORY(4, 2),
+    FILE(8, 1),
+    /** A file that is open and has lost its name. */
+    DELETED(8, 0),
+    LINK(10, 1);
 
     /** The {@code d_type} of a listed name, which is also the top of {@code st_mode}. */
     final int code;
 
-    Type(int code) {
+    final int links;
+
+    Type(int code, int links) {
       this.code = code;
+      this.links = links;
     }
   }
 

@@ -127,9 +127,10 @@ public final class FuseDevice implements KernelChannel, Passthrough {
         target,
         Mounted.TYPE,
         (isWritable ? 0 : Libc.MS_RDONLY) | Libc.MS_NOSUID | Libc.MS_NODEV,
-        "fd=%s,rootmode=40000,user_id=%s,group_id=%s%s%s"
+        "fd=%s,rootmode=40000,max_read=%s,user_id=%s,group_id=%s%s%s"
             .formatted(
                 fd,
+                Protocol.MAX_READ_BYTES,
                 ThisProcess.userId(),
                 ThisProcess.groupId(),
                 owner.isCaller() ? "" : ",default_permissions",
@@ -139,11 +140,9 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   /**
    * Answers INIT, the first request of a mount, which settles the protocol's version and features.
    *
-   * @param largestRead bytes of one read request
    * @param background how many reads ahead may be under way
    */
-  public void handshake(int largestRead, int readAhead, int background, boolean isWritable)
-      throws IOException {
+  public void handshake(int readAhead, int background, boolean isWritable) throws IOException {
     FuseRequest first = receive();
     if (!(first instanceof FuseRequest.Init init)) {
       throw new IOException("the kernel's first request is " + first + ", not INIT");
@@ -156,7 +155,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
     long flags = init.flags() & (Protocol.WANTED | (isWritable ? Protocol.WANTED_FOR_WRITES : 0));
     agreed = flags | (init.flags() & Protocol.HAS_RESEND);
     request = requestBuffer(agreed);
-    reply(init.header().unique(), 0, Replies.init(init, flags, largestRead, readAhead, background));
+    reply(init.header().unique(), 0, Replies.init(init, flags, readAhead, background));
   }
 
   @Override

@@ -34,7 +34,7 @@ public record Ownership(int userId, int groupId, int fileMode, boolean isCaller,
     return (type.code << 12)
         | switch (type) {
           case DIRECTORY -> folder != null ? folder.mode() : fileMode | (fileMode & 0444) >> 2;
-          case FILE -> folder != null ? folder.mode() & (fileMode | 0666) : fileMode;
+          case FILE, DELETED -> folder != null ? folder.mode() & (fileMode | 0666) : fileMode;
           case LINK -> 0777;
         };
   }

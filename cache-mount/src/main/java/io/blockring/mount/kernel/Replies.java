@@ -25,11 +25,9 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
    * Encodes the reply to INIT.
    *
    * @param flags the features that both sides support
-   * @param largestRead bytes of one read request
    * @param background at three quarters of so many waiting reads, the kernel reads page by page
    */
-  static ByteBuffer init(
-      FuseRequest.Init asked, long flags, int largestRead, int readAhead, int background) {
+  static ByteBuffer init(FuseRequest.Init asked, long flags, int readAhead, int background) {
     return buffer(64)
         .putInt(Protocol.MAJOR)
         .putInt(Math.min(Protocol.MINOR, asked.minor()))
@@ -39,7 +37,7 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
         .putShort((short) (background * 3 / 4))
         .putInt((flags & Protocol.BIG_WRITES) == 0 ? CACHE_PAGE : Protocol.MAX_WRITE_BYTES)
         .putInt(1) // time granularity in ns
-        .putShort((short) (largestRead / CACHE_PAGE))
+        .putShort((short) (Protocol.MAX_READ_BYTES / CACHE_PAGE))
         .putShort((short) 0)
         .putInt((int) (flags >>> 32))
         .putInt(1) // max_stack_depth: with 2, no overlayfs could lie on this mount
@@ -180,9 +178,7 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
         .putLong(changed.getEpochSecond());
     out.putInt(changed.getNano()).putInt(modified.getNano()).putInt(changed.getNano());
     out.putInt(owner.mode(attributes.type(), folder));
-    out.putInt(attributes.type() == Attributes.Type.DIRECTORY ? 2 : 1)
-        .putInt(owner.userId())
-        .putInt(owner.groupId());
+    out.putInt(attributes.type().links).putInt(owner.userId()).putInt(owner.groupId());
     return out.putInt(0).putInt(preferredBytes(attributes.size())).putInt(0);
   }
 

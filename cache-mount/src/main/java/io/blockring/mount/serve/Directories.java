@@ -249,10 +249,10 @@ final class Directories {
   }
 
   private FolderTimes.Shown last(Inode inode) {
-    if (inode instanceof Inode.Directory directory) {
-      return isWritten(directory) ? bucketTimes.last(directory) : times.last(directory);
-    }
-    return new FolderTimes.Shown(inode.attributes(), FILE_ATTRIBUTES_VALID);
+    return switch (inode) {
+      case Inode.Directory one -> isWritten(one) ? bucketTimes.last(one) : times.last(one);
+      case Inode.File one -> new FolderTimes.Shown(lookups.attributes(one), FILE_ATTRIBUTES_VALID);
+    };
   }
 
   /** The mount's root must answer in every outage, and has no siblings to be sorted among. */

@@ -14,6 +14,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile;
@@ -244,6 +245,10 @@ final class Lookups {
   /** Returns the staged files at any depth below a prefix, by their keys. */
   Map<String, StagedFile> stagedBelow(VolumeInfo volume, String prefix) {
     return staged == null ? new HashMap<>() : staged.below(volume.name(), prefix);
+  }
+
+  Attributes attributes(Inode.File file) {
+    return staged == null ? file.attributes() : staged.attributes(file);
   }
 
   boolean isWritable() {

@@ -27,7 +27,7 @@ record SharedInodes(InodeTable inodes, StagedFiles files, @Nullable BackingFiles
             object,
             fresh -> {
               if (isShared) {
-                fresh.showAs(inode.id(), inode.attributes());
+                fresh.showAs(inode.id(), files.attributes(inode));
               }
             });
     if (file.inode() == inode.id()) {
@@ -43,7 +43,7 @@ record SharedInodes(InodeTable inodes, StagedFiles files, @Nullable BackingFiles
       file = files.unnamed(volume, key, stamp.etag(), stamp.size());
       Inode.File inode = inodes.find(volume.name(), key, stamp);
       if (inode != null && inodes.isOpen(inode.id()) && mayShare(inode)) {
-        file.showAs(inode.id(), inode.attributes());
+        file.showAs(inode.id(), files.attributes(inode));
         share(inode, file);
         files.keepForReaders(file);
       }

@@ -507,7 +507,8 @@ public final class StagedFile {
 
   public Attributes attributes() {
     long number = sharedNumber == 0 ? id() & ~ID_BIT : sharedNumber;
-    return new Attributes(number, Attributes.Type.FILE, size, modifiedMillis);
+    Attributes.Type type = isDeleted ? Attributes.Type.DELETED : Attributes.Type.FILE;
+    return new Attributes(number, type, size, modifiedMillis);
   }
 
   /** Describes a new write of this file under a key. The first digits of its id name this file. */

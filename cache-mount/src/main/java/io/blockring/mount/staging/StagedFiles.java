@@ -8,6 +8,7 @@ import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
+import io.blockring.mount.kernel.Attributes;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseRequest;
@@ -63,6 +64,7 @@ public final class StagedFiles {
   final Duration timeout;
   private final Map<Long, StagedFile> byId = new ConcurrentHashMap<>();
   private final Map<Long, StagedFile> bySharedInode = new ConcurrentHashMap<>();
+  private final Map<Long, StagedFile> bySharedNumber = new ConcurrentHashMap<>();
   private final Map<String, StagedFile> byReadAs = new ConcurrentHashMap<>();
   private final ConcurrentNavigableMap<String, StagedFile> byPath =
       new ConcurrentSkipListMap<>(KeyOrder.UTF_8);
@@ -131,6 +133,28 @@ public final class StagedFiles {
   public void addInode(StagedFile file) {
     if (file.sharedInode != 0) {
       bySharedInode.put(file.sharedInode, file);
+    }
+    if (file.sharedNumber != 0) {
+      bySharedNumber.put(file.sharedNumber, file);
+    }
+  }
+
+  /**
+   * Returns an object's attributes. All empty files of a key have one number. So this passes over a
+   * number that an open file has taken with it, or a logger would miss the rotation of its log.
+   */
+  public Attributes attributes(Inode.File inode) {
+    Attributes own = inode.attributes();
+    long number = own.size() == 0 ? freeNumber(inode.volume(), inode.key()) : own.inode();
+    return new Attributes(number, own.type(), own.size(), own.modified(), own.changed());
+  }
+
+  private long freeNumber(String volume, String key) {
+    for (long number = Inode.numberOfEmptyFile(volume, key); ; number++) {
+      StagedFile user = bySharedNumber.get(number);
+      if (user == null || user.handles.isEmpty() || (!user.isDeleted && user.key.equals(key))) {
+        return number;
+      }
     }
   }
 
@@ -268,7 +292,8 @@ public final class StagedFiles {
     if (file.baseEtag.isEmpty()) {
       file.changes.created(isExclusive, isTruncating);
       if (isExclusive) {
-        file.sharedNumber = Inode.numberOfEmptyFile(volume.name(), key);
+        file.sharedNumber = freeNumber(volume.name(), key);
+        addInode(file);
       }
     }
     return file;
@@ -415,6 +440,7 @@ public final class StagedFiles {
     unname(file);
     byId.remove(file.id());
     bySharedInode.remove(file.sharedInode, file);
+    bySharedNumber.remove(file.sharedNumber, file);
     byReadAs.remove(file.readAs, file);
     file.drop();
   }

@@ -92,7 +92,7 @@ class ProtocolTest {
             7,
             45,
             Protocol.MAX_PAGES | Protocol.ASYNC_READ | Protocol.INIT_EXT | 1 << 1);
-    ByteBuffer answer = Replies.init(asked, Protocol.WANTED & asked.flags(), 1 << 20, 4 << 20, 64);
+    ByteBuffer answer = Replies.init(asked, Protocol.WANTED & asked.flags(), 4 << 20, 64);
     assertThat(answer.remaining()).isEqualTo(64);
     assertThat(answer.getInt(0)).isEqualTo(7);
     assertThat(answer.getInt(4)).isEqualTo(Protocol.MINOR);
