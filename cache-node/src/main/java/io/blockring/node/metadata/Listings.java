@@ -109,6 +109,16 @@ public record Listings(
     return load(volume, query, false, scope);
   }
 
+  /** Like {@link #load}, for a caller that reads the names back with {@link #known}. */
+  public ListPage deliver(VolumeInfo volume, Query query, ReadScope scope) throws ReadException {
+    Loaded loaded = load(volume, query, scope);
+    if (loaded.changes.getUndelivered() > 0) {
+      throw new ReadException(
+          ReadException.Kind.BUSY, "no owner has taken the names in '" + query.prefix() + "'");
+    }
+    return loaded.page;
+  }
+
   private Loaded load(VolumeInfo info, Query query, boolean mayBeStale, ReadScope scope)
       throws ReadException {
     Volume volume = volumes.require(info);

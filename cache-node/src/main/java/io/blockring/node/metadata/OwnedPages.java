@@ -431,7 +431,7 @@ public final class OwnedPages {
                   ? take(offer)
                   : members.control().offerPages(ControlAddress.of(member), offer, scope));
     } catch (ReadException e) {
-      return take(offer);
+      return take(offer).toBuilder().setUndelivered(batch.size()).build();
     }
   }
 
@@ -453,6 +453,7 @@ public final class OwnedPages {
         .setChanged(one.getChanged() + other.getChanged())
         .setDeleted(one.getDeleted() + other.getDeleted())
         .setContradicted(one.getContradicted() + other.getContradicted())
+        .setUndelivered(one.getUndelivered() + other.getUndelivered())
         .build();
   }
 }

@@ -124,7 +124,7 @@ public record OwnerClient(
       throws ReadException {
     VolumePath path = VolumePath.of(namespace, prefix);
     Listings.Query query = new Listings.Query(path.key(), delimiter, key(startAfter), maxKeys);
-    return withPaths(path, listings.load(path.volume(), query, scope).page());
+    return withPaths(path, listings.deliver(path.volume(), query, scope));
   }
 
   private String key(String path) throws ReadException {

@@ -2,6 +2,7 @@ package io.blockring.node.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
@@ -14,6 +15,7 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OriginException;
+import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.metadata.TestedCaches.Node;
@@ -24,6 +26,7 @@ import io.blockring.wire.v1.PageOffer;
 import io.blockring.wire.v1.PageReply;
 import io.blockring.wire.v1.PageRequest;
 import io.blockring.wire.v1.PageRequest.Need;
+import io.grpc.Status;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,6 +91,35 @@ class OwnersTest {
         Identity.ofEtag(MemoryBucket.etag(1)),
         1,
         caches.volume.blockBytes());
+  }
+
+  /** Otherwise a gate would check the old names, and open without the new files. */
+  @Test
+  void a_listing_that_is_read_back_fails_while_its_owner_is_too_busy_for_it() throws Exception {
+    start(3);
+    load("config");
+    caches.pass(Duration.ofNanos(OwnedPages.SETTLING_MICROS * 1_000));
+    caches.bucket.objects.put("weights", 1);
+    Placement placement = node.cache.pages.placement();
+    Set<String> owners = placement.owners(placement.shardOf(stored(node, "config")));
+    Listings other =
+        caches.nodes.stream()
+            .filter(one -> !owners.contains(one.id))
+            .findAny()
+            .get()
+            .cache
+            .listings;
+    Listings.Query all = new Listings.Query("", "", "", 10);
+    caches.nodes.forEach(one -> one.refusal = Status.RESOURCE_EXHAUSTED);
+    caches.nodes.forEach(one -> one.refused = Set.of("OfferPages"));
+
+    assertThatThrownBy(() -> other.deliver(caches.volume, all, TestedCaches.scope()))
+        .hasFieldOrPropertyWithValue("kind", ReadException.Kind.BUSY);
+    assertThat(other.known(caches.volume, all, TestedCaches.scope()).entries()).hasSize(1);
+
+    caches.nodes.forEach(one -> one.refused = Set.of());
+    other.deliver(caches.volume, all, TestedCaches.scope());
+    assertThat(other.known(caches.volume, all, TestedCaches.scope()).entries()).hasSize(2);
   }
 
   @Test

@@ -263,6 +263,8 @@ final class TestedCaches implements AutoCloseable {
     /** The methods of the names service that fail here, as if the network lost their calls. */
     volatile Set<String> refused = Set.of();
 
+    volatile Status refusal = Status.INTERNAL;
+
     Node(String id) throws Exception {
       this.id = id;
       state = ClusterState.open(folder.resolve(id), id);
@@ -339,7 +341,7 @@ final class TestedCaches implements AutoCloseable {
         @Override
         public void onHalfClose() {
           if (isLost) {
-            call.close(Status.INTERNAL, new Metadata());
+            call.close(refusal, new Metadata());
           } else {
             super.onHalfClose();
           }
