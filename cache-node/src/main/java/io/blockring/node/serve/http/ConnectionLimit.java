@@ -54,6 +54,7 @@ public final class ConnectionLimit {
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
 
   private final Map<Ends, Channel> channels = new ConcurrentHashMap<>();
+  private final Set<Channel> listeners = ConcurrentHashMap.newKeySet();
 
   @GuardedBy("this")
   private final ByHolder pending = new ByHolder();
@@ -85,6 +86,7 @@ public final class ConnectionLimit {
   public ChannelFactory<ServerChannel> guard(ChannelFactory<? extends ServerChannel> sockets) {
     return () -> {
       ServerChannel listener = sockets.newChannel();
+      listeners.add(listener);
       listener
           .pipeline()
           .addLast(
@@ -95,7 +97,7 @@ public final class ConnectionLimit {
                   Ends ends = new Ends(channel.remoteAddress(), channel.localAddress());
                   accepted(listener, ends, channel);
                   context.fireChannelRead(channel); // Gives the channel its event loop.
-                  channel.closeFuture().addListener(_ -> closed(listener, ends, channel));
+                  channel.closeFuture().addListener(_ -> closed(ends, channel));
                 }
               });
       return listener;
@@ -115,15 +117,13 @@ public final class ConnectionLimit {
     listener.config().setAutoRead(closing < LimitSettings.CLOSING_CONNECTIONS);
   }
 
-  private synchronized void closed(Channel listener, Ends ends, Channel channel) {
+  private synchronized void closed(Ends ends, Channel channel) {
     channels.remove(ends, channel);
     if (pending.remove(channel) == null
         && members.remove(channel) == null
         && readers.remove(channel) == null) {
-      closing--;
-      listener
-          .config()
-          .setAutoRead(closing < LimitSettings.CLOSING_CONNECTIONS && listener.isOpen());
+      boolean hasRoom = --closing < LimitSettings.CLOSING_CONNECTIONS;
+      listeners.forEach(one -> one.config().setAutoRead(hasRoom && one.isOpen()));
     }
   }
 
