@@ -7,6 +7,8 @@ import io.blockring.store.Place.Encoding;
 import io.blockring.store.VolumeKeeping.Compression;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -18,6 +20,9 @@ import java.util.concurrent.TimeoutException;
  */
 record DiskPins(Disk disk, BlockTable table) {
   private static final int EXTENTS_PER_BATCH = 64;
+
+  /** Only a collection frees a direct buffer, and pins make too little garbage to cause one. */
+  private static final Queue<ByteBuffer> IDLE_BUFFERS = new ArrayBlockingQueue<>(16);
 
   KeepCounts pin(BlockKey key, long fingerprint) {
     return table.isCopy(fingerprint)
@@ -74,7 +79,11 @@ record DiskPins(Disk disk, BlockTable table) {
   }
 
   private boolean isWrittenAnew(BlockKey key, long fingerprint, Place place, int share) {
-    ByteBuffer bytes = ByteBuffer.allocateDirect(place.length());
+    ByteBuffer idle = IDLE_BUFFERS.poll();
+    ByteBuffer bytes =
+        idle != null && idle.capacity() >= place.length()
+            ? idle.clear().limit(place.length())
+            : ByteBuffer.allocateDirect(place.length());
     BlockHome home;
     try (StoredBlock lease = disk.lease(key, fingerprint)) {
       if (lease == null || lease.length() != place.length()) {
@@ -89,6 +98,7 @@ record DiskPins(Disk disk, BlockTable table) {
     try (var room = new BlockWrite(disk, key, home, place.length(), compression, share, false)) {
       room.former = place;
       return room.commit(bytes.flip())
+          .whenComplete((_, _) -> IDLE_BUFFERS.offer(bytes))
           .get(disk.settings.readDeadline().toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

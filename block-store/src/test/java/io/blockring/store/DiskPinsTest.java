@@ -6,6 +6,9 @@ import io.blockring.client.names.BlockKey;
 import io.blockring.store.BlockStore.KeepAction;
 import io.blockring.store.BlockStore.KeepCounts;
 import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,6 +50,30 @@ class DiskPinsTest {
         TestBlocks.lease(store, TestBlocks.key(1000 + i)).close();
         TestBlocks.lease(store, TestBlocks.key(2000 + i)).close();
       }
+    }
+  }
+
+  /** Only a collection frees a direct buffer, and a pin makes too little garbage to cause one. */
+  @Test
+  void pins_of_small_blocks_leave_no_direct_buffer_each() throws IOException {
+    int blocks = 300;
+    BufferPoolMXBean direct =
+        ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+            .filter(pool -> pool.getName().equals("direct"))
+            .findAny()
+            .orElseThrow();
+    try (SsdBlockStore store = open()) {
+      ByteBuffer bytes = ByteBuffer.allocateDirect(SMALL);
+      for (int i = 0; i < blocks; i++) {
+        assertThat(TestBlocks.put(store, TestBlocks.key(i), bytes.duplicate())).isTrue();
+      }
+      System.gc();
+      long before = direct.getCount();
+      for (int i = 0; i < blocks; i++) {
+        assertThat(keep(store, KeepAction.PIN, TestBlocks.key(i)))
+            .isEqualTo(KeepCounts.ofDone(SMALL));
+      }
+      assertThat(direct.getCount() - before).isLessThan(blocks / 2);
     }
   }
 
