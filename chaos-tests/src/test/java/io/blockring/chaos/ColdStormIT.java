@@ -3,8 +3,13 @@ package io.blockring.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockring.client.api.Blockring;
+import io.blockring.client.api.CachedFile;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.Blocks;
+import io.blockring.client.peer.PeerSettings;
 import io.blockring.demo.ClusterPlan;
+import io.blockring.demo.OriginFault;
 import io.blockring.demo.OriginRequest;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.OriginTraffic;
@@ -13,6 +18,7 @@ import io.blockring.demo.SampleFiles;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -86,6 +92,26 @@ class ColdStormIT {
     assertThat(second.allRequests())
         .as("requests to the bucket, with %d blocks fetched past their owner", detours)
         .isLessThanOrEqualTo(detours);
+  }
+
+  /** The bucket takes longer than the ten attempts that a block gets. */
+  @Test
+  void more_threads_than_the_java_api_has_connections_wait_for_a_slow_bucket() throws Exception {
+    SampleFile sample = SampleFile.ofBytes("crowded", 2L * Blocks.DEFAULT_BLOCK_BYTES, 3);
+    stage.bucket().putAll("", List.of(sample), _ -> {});
+    int threads = PeerSettings.defaults().connectionsPerPeer() + 4;
+    try (Blockring cache = Blockring.connect("" + stage.node(1).controlAddress())) {
+      CachedFile file = cache.open("/" + Stage.VOLUME + "/crowded");
+      stage.bucket().proxy().breakExceptProbes(new OriginFault.Slow(400_000, () -> {}));
+      List<Integer> counts =
+          BoundedThreads.map(
+              threads,
+              Collections.nCopies(threads, Blocks.DEFAULT_BLOCK_BYTES),
+              bytes -> file.read(ByteBuffer.allocate(bytes), bytes));
+      assertThat(counts).containsOnly(Blocks.DEFAULT_BLOCK_BYTES);
+    } finally {
+      stage.bucket().proxy().heal();
+    }
   }
 
   @Test

@@ -1,8 +1,11 @@
 package io.blockring.client.api;
 
 import io.blockring.client.CacheClient;
+import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Retry;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
+import io.blockring.client.read.ReadScope;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -39,12 +42,17 @@ public final class CachedFile {
    *     content after it is undefined
    */
   public int read(ByteBuffer target, long position) throws IOException {
-    try {
-      return position >= entry.size()
-          ? -1
-          : client.read(object, position, target, Blockring.scope());
-    } catch (ReadException e) {
-      throw Blockring.failure(entry.path(), e);
+    ReadScope scope = Blockring.scope();
+    Retry retry = new Retry(Backoff.DEFAULT).until(scope.deadlineNanos());
+    while (true) {
+      try {
+        return position >= entry.size() ? -1 : client.read(object, position, target, scope);
+      } catch (ReadException e) {
+        // The other threads of this process may have all connections to a node.
+        if (e.kind() != ReadException.Kind.BUSY || !retry.pause(e.retryAfter())) {
+          throw Blockring.failure(entry.path(), e);
+        }
+      }
     }
   }
 
