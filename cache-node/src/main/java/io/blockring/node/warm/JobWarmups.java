@@ -4,6 +4,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.WarmSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
@@ -31,9 +32,10 @@ public final class JobWarmups {
         sent.getAllFields().keySet().stream()
             .map(field -> field.getJsonName())
             .filter(name -> !FIELDS.contains(name))
+            .sorted(Comparator.comparing("name"::equals)) // cachectl makes one up for a pin.
             .toList();
     if (!refused.isEmpty()) {
-      throw refusal(asker, "may not set " + String.join(" or ", refused) + " of a warm-up");
+      throw refusal(asker, "may not set " + refused.getFirst() + " of a warm-up");
     }
     int bytes = sent.build().getSerializedSize();
     if (bytes > MAX_BYTES) {

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
@@ -113,8 +114,8 @@ final class Reports {
             .filter(share -> share.getCause() == reader.getCause())
             .toList();
     TimeShare worst = shares.isEmpty() ? TimeShare.getDefaultInstance() : shares.getFirst();
-    Words words = words(path, reader, worst);
     String node = worst.getNode();
+    Words words = words(path, reader, worst, !Set.of(node).containsAll(byNode.keySet()));
     boolean hasSamples = byNode.getOrDefault(node, Stats.getDefaultInstance()).hasReads();
     if (reader.getCause() == ReadCause.SLOW_NODE && !hasSamples) {
       words =
@@ -191,10 +192,12 @@ final class Reports {
             });
   }
 
-  private static Words words(String path, ReaderVerdict reader, TimeShare worst) {
+  private static Words words(
+      String path, ReaderVerdict reader, TimeShare worst, boolean hasOthers) {
     String node = worst.getNode();
     String detail = worst.getDetail();
-    String isolate = "`cachectl node isolate " + node + "` sends readers to other nodes.";
+    String isolate =
+        hasOthers ? " `cachectl node isolate " + node + "` sends readers to other nodes." : "";
     String warmup = "`cachectl warmup " + VolumePath.shellWord(path) + " --wait`";
     return switch (reader.getCause()) {
       case NO_READS, UNRECOGNIZED ->
@@ -217,12 +220,12 @@ final class Reports {
           new Words(
               (detail.isEmpty() ? "A disk" : "The disk " + detail) + " of " + node + " is slow.",
               "the reader waited for blocks of this disk",
-              "Run `iostat -x 1` on " + node + ". " + isolate);
+              "Run `iostat -x 1` on " + node + "." + isolate);
       case SLOW_NODE ->
           new Words(
               "The node " + node + " is slow.",
               "the reader waited for " + node + ", and no disk, link or bucket explains it",
-              "Check CPU, CPU limit and swap on " + node + ". " + isolate);
+              "Check CPU, CPU limit and swap on " + node + "." + isolate);
       case SLOW_BUCKET ->
           new Words(
               "The bucket is slow.",

@@ -239,6 +239,8 @@ class AdminAccessTest {
         List.of("'pin':true", "'name':'sd'", "'freshness':'immutable'", "'priority':'high'")) {
       assertRefused(warm(READER, own.formatted("," + more.replace('\'', '"'))), 403, "forbidden");
     }
+    assertThat(warm(READER, own.formatted(",\"name\":\"w-1\",\"pin\":true")).body())
+        .contains("may not set pin of");
   }
 
   private HttpResponse<String> warm(ApiKey asker, String set) throws Exception {

@@ -154,6 +154,13 @@ class VerdictsTest {
   }
 
   @Test
+  void the_only_node_is_not_to_be_isolated() {
+    reader(a, JOB).addWaits(waiting(SLOW_DISK, "a"));
+    var alone = new Gatherer.Gathered(0, Map.of("a", a.build()), List.of());
+    assertThat(Reports.of("", alone, 0).getNextStep()).isEqualTo("Run `iostat -x 1` on a.");
+  }
+
+  @Test
   void a_node_of_an_earlier_release_is_not_to_be_isolated_on_a_guess() {
     reader(a, JOB).addWaits(waiting(SLOW_NODE, "b"));
     assertThat(report().getNextStep()).contains("isolate");
