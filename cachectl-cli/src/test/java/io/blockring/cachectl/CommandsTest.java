@@ -766,6 +766,15 @@ class CommandsTest {
   }
 
   @Test
+  void mirror_status_of_a_volume_gives_a_script_no_other_mirror() {
+    node.script(
+        "GET /api/v1/mirrors",
+        Reply.json("{\"mirrors\": [{\"volume\":\"data\"}, {\"volume\":\"models\"}]}"));
+    assertThat(cli.run("mirror", "status", "models", "-o", "json").out())
+        .isEqualTo("{\"mirrors\":[{\"volume\":\"models\"}]}\n");
+  }
+
+  @Test
   void a_mirror_of_an_older_node_shows_its_state() {
     String mirrors = "GET /api/v1/mirrors";
     node.script(mirrors, Reply.json(node.example(mirrors).replace("verdict", "other")));
@@ -816,6 +825,16 @@ class CommandsTest {
     assertThat(run.out()).isEqualTo("/models/sd: evicted 3 blocks, 8.0 MiB, of 6 objects\n");
     assertThat(run.code()).isEqualTo(0);
     assertThat(lastRequest()).contains("\"startAfter\":\"/models/sd/b\"");
+  }
+
+  @Test
+  void evict_counts_the_refused_blocks_of_all_pages() {
+    String pinned = kept(0, "%s").replace("\"refused\": 0", "\"refused\": 3");
+    node.script(
+        "POST /api/v1/blocks/evict",
+        Reply.json(pinned.formatted("/models/sd/b")),
+        Reply.json(pinned.formatted("")));
+    assertThat(cli.run("evict", "/models/sd").out()).contains("refused by gpu-01: 6 blocks");
   }
 
   @Test

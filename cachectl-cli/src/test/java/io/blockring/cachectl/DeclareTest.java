@@ -172,5 +172,7 @@ class DeclareTest {
             "PUT /api/v1/volumes/models?dry-run=true {\"owner\":\"platform\",\"settings\":"
                 + "{\"origin.url\":\"s3://acme-models/prod\",\"replicas\":\"3\"}}");
     assertThat(cli.run("export", "--owner", "team-b").out()).isEmpty();
+    assertThat(cli.run("export", "--owner", "team-b", "-o", "json").out())
+        .isEqualTo("{\"objects\":[]}\n");
   }
 }

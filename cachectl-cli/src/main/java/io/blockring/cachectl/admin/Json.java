@@ -73,8 +73,8 @@ public record Json(Map<String, @Nullable Object> fields, String source) {
   /**
    * Writes an object.
    *
-   * @param namesAndValues alternating; values are texts, whole numbers, booleans, lists or maps of
-   *     these
+   * @param namesAndValues alternating; values are texts, whole numbers, booleans, objects, or lists
+   *     or maps of these
    */
   public static String object(Object... namesAndValues) {
     Map<Object, Object> fields = new LinkedHashMap<>();
@@ -107,6 +107,7 @@ public record Json(Map<String, @Nullable Object> fields, String source) {
         }
         generator.writeEndArray();
       }
+      case Json object -> generator.writeRawValue(object.source);
       default -> generator.writeObject(value);
     }
   }

@@ -6,6 +6,8 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.cachectl.declare.Changes;
 import io.blockring.cachectl.declare.Export;
+import java.util.ArrayList;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -83,9 +85,14 @@ final class ApplyCommand extends Subcommand {
 
     @Override
     public Integer call() throws CommandFailure {
-      Json answer = invocation.client().ask(Request.get("declared"));
-      invocation.print(
-          answer, all -> invocation.out().print(Export.yaml(all.objects("objects"), owner)));
+      List<Json> shown = new ArrayList<>();
+      for (Json object : invocation.client().ask(Request.get("declared")).objects("objects")) {
+        if (owner.isEmpty() || owner.equals(Export.ownerOf(object))) {
+          shown.add(object);
+        }
+      }
+      Json answer = Json.parse(Json.object("objects", shown));
+      invocation.print(answer, _ -> invocation.out().print(Export.yaml(shown)));
       return 0;
     }
   }

@@ -38,9 +38,9 @@ abstract sealed class KeepCommand extends Subcommand {
   }
 
   /** The blocks that the action affected, on one node or on all. */
-  private record Done(long blocks, long bytes) {
+  private record Done(long blocks, long bytes, long refused) {
     Done plus(Done other) {
-      return new Done(blocks + other.blocks, bytes + other.bytes);
+      return new Done(blocks + other.blocks, bytes + other.bytes, refused + other.refused);
     }
   }
 
@@ -90,9 +90,10 @@ abstract sealed class KeepCommand extends Subcommand {
     objects += page.number("objects");
     for (Json one : page.objects("nodes")) {
       String node = one.text("node");
-      byNode.merge(node, new Done(one.number("done"), one.number("doneBytes")), Done::plus);
-      if (one.number("refused") > 0) {
-        refused.putIfAbsent(node, one.number("refused") + " blocks: " + one.text("reason"));
+      Done more = new Done(one.number("done"), one.number("doneBytes"), one.number("refused"));
+      long refusals = byNode.merge(node, more, Done::plus).refused;
+      if (more.refused > 0) {
+        refused.put(node, refusals + " blocks: " + one.text("reason"));
       }
     }
     for (Json one : page.objects("unanswered")) {
@@ -102,7 +103,7 @@ abstract sealed class KeepCommand extends Subcommand {
 
   private void print() {
     PrintStream out = invocation.out();
-    Done all = byNode.values().stream().reduce(new Done(0, 0), Done::plus);
+    Done all = byNode.values().stream().reduce(new Done(0, 0, 0), Done::plus);
     out.printf(
         "%s: %s %d blocks, %s, of %d objects%n",
         named(), done, all.blocks(), Human.bytes(all.bytes()), objects);

@@ -126,7 +126,7 @@ final class VolumesCommand extends Subcommand {
         throw new CommandFailure(
             ExitCode.NOT_FOUND, "no volume '" + name + "' with a source region behind it");
       }
-      invocation.print(answer, shown, columns());
+      invocation.print(Json.parse(Json.object("mirrors", shown)), shown, columns());
     }
 
     /** Returns the age of the oldest object that was missing when the buckets were compared. */

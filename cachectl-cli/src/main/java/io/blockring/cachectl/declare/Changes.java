@@ -93,8 +93,7 @@ public record Changes(List<Json> answers) {
   /** Prints each declaration with its changed keys. */
   public void show(PrintStream out, boolean isJson) throws CommandFailure {
     if (isJson) {
-      List<String> texts = answers.stream().map(change -> change.source().strip()).toList();
-      out.println("{\"changes\":[" + String.join(",", texts) + "]}");
+      out.println(Json.object("changes", answers));
       return;
     }
     Table table = new Table("KIND", "NAME", "OWNER", "CHANGE", "KEY", "BEFORE", "AFTER");

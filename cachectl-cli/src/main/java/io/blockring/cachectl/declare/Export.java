@@ -16,22 +16,18 @@ public final class Export {
 
   private Export() {}
 
-  /**
-   * Returns one document for each owner, sorted by owner.
-   *
-   * @param objects the answer of {@code GET /api/v1/declared}
-   * @param only the only owner to export; empty for all
-   */
-  public static String yaml(List<Json> objects, String only) throws CommandFailure {
+  /** Returns the owner of an object in the answer of {@code GET /api/v1/declared}. */
+  public static String ownerOf(Json object) throws CommandFailure {
+    return object.text("owner").isEmpty() ? NOBODY : object.text("owner");
+  }
+
+  /** Returns one document for each owner of such objects, sorted by owner. */
+  public static String yaml(List<Json> objects) throws CommandFailure {
     Map<String, Map<String, Object>> documents = new TreeMap<>();
     for (Json object : objects) {
-      String owner = object.text("owner").isEmpty() ? NOBODY : object.text("owner");
-      boolean isThere = !object.text("state").equals("missing");
-      if (!isThere || !(only.isEmpty() || only.equals(owner))) {
-        continue;
-      }
+      String owner = ownerOf(object);
       for (Kind kind : Kind.values()) {
-        if (kind.label.equals(object.text("kind"))) {
+        if (kind.label.equals(object.text("kind")) && !object.text("state").equals("missing")) {
           Map<String, Object> things =
               below(documents.computeIfAbsent(owner, o -> new TreeMap<>()), kind.section);
           things.put(object.text("name"), tree(object.object("settings")));
