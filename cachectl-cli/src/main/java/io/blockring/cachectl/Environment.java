@@ -1,5 +1,6 @@
 package io.blockring.cachectl;
 
+import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -62,11 +63,11 @@ public record Environment(
     }
     err.print(question + " ");
     err.flush();
-    StringBuilder typed = new StringBuilder();
+    ByteArrayOutputStream typed = new ByteArrayOutputStream();
     for (int next = keyboard.read(); next >= 0 && next != '\n'; next = keyboard.read()) {
-      typed.append((char) next);
+      typed.write(next);
     }
-    return typed.toString().strip();
+    return typed.toString(StandardCharsets.UTF_8).strip();
   }
 
   /** Returns an environment variable; empty when it is not set. */

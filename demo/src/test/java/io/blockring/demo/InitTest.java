@@ -84,7 +84,7 @@ class InitTest {
   @Test
   void answers_replace_flags_and_one_machine_has_keys_on_loopback() throws Exception {
     Path key = SecretFile.create(work.resolve("key"), "id\nsecret\n");
-    typed = "s3://acme/it's\nhttp://minio:9000\n\neu-1\n" + key + "\n\n\n\n";
+    typed = "s3://acme/jürgen's\nhttp://minio:9000\n\neu-1\n" + key + "\n\n\n\n";
     assertThat(init("")).isZero();
     NodeSettings node = settings("localhost");
     assertThat(node.ports().host()).isEqualTo("127.0.0.1");
@@ -96,7 +96,7 @@ class InitTest {
             "origin.options.region",
             "origin.options.pathStyle",
             "origin.credentials.entry")
-        .containsExactly("s3://acme/it's", "eu-1", "true", "models");
+        .containsExactly("s3://acme/jürgen's", "eu-1", "true", "models");
     assertThat(node.credentials().get("models"))
         .extracting("options.file")
         .isEqualTo("/etc/blockring/bucket.key");
