@@ -159,8 +159,8 @@ final class BenchCommand extends Subcommand {
       long cached = stat.number("residentBytes");
       boolean isOfOtherRun = file.toString().contains(PREFIX) && !file.equals(own);
       // A busy node may leave out blocks of the save. The first pass of a warm row fills them.
-      boolean isWhole = cached == 0 || cached == size || file.equals(own);
-      boolean isUsable = isWhole && !isOfOtherRun && Files.isReadable(file);
+      boolean isColdOrWarm = cached == 0 || cached == size || file.equals(own);
+      boolean isUsable = isColdOrWarm && !isOfOtherRun && Files.isReadable(file);
       for (long at = 0; at < size && isUsable; at += PIECE_BYTES) {
         Piece piece = new Piece(file, at, Math.min(PIECE_BYTES, size - at));
         room -= cached == 0 ? piece.bytes() : 0;

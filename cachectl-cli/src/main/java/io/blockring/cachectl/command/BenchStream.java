@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,7 +43,7 @@ final class BenchStream implements Runnable {
   BenchStream(Work work, List<Piece> pieces, Duration time, CompletableFuture<String> stop)
       throws ReflectiveOperationException {
     this.work = work;
-    this.pieces = pieces;
+    this.pieces = new ArrayList<>(pieces);
     this.time = time;
     this.stop = stop;
     // Direct reads pass the page cache by. The compiler would warn of this option's class.
@@ -54,7 +55,7 @@ final class BenchStream implements Runnable {
   @Override
   public void run() {
     long endNanos = System.nanoTime() + time.toNanos();
-    while ((done < pieces.size() || work == Work.WARM) && !isOver(endNanos)) {
+    while ((work == Work.WARM ? !pieces.isEmpty() : done < pieces.size()) && !isOver(endNanos)) {
       Piece piece = pieces.get(done % pieces.size());
       try (FileChannel file = FileChannel.open(piece.file, options)) {
         long moved = move(file, piece, endNanos);
@@ -64,7 +65,11 @@ final class BenchStream implements Runnable {
         }
         done += moved < piece.bytes ? 0 : 1;
       } catch (IOException | UnsupportedOperationException e) {
-        stop.complete(piece.file + ": " + e);
+        if (work != Work.SAVE && Files.notExists(piece.file)) {
+          pieces.remove(piece); // A job has deleted it.
+        } else {
+          stop.complete(piece.file + ": " + e);
+        }
       }
     }
   }

@@ -6,9 +6,11 @@ import io.blockring.cachectl.admin.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +18,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class BenchLimitsTest {
   @TempDir Path root;
+
+  @ParameterizedTest
+  @CsvSource({"COLD", "WARM"})
+  void a_file_that_a_job_deletes_does_not_end_the_run(BenchStream.Work work) throws Exception {
+    CompletableFuture<String> stop = new CompletableFuture<>();
+    List<BenchStream.Piece> gone = List.of(new BenchStream.Piece(root.resolve("gone"), 0, 1));
+    new BenchStream(work, gone, Duration.ofDays(1), stop).run();
+    assertThat(stop).isNotDone();
+  }
 
   /** Each second, eth1 receives 180 Gb, and a quarter of the processors work. */
   private void countersAfter(long seconds) throws IOException {
