@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The time until a job has a real model: from the Hub itself, through a node of a release, and from its mount.
-#   RELEASE=/opt/blockring HUB_CLIENTS_VENV=/tmp/clients benchmarks/hub.sh [MODEL]      that environment has sentence-transformers and hf_xet
+#   RELEASE=/opt/blockring HUB_CLIENTS_VENV=/tmp/clients benchmarks/hub.sh [MODEL]      that environment has huggingface_hub and hf_xet
 # A job starts with an empty cache of its own, asks for the model's weights, configuration and tokenizer, and reads every byte.
 # The time leaves out Python's start. A warm row is the median of five jobs.
 # The cold row is the median of nine, each through a node that has just started. They take turns with nine from the Hub,
