@@ -3,6 +3,7 @@ package io.blockring.benchmarks;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.demo.Await;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;
@@ -128,6 +129,7 @@ public final class Fleet implements AutoCloseable {
   public CacheClient connect() throws IOException {
     return connect(
         CacheClientSettings.of(
+            PeerCredentials.none(),
             up.stream().map(LocalNode::controlAddress).toArray(ControlAddress[]::new)));
   }
 

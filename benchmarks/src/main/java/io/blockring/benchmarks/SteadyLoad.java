@@ -6,6 +6,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.demo.BufferSink;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.OriginTraffic;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -150,7 +151,7 @@ public final class SteadyLoad implements AutoCloseable {
     int length = bytes.remaining();
     long start = System.nanoTime();
     try {
-      OpenObject object = client.open("/" + Fleet.VOLUME + "/" + file.path(), scope);
+      OpenObject object = ClientReader.open(client, "/" + Fleet.VOLUME + "/" + file.path(), scope);
       TierName tier = client.read(object, offset, length, new BufferSink(bytes), scope);
       long micros = (System.nanoTime() - start) / 1_000;
       counts.all.recordValue(micros);

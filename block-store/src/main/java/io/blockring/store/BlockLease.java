@@ -26,9 +26,7 @@ public interface BlockLease extends StoredBytes, AutoCloseable {
   boolean isWorthWaitingFor(int offset, int length);
 
   /** Whether so many reads wait for the block's disk that nothing should be loaded ahead. */
-  default boolean isDiskBusy() {
-    return false;
-  }
+  boolean isDiskBusy();
 
   /**
    * Appends the CRC32C of each of these cells to the target, as big-endian ints. Reads the block's

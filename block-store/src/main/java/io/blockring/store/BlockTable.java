@@ -515,15 +515,11 @@ final class BlockTable {
     return eviction.bytes(share);
   }
 
-  /**
-   * Adds a flushed block to the index if it is still where it was.
-   *
-   * @return false when it is gone
-   */
-  synchronized boolean commit(long fingerprint, Place place) {
+  /** Adds a flushed block to the index if it is still where it was. */
+  synchronized void commit(long fingerprint, Place place) {
     int reference = map.find(fingerprint);
     if (reference == 0 || !place.equals(find(fingerprint))) {
-      return false;
+      return;
     }
     if (reference < 0) {
       small.commit(entry(reference));
@@ -531,7 +527,6 @@ final class BlockTable {
       extents.commit(place.extent());
     }
     changes.accept(record(reference));
-    return true;
   }
 
   /** Forgets a block if it is still at this place. Its extent is reused once nobody leases it. */

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,10 @@ class BlockTableTest {
   }
 
   private BlockTable table(int extents, int maxBlocks) {
+    return table(extents, maxBlocks, record -> {});
+  }
+
+  private BlockTable table(int extents, int maxBlocks, Consumer<IndexRecord> changes) {
     long room = ExtentFiles.FULL_ROOM;
     return new BlockTable(
         extents * room,
@@ -34,7 +39,7 @@ class BlockTableTest {
         0.25,
         new Tenants(Map.of(), extents, () -> 0),
         new StoreCounters(),
-        record -> {});
+        changes);
   }
 
   /** Reads a block: a hit, or a miss that brings it in if it is admitted. */
@@ -155,7 +160,9 @@ class BlockTableTest {
     }
     for (int i = 0; i < 900; i++) {
       Place place = table.find(Digest.mix(i));
-      assertThat(place == null || table.commit(Digest.mix(i), place)).isTrue();
+      if (place != null) {
+        table.commit(Digest.mix(i), place);
+      }
     }
     List<IndexRecord> copied = new ArrayList<>();
     int extent = 0;
@@ -355,14 +362,17 @@ class BlockTableTest {
 
   @Test
   void a_change_that_names_an_old_place_does_nothing() {
-    BlockTable table = table(8);
+    List<IndexRecord> changes = new ArrayList<>();
+    BlockTable table = table(8, 1 << 24, changes::add);
     Place place = Place.large(1, EXTENT_BYTES);
     Place old = Place.large(0, EXTENT_BYTES);
     table.restore(TestBlocks.added(1, old));
     table.restore(TestBlocks.added(1, place));
     table.restore(TestBlocks.added(2, TestBlocks.small(2, EXTENT_BYTES - 128, 28)));
     assertThat(table.restored()).isTrue();
-    assertThat(table.commit(1, old)).isFalse();
+    changes.clear();
+    table.commit(1, old);
+    assertThat(changes).isEmpty();
     assertThat(table.remove(1, old)).isFalse();
     assertThat(table.handOver(1, old, Tenants.PINNED)).isFalse();
     assertThat(table.rename(1, 3, old)).isFalse();

@@ -59,7 +59,7 @@ class TenantsTest {
       Place taken = table.take(share, isCopy, length, length);
       if (taken != null) {
         table.publish(fingerprint, taken, 0, share, isCopy);
-        assertThat(table.commit(fingerprint, taken)).isTrue();
+        table.commit(fingerprint, taken);
       }
       return false;
     }

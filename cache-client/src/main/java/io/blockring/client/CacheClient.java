@@ -26,7 +26,6 @@ import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
 import io.blockring.client.read.Folders;
-import io.blockring.client.read.MemoryTier;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.ObjectReads;
@@ -53,16 +52,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a Blockring cluster from a Java process: the same read path, checks and deadlines that
- * nodes use among themselves. Looks in local memory, then asks a block's owner, then the next
- * candidate; never the bucket.
+ * nodes use among themselves. Asks a block's owner, then the next candidate; never the bucket.
  *
  * <p>This class is internal: applications use {@code io.blockring.client.api}. Safe for many
  * threads. Calls block; from virtual threads they cost little.
  */
 public final class CacheClient implements Namespace, AutoCloseable {
-  /** The unit of local memory: a smaller read fetches this much. */
-  private static final int SEGMENT_BYTES = 256 * 1024;
-
   private static final int PARALLEL_BLOCKS = 8;
 
   private final ControlClient control;
@@ -88,7 +83,6 @@ public final class CacheClient implements Namespace, AutoCloseable {
             PeerSettings.defaults(),
             settings.credentials(),
             (peer, fingerprint) -> cluster.refreshNow());
-    MemoryTier memory = new MemoryTier(settings.memoryBytes(), SEGMENT_BYTES);
     int largestBlock =
         volumes().stream()
             .mapToInt(VolumeInfo::blockBytes)
@@ -97,7 +91,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
     long inFlight = settings.bytesInFlight();
     this.reads =
         new ObjectReads(
-            (range, sink, scope) -> memory.read(this::fetch, range, sink, scope),
+            this::fetch,
             new ByteBudget(Math.max(inFlight, 4L * largestBlock), largestBlock),
             new ReadAhead(this, (int) (2 * inFlight / largestBlock)));
     this.owners = new OwnerCalls(cluster, peers::silentElsewhere);
@@ -128,15 +122,6 @@ public final class CacheClient implements Namespace, AutoCloseable {
   public static CacheClient connect(CacheClientSettings settings, @Nullable Path topologyFile)
       throws IOException {
     return new CacheClient(settings, topologyFile, Duration.ZERO);
-  }
-
-  /**
-   * Opens {@code /volume/key}.
-   *
-   * @throws ReadException of kind NOT_FOUND when the volume or the key does not exist
-   */
-  public OpenObject open(String path, ReadScope scope) throws ReadException {
-    return open(volumeOf(path), keyOf(path), Intent.READ, scope);
   }
 
   /** Returns the key of {@code /volume/key}. */
@@ -332,10 +317,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
     control.close();
   }
 
-  /**
-   * Fetches what memory lacks: from the owners, near and idle ones first, then from the other
-   * candidates.
-   */
+  /** Fetches from the owners, near and idle ones first, then from the other candidates. */
   private Answer fetch(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
     int replicas = cluster.replicasOf(range.version().name().volume());
     List<Routes.Member> order =

@@ -9,7 +9,6 @@ import java.util.List;
  * How a {@link CacheClient} reaches a cluster and what it may use.
  *
  * @param nodes control ports of some nodes, by default {@code HOST:7072}; the others are learnt
- * @param memoryBytes off-heap bytes of local memory; 0 keeps nothing
  * @param bytesInFlight the off-heap bytes for blocks that travel ahead of their readers. The owners
  *     fill twice as many bytes ahead. 0 reads nothing ahead
  * @param credentials what the cluster's block and control ports ask for
@@ -17,39 +16,26 @@ import java.util.List;
  *     for no preference
  */
 public record CacheClientSettings(
-    List<ControlAddress> nodes,
-    long memoryBytes,
-    long bytesInFlight,
-    PeerCredentials credentials,
-    String zone) {
+    List<ControlAddress> nodes, long bytesInFlight, PeerCredentials credentials, String zone) {
 
   public CacheClientSettings {
     nodes = List.copyOf(nodes);
     if (nodes.isEmpty()) {
       throw new IllegalArgumentException("a client needs the address of at least one node");
     }
-    if (memoryBytes < 0) {
-      throw new IllegalArgumentException("memoryBytes " + memoryBytes + " must not be negative");
-    }
-  }
-
-  /** Returns these settings with credentials, for a cluster whose ports ask for them. */
-  public CacheClientSettings withCredentials(PeerCredentials shown) {
-    return new CacheClientSettings(nodes, memoryBytes, bytesInFlight, shown, zone);
   }
 
   /**
-   * Returns the defaults: no local memory. The bytes in flight are a quarter of the {@link
-   * HostShare}, so 64 MiB to 1 GiB, and beyond 64 MiB at most a quarter of the heap.
+   * Returns the defaults. The bytes in flight are a quarter of the {@link HostShare}, so 64 MiB to
+   * 1 GiB, and beyond 64 MiB at most a quarter of the heap.
    */
-  public static CacheClientSettings of(ControlAddress... nodes) {
+  public static CacheClientSettings of(PeerCredentials credentials, ControlAddress... nodes) {
     // By default, a JVM allows as much direct memory as heap.
     long heapBytes = Math.max(HostShare.BASE_BUFFER_BYTES, Runtime.getRuntime().maxMemory());
     return new CacheClientSettings(
         List.of(nodes),
-        0,
         Math.min(HostShare.current().bufferBytes(), heapBytes) / 4,
-        PeerCredentials.none(),
+        credentials,
         "");
   }
 }

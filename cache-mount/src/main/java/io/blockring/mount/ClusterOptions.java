@@ -187,7 +187,7 @@ final class ClusterOptions {
     // The page cache is this reader's memory, so the client keeps nothing itself. The mount has its
     // own read-ahead, which knows what the kernel has.
     return CacheClient.connect(
-        new CacheClientSettings(nodes(), 0, 0, credentials(), zone), topologyFile);
+        new CacheClientSettings(nodes(), 0, credentials(), zone), topologyFile);
   }
 
   /**

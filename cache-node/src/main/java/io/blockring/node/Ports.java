@@ -90,12 +90,7 @@ final class Ports {
 
   private int openControl() throws StartException {
     ControlService control =
-        new ControlService(
-            settings.cluster().name(),
-            node.cluster,
-            node.volumes,
-            admin.stats::stats,
-            node.warmups::checkGate);
+        new ControlService(node.cluster, node.volumes, admin.stats::stats, node.warmups::checkGate);
     NamesService names = new NamesService(node.volumes, node.metadata);
     var checks = admin.checks();
     var takeover = node.takeover();

@@ -186,8 +186,8 @@ class PortAttacksTest {
                       new ControlAddress(HONEST, control),
                       Topology.getDefaultInstance(),
                       Duration.ofMinutes(1))
-                  .getCluster())
-          .isEqualTo("port-attacks");
+                  .hasRing())
+          .isTrue();
     }
   }
 

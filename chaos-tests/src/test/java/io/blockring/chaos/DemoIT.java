@@ -49,7 +49,7 @@ class DemoIT {
     assertThat(demo("--full", "--dir=" + data))
         .containsPattern("[0-9] peer")
         .containsPattern("[0-9] ssd")
-        .containsPattern("again in the Java client .* memory")
+        .contains("in the Java client")
         .contains("The other 33 files", "every byte right")
         .doesNotContain("checkpoint");
   }

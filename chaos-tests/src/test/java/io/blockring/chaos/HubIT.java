@@ -295,8 +295,8 @@ class HubIT {
         .contains(open)
         .doesNotContain("gated", "private");
     CacheClientSettings reader =
-        CacheClientSettings.of(stage.cluster.node(1).controlAddress())
-            .withCredentials(PeerCredentials.ofToken(readerToken));
+        CacheClientSettings.of(
+            PeerCredentials.ofToken(readerToken), stage.cluster.node(1).controlAddress());
     try (CacheClient client = CacheClient.connect(reader)) {
       VolumeInfo volume = Objects.requireNonNull(client.volume("hub"));
       for (String delimiter : List.of("/", "")) {

@@ -3,9 +3,11 @@ package io.blockring.chaos;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.cluster.ControlAddress;
+import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -28,14 +30,14 @@ final class JavaReads implements RangeReader {
 
   /** A client that may learn the cluster from any of the nodes. */
   static CacheClient connect(List<LocalNode> nodes) throws IOException {
-    return CacheClient.connect(CacheClientSettings.of(addresses(nodes)));
+    return CacheClient.connect(CacheClientSettings.of(PeerCredentials.none(), addresses(nodes)));
   }
 
   @Override
   public @Nullable String read(SampleFile file, long offset, int length) {
     ReadScope scope = ReadScope.forReader(DEADLINE_MILLIS);
     try {
-      OpenObject object = cache.open("/" + volume + "/" + file.path(), scope);
+      OpenObject object = ClientReader.open(cache, "/" + volume + "/" + file.path(), scope);
       ByteBuffer bytes = ByteBuffer.allocate(length);
       int came = cache.read(object, offset, bytes, scope);
       findings.check(file, offset, bytes.flip());

@@ -8,6 +8,7 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -333,7 +334,7 @@ abstract class Observer {
     private List<Sight> open(String key, boolean isRead) throws ReadException, ChangedException {
       ReadScope scope = ReadScope.forReader(DEADLINE.toMillis());
       try {
-        OpenObject object = client.open(view.path(key), scope);
+        OpenObject object = ClientReader.open(client, view.path(key), scope);
         Sight sight = new Sight(key, true, object.size(), object.etag());
         if (!isRead) {
           return List.of(sight);

@@ -7,6 +7,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.OriginFault;
 import io.blockring.demo.SampleFile;
 import java.nio.ByteBuffer;
@@ -182,7 +183,8 @@ class OverwriteIT {
   private static Read java(CacheClient cache) {
     return (offset, length) -> {
       ReadScope scope = ReadScope.forReader(20_000);
-      OpenObject object = cache.open("/" + SharedStage.LIVE + "/" + FIRST.path(), scope);
+      OpenObject object =
+          ClientReader.open(cache, "/" + SharedStage.LIVE + "/" + FIRST.path(), scope);
       ByteBuffer bytes = ByteBuffer.allocate(length);
       cache.read(object, offset, bytes, scope);
       return bytes.array();

@@ -13,12 +13,14 @@ import io.blockring.client.names.Version;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginRequest.Operation;
 import io.blockring.demo.OriginTraffic;
 import io.blockring.demo.SampleFile;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.ring.Ring;
+import io.blockring.wire.v1.Topology;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,16 +49,16 @@ record Residency(Set<String> own, String ring) {
   /** One for each node, in their order. */
   static List<Residency> ofNodes(Stage stage, List<SampleFile> samples) throws Exception {
     List<Residency> all = new ArrayList<>();
-    List<ControlAddress> seeds = stage.nodes().stream().map(LocalNode::controlAddress).toList();
+    ControlAddress seed = stage.nodes().getFirst().controlAddress();
     try (CacheClient cache = JavaReads.connect(stage.nodes());
-        MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
-        ClusterWatch watch = new ClusterWatch(control, seeds, "", null, ANSWER)) {
-      Ring ring = watch.ring();
+        MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
+      Ring ring = ClusterWatch.ring(control.topology(seed, Topology.getDefaultInstance(), ANSWER));
       for (LocalNode node : stage.nodes()) {
         Set<String> own = new TreeSet<>();
         for (SampleFile file : samples) {
           ReadScope scope = ReadScope.forReader(ANSWER.toMillis());
-          OpenObject object = cache.open("/" + Stage.VOLUME + "/" + file.path(), scope);
+          OpenObject object =
+              ClientReader.open(cache, "/" + Stage.VOLUME + "/" + file.path(), scope);
           Version version = Objects.requireNonNull(object.version());
           for (int block : control.residency(node.controlAddress(), version, ANSWER)) {
             int slot = ring.slotOf(object.name().placement().hash(block));

@@ -305,7 +305,7 @@ class SecurityIT {
 
   private static void strangersGetNothing(LocalCluster cluster, PeerCredentials stranger) {
     CacheClientSettings settings =
-        CacheClientSettings.of(ControlAddress.parse(address(cluster))).withCredentials(stranger);
+        CacheClientSettings.of(stranger, ControlAddress.parse(address(cluster)));
     assertThatThrownBy(() -> CacheClient.connect(settings).close()).isInstanceOf(IOException.class);
   }
 

@@ -5,6 +5,7 @@ import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -135,7 +136,7 @@ final class SlowJobs implements AutoCloseable {
   }
 
   private void readPieces(String path, Duration work) throws ReadException {
-    OpenObject object = cache.open(path, ReadScope.forReader(TIMEOUT.toMillis()));
+    OpenObject object = ClientReader.open(cache, path, ReadScope.forReader(TIMEOUT.toMillis()));
     ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
     for (int at = 0; at < fileBytes && !isClosed; at += PIECE_BYTES) {
       cache.read(object, at, piece.clear(), ReadScope.forReader(TIMEOUT.toMillis()));

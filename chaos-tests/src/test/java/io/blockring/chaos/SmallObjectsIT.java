@@ -7,6 +7,7 @@ import io.blockring.client.CacheClient;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterPlan.VolumePlan;
 import io.blockring.demo.ClusterStatus;
@@ -95,7 +96,7 @@ class SmallObjectsIT {
   }
 
   private static OpenObject open(CacheClient cache, String key) throws ReadException {
-    return cache.open("/" + Stage.VOLUME + "/" + key, ReadScope.forReader(60_000));
+    return ClientReader.open(cache, "/" + Stage.VOLUME + "/" + key, ReadScope.forReader(60_000));
   }
 
   private static List<ByteBuffer> read(CacheClient cache, List<OpenObject> objects)

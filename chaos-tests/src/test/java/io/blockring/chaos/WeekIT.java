@@ -11,6 +11,7 @@ import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadScope;
 import io.blockring.demo.Await;
+import io.blockring.demo.ClientReader;
 import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.ClusterStatus;
 import io.blockring.demo.LocalNode;
@@ -226,7 +227,7 @@ class WeekIT {
       for (String block : stored) {
         String path = "/models/" + block.substring(0, block.indexOf(' '));
         ReadScope scope = ReadScope.forReader(TIMEOUT.toMillis());
-        versions.add(Objects.requireNonNull(cache.open(path, scope).version()));
+        versions.add(Objects.requireNonNull(ClientReader.open(cache, path, scope).version()));
       }
     }
     return versions;

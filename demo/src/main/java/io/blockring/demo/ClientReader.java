@@ -3,6 +3,7 @@ package io.blockring.demo;
 import io.blockring.client.CacheClient;
 import io.blockring.client.CacheClientSettings;
 import io.blockring.client.credentials.PeerCredentials;
+import io.blockring.client.read.Namespace.Intent;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
@@ -10,10 +11,10 @@ import io.blockring.client.read.TierName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Reads through the Java client, as a process with its own local memory does. Many threads. */
-final class ClientReader implements CheckedReads.Reader, AutoCloseable {
+/** Reads through the Java client. Many threads. */
+public final class ClientReader implements CheckedReads.Reader, AutoCloseable {
   private static final long DEADLINE_MILLIS = 60_000;
-  private static final long MEMORY_BYTES = 256L << 20;
+  private static final long BYTES_IN_FLIGHT = 256L << 20;
 
   private final CacheClient client;
 
@@ -22,10 +23,19 @@ final class ClientReader implements CheckedReads.Reader, AutoCloseable {
         CacheClient.connect(
             new CacheClientSettings(
                 cluster.nodes().stream().map(LocalNode::controlAddress).toList(),
-                MEMORY_BYTES,
-                MEMORY_BYTES,
+                BYTES_IN_FLIGHT,
                 PeerCredentials.none(),
                 ""));
+  }
+
+  /**
+   * Opens {@code /volume/key}.
+   *
+   * @throws ReadException of kind NOT_FOUND when the volume or the key does not exist
+   */
+  public static OpenObject open(CacheClient client, String path, ReadScope scope)
+      throws ReadException {
+    return client.open(client.volumeOf(path), CacheClient.keyOf(path), Intent.READ, scope);
   }
 
   @Override
@@ -35,7 +45,7 @@ final class ClientReader implements CheckedReads.Reader, AutoCloseable {
     BufferSink sink = new BufferSink(bytes);
     long start = System.nanoTime();
     try {
-      OpenObject object = client.open("/" + Demo.VOLUME + "/" + key, scope);
+      OpenObject object = open(client, "/" + Demo.VOLUME + "/" + key, scope);
       TierName tier = client.read(object, offset, length, sink, scope);
       return new S3Reader.Read(tier, bytes.flip(), System.nanoTime() - start, sink.firstNanos());
     } catch (ReadException e) {

@@ -51,7 +51,7 @@ record DemoOrigin(
 
   private static DemoOrigin ofOwn(DemoOptions options, String location) throws IOException {
     VolumePlan volume = new VolumePlan(location, Map.of());
-    OriginSettings settings = OriginSettings.at(location);
+    OriginSettings settings = OriginSettings.at(location, "", Map.of());
     if (options.endpoint != null) {
       volume = VolumePlan.bucket(location, options.endpoint);
       settings =

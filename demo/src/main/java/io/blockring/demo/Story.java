@@ -220,7 +220,6 @@ final class Story {
     }
     try (ClientReader client = new ClientReader(cluster)) {
       row("in the Java client", requireCached(reads.read(client, files)), cold, true);
-      row("again in the Java client", requireCached(reads.read(client, files)), cold, true);
     }
   }
 

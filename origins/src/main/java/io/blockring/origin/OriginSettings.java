@@ -46,11 +46,6 @@ public record OriginSettings(
     location.provider().check(this);
   }
 
-  /** Returns the settings in which only the URL is set. */
-  public static OriginSettings at(String url) {
-    return at(url, "", Map.of());
-  }
-
   public static OriginSettings at(String url, String endpoint, Map<String, String> options) {
     return new OriginSettings(
         OriginLocation.parse(url),

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeSet;
@@ -38,7 +39,8 @@ public abstract class OriginContract {
   }
 
   protected final OriginCounters counters = new OriginCounters();
-  protected Origin origin = Origins.open(OriginSettings.at("file:///"), new OriginCounters());
+  protected Origin origin =
+      Origins.open(OriginSettings.at("file:///", "", Map.of()), new OriginCounters());
 
   /** Returns the settings of a place that only the running test uses. */
   protected abstract OriginSettings settings();

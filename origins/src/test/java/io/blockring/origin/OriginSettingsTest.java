@@ -47,7 +47,7 @@ class OriginSettingsTest {
         "gs://b"
       })
   void a_location_that_is_none_is_named(String location) {
-    assertRefused(() -> OriginSettings.at(location), "url", "");
+    assertRefused(() -> OriginSettings.at(location, "", Map.of()), "url", "");
   }
 
   @ParameterizedTest
@@ -92,7 +92,7 @@ class OriginSettingsTest {
 
   @Test
   void what_has_no_meaning_for_a_directory_is_refused() {
-    OriginSettings directory = OriginSettings.at("file:///data");
+    OriginSettings directory = OriginSettings.at("file:///data", "", Map.of());
     assertRefused(
         () -> OriginSettings.at("file:///data", "http://minio", Map.of()),
         "endpoint",
@@ -120,7 +120,8 @@ class OriginSettingsTest {
         new OriginOptions(
             Map.of("accessKeyId", "AKIA", "secretAccessKey", "geheim", "sessionToken", "t-geheim"));
 
-    assertThat(OriginSettings.at("s3://models").withCredentials(credentials).toString())
+    assertThat(
+            OriginSettings.at("s3://models", "", Map.of()).withCredentials(credentials).toString())
         .contains("s3://models/")
         .doesNotContain("geheim");
   }
@@ -162,7 +163,7 @@ class OriginSettingsTest {
   @Test
   void a_directory_opens_without_being_there() {
     try (Origin origin =
-        Origins.open(OriginSettings.at("file:///not/there"), new OriginCounters())) {
+        Origins.open(OriginSettings.at("file:///not/there", "", Map.of()), new OriginCounters())) {
       assertThat(origin.getClass().getSimpleName()).isEqualTo("FileOrigin");
     }
   }

@@ -29,22 +29,16 @@ public interface WarmupCluster {
    * Returns a view for one check of a gate. In it, {@link #residency} and {@link #held} may leave
    * the blocks of a few absent owners to the origin, until {@link #originIsAway} is called.
    */
-  default WarmupCluster forGate() {
-    return this;
-  }
+  WarmupCluster forGate();
 
   /** Whether the origin of a path has an outage, in which readers get the last known names. */
-  default boolean servesKnownNames(String path) {
-    return false;
-  }
+  boolean servesKnownNames(String path);
 
   /** Tells a {@link #forGate} view that the origin did not list the path. */
-  default void originIsAway() {}
+  void originIsAway();
 
   /** Returns the owners whose blocks a {@link #forGate} view has left to the origin so far. */
-  default List<String> excused() {
-    return List.of();
-  }
+  List<String> excused();
 
   /**
    * Asks the bucket for one page of the paths that begin with a prefix, in UTF-8 byte order. The
@@ -84,20 +78,14 @@ public interface WarmupCluster {
    *
    * @param mayCompute if false, an object that nobody has compared yet is REFUSED
    */
-  default WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope)
-      throws ReadException {
-    return WarmupResult.OK;
-  }
+  WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope)
+      throws ReadException;
 
   /** Whether hashes name the objects of a path's volume. */
-  default boolean hasHashes(String path) {
-    return false;
-  }
+  boolean hasHashes(String path);
 
   /** Returns why the cluster no longer serves an object; null when it does. */
-  default @Nullable String rejection(ListPage.Entry entry) {
-    return null;
-  }
+  @Nullable String rejection(ListPage.Entry entry);
 
   /** Returns the first owner of a block. */
   String owner(Version version, int block);

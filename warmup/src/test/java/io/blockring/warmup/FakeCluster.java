@@ -386,6 +386,31 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
+  public WarmupCluster forGate() {
+    return this;
+  }
+
+  @Override
+  public List<String> excused() {
+    return List.of();
+  }
+
+  @Override
+  public WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope) {
+    return WarmupResult.OK;
+  }
+
+  @Override
+  public boolean hasHashes(String path) {
+    return false;
+  }
+
+  @Override
+  public @Nullable String rejection(ListPage.Entry entry) {
+    return null;
+  }
+
+  @Override
   public boolean servesKnownNames(String path) {
     return hasOutage;
   }

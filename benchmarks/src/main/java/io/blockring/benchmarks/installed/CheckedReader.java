@@ -7,6 +7,7 @@ import io.blockring.client.CacheClient;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
+import io.blockring.demo.ClientReader;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -42,7 +43,7 @@ record CheckedReader(DistantBucket bucket) {
   }
 
   void read(CacheClient client, String key, long bytes) throws ReadException, IOException {
-    OpenObject object = client.open("/models/" + key, ReadScope.forReader(30_000));
+    OpenObject object = ClientReader.open(client, "/models/" + key, ReadScope.forReader(30_000));
     ByteBuffer piece = ByteBuffer.allocateDirect((int) Math.min(MIB, bytes));
     CRC32C crc = new CRC32C();
     for (long at = 0; at < bytes; crc.update(piece.flip())) {

@@ -98,8 +98,9 @@ record ReadAheadRows(Bench bench) {
           stops,
           bytes -> bench.reader().read(directory.resolve("stop/mount-" + bytes), bytes));
       CacheClientSettings settings =
-          CacheClientSettings.of(ControlAddress.parse("127.0.0.1:7072"))
-              .withCredentials(PeerCredentials.ofToken(lone.first().etc().resolve("reader.token")));
+          CacheClientSettings.of(
+              PeerCredentials.ofToken(lone.first().etc().resolve("reader.token")),
+              ControlAddress.parse("127.0.0.1:7072"));
       try (CacheClient client = CacheClient.connect(settings)) {
         excess(
             "the Java client",

@@ -145,7 +145,6 @@ public final class MemberHost {
                 .forEach(member -> everAway.add(Integer.valueOf(member.id()))));
     ControlService service =
         new ControlService(
-            "bench",
             cluster,
             new VolumeTable(List.of()),
             _ -> Stats.getDefaultInstance(),

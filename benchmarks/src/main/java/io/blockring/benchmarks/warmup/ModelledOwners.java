@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The real runner warms small objects up on modelled owners. An owner fetches 32 objects at once,
@@ -242,6 +243,39 @@ final class ModelledOwners implements WarmupCluster {
   @Override
   public WarmupCluster withReplicas(int replicas) {
     return this;
+  }
+
+  @Override
+  public WarmupCluster forGate() {
+    return this;
+  }
+
+  @Override
+  public boolean servesKnownNames(String path) {
+    return false;
+  }
+
+  @Override
+  public void originIsAway() {}
+
+  @Override
+  public List<String> excused() {
+    return List.of();
+  }
+
+  @Override
+  public WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope) {
+    return WarmupResult.OK;
+  }
+
+  @Override
+  public boolean hasHashes(String path) {
+    return false;
+  }
+
+  @Override
+  public @Nullable String rejection(ListPage.Entry entry) {
+    return null;
   }
 
   @Override

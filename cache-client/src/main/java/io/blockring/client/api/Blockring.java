@@ -38,8 +38,7 @@ public final class Blockring implements AutoCloseable {
   private Blockring(String nodes, PeerCredentials credentials) throws IOException {
     ControlAddress[] addresses =
         Stream.of(nodes.split(",")).map(ControlAddress::parse).toArray(ControlAddress[]::new);
-    this.client =
-        CacheClient.connect(CacheClientSettings.of(addresses).withCredentials(credentials));
+    this.client = CacheClient.connect(CacheClientSettings.of(credentials, addresses));
   }
 
   /**

@@ -88,11 +88,6 @@ public final class ClusterWatch implements Routes, AutoCloseable {
     watcher.start();
   }
 
-  /** The ring that the members make now. */
-  public Ring ring() {
-    return view.ring();
-  }
-
   /** Returns the volumes in the order of their names. Several may have the same id. */
   public List<VolumeInfo> volumes() {
     return view.volumes();
@@ -283,7 +278,7 @@ public final class ClusterWatch implements Routes, AutoCloseable {
   }
 
   /** Builds the ring, which takes some tenths of a second by default. */
-  private static Ring ring(Topology topology) {
+  public static Ring ring(Topology topology) {
     var ring = topology.getRing();
     return Ring.of(
             new RingParameters(ring.getSlotBits(), ring.getEpsilonPpm(), ring.getSeed()),

@@ -166,18 +166,13 @@ public final class ControlWire {
         || fill.getOutcome() == FillResult.Outcome.FETCHED;
   }
 
-  /**
-   * Returns the message for a volume.
-   *
-   * @param bypassUntilEpochMillis 0 when it is not bypassed
-   */
-  public static VolumeStatus wire(VolumeInfo volume, long bypassUntilEpochMillis) {
+  /** Returns the message for a volume. */
+  public static VolumeStatus wire(VolumeInfo volume) {
     return VolumeStatus.newBuilder()
         .setName(volume.name())
         .setId(volume.id().toString())
         .setBlockBytes(volume.blockBytes())
         .setReplicas(volume.replicas())
-        .setBypassUntilEpochMillis(bypassUntilEpochMillis)
         .build();
   }
 

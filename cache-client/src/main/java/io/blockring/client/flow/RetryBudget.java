@@ -12,11 +12,6 @@ public final class RetryBudget {
   /** Each request adds one token, and each retry costs {@link #requestsPerRetry}. */
   private final TokenBucket tokens;
 
-  /** Creates an origin's budget: one retry for ten requests, ten more a second, 100 saved. */
-  public RetryBudget(LongSupplier nanoTime) {
-    this(10, 10, 100, nanoTime);
-  }
-
   /**
    * Creates a full budget.
    *

@@ -34,9 +34,7 @@ public interface StoredBytes {
    * Whether these bytes of a plain block were verified and have stayed in the page cache since, so
    * that sendfile may send them. Asks the kernel each time. Callable on an event loop.
    */
-  default boolean isVerified(int offset, int length) {
-    return false;
-  }
+  boolean isVerified(int offset, int length);
 
   /**
    * Reads bytes into a direct buffer and verifies them, on one of the disk's own threads. The lease

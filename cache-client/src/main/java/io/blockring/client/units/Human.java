@@ -17,6 +17,14 @@ public final class Human {
     return text.replace("\n", "\\n").replace("\t", "\\t");
   }
 
+  /**
+   * Quotes a path for advice. People paste advice into a shell, and anyone who writes to a bucket
+   * chooses names.
+   */
+  public static String shellWord(String path) {
+    return path.matches("[\\w/.=+-]*") ? path : "'" + path.replace("'", "'\\''") + "'";
+  }
+
   public static String orDash(String text) {
     return text.isEmpty() ? "-" : text;
   }

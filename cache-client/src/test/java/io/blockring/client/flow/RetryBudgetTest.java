@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class RetryBudgetTest {
   private final AtomicLong now = new AtomicLong(Long.MAX_VALUE - 5);
-  private final RetryBudget budget = new RetryBudget(now::get);
+  private final RetryBudget budget = new RetryBudget(10, 10, 100, now::get);
 
   /** Each of so many questions fails however often it is asked. */
   private int retriesOf(int questions) {

@@ -33,9 +33,7 @@ public interface ServedBlocks extends ReadAhead.Owners {
    *
    * @return null when nothing has to be checked; else it completes with why the client is refused
    */
-  default @Nullable CompletionStage<Optional<Answer>> checkName(Version version, ReadScope scope) {
-    return null;
-  }
+  @Nullable CompletionStage<Optional<Answer>> checkName(Version version, ReadScope scope);
 
   /**
    * Leases the block of a range. Returns null when the block is not here, or its volume is
@@ -45,18 +43,14 @@ public interface ServedBlocks extends ReadAhead.Owners {
   @Nullable BlockLease lease(BlockRange range);
 
   /** Starts a {@link BlockLease#load}, with a buffer of this node if the reader may have one. */
-  default CompletableFuture<Loaded> load(
-      BlockLease lease, int offset, int length, boolean isVerified, ReadScope scope) {
-    return lease.load(offset, length, isVerified, null);
-  }
+  CompletableFuture<Loaded> load(
+      BlockLease lease, int offset, int length, boolean isVerified, ReadScope scope);
 
   /**
    * The tier to report for a resident block, for requests of kind {@code read}. Call it once for
    * each request: the first reader of a block that came in with an open is told the origin.
    */
-  default TierName tierOfResident(BlockKey key) {
-    return TierName.SSD;
-  }
+  TierName tierOfResident(BlockKey key);
 
   /**
    * Joins the fill of a block, or starts it: for requests that missed. The caller closes what it

@@ -64,14 +64,6 @@ public record VolumePath(VolumeInfo volume, String key) {
         || otherKey.startsWith(key.endsWith("/") ? key : key + "/");
   }
 
-  /**
-   * Quotes a path for advice. People paste advice into a shell, and anyone who writes to a bucket
-   * chooses names.
-   */
-  public static String shellWord(String path) {
-    return path.matches("[\\w/.=+-]*") ? path : "'" + path.replace("'", "'\\''") + "'";
-  }
-
   /** The path of another key of this volume. */
   public String pathOf(String otherKey) {
     return "/" + volume.name() + "/" + otherKey;

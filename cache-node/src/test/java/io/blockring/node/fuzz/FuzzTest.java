@@ -140,7 +140,7 @@ class FuzzTest {
               "gs://",
               new OriginInputs(google, anonymous("gs://bucket"), "sd/"),
               "hf://",
-              new OriginInputs(hub, OriginSettings.at("hf://"), snapshot + "sd/")));
+              new OriginInputs(hub, OriginSettings.at("hf://", "", Map.of()), snapshot + "sd/")));
     }
   }
 
@@ -161,7 +161,8 @@ class FuzzTest {
   }
 
   private static OriginSettings anonymous(String url) {
-    return OriginSettings.at(url).withCredentials(OriginOptions.NONE.with("anonymous", true));
+    return OriginSettings.at(url, "", Map.of())
+        .withCredentials(OriginOptions.NONE.with("anonymous", true));
   }
 
   private static ManagedChannel connect(TestedNode node) {

@@ -359,11 +359,7 @@ final class TestedCaches implements AutoCloseable {
           ServerInterceptors.intercept(new NamesService(volumes, cache), this::unlessRefused);
       BindableService[] services = {
         new ControlService(
-            "test",
-            cluster,
-            volumes,
-            _ -> Stats.getDefaultInstance(),
-            _ -> Warmup.getDefaultInstance()),
+            cluster, volumes, _ -> Stats.getDefaultInstance(), _ -> Warmup.getDefaultInstance()),
         () -> names,
         blocks
       };

@@ -26,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +44,7 @@ class ReadThroughTest {
     ReadScope scope = ReadScope.forReader(60_000);
     try (Origin origin =
         Origins.open(
-            OriginSettings.at("file://" + folder).withIdentityMode(IdentityMode.NONE),
+            OriginSettings.at("file://" + folder, "", Map.of()).withIdentityMode(IdentityMode.NONE),
             new OriginCounters())) {
       Volume bound = TestVolumes.of(VOLUME, origin, Duration.ZERO);
       ObjectName name = new ObjectName(VOLUME.id(), "key");

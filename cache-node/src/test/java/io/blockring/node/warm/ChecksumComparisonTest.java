@@ -46,7 +46,7 @@ class ChecksumComparisonTest {
                     switch (method.getName()) {
                       case "checksum" -> ofBucket;
                       case "unwrap" -> null;
-                      case "retries" -> new RetryBudget(System::nanoTime);
+                      case "retries" -> new RetryBudget(10, 10, 100, System::nanoTime);
                       default -> throw new AssertionError(method);
                     });
     Namespace namespace =

@@ -82,7 +82,8 @@ class ImportsTest {
                 .volumes()
                 .get("models"));
     id = settings.id();
-    Origin origin = Origins.open(OriginSettings.at("file://" + files), new OriginCounters());
+    Origin origin =
+        Origins.open(OriginSettings.at("file://" + files, "", Map.of()), new OriginCounters());
     volume = TestVolumes.of(settings.info("models"), settings, origin);
     clusterState = ClusterState.open(directory.resolve("cluster-state"), "a");
     client = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);

@@ -10,6 +10,7 @@ import io.blockring.cachectl.init.Installation;
 import io.blockring.cachectl.init.SystemdFiles;
 import io.blockring.client.credentials.PemFile;
 import io.blockring.client.credentials.SecretFile;
+import io.blockring.client.units.Human;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -288,7 +289,8 @@ final class InitCommand extends Subcommand {
       out.println("That date is for the new servers. The others keep their own dates.");
     }
     if (!namespace.isEmpty()) {
-      out.print(new ChartFiles(namespace).nextSteps(forShell(directory.folder(members))));
+      String folder = Human.shellWord(directory.folder(members).toString());
+      out.print(new ChartFiles(namespace).nextSteps(folder));
       return;
     }
     if (!installation.members().isEmpty()) {
@@ -296,7 +298,7 @@ final class InitCommand extends Subcommand {
     }
     out.println("\nStart the nodes and their mounts, where the package is installed:");
     for (String server : servers) {
-      String folder = forShell(directory.folder(server));
+      String folder = Human.shellWord(directory.folder(server).toString());
       if (installation.members().isEmpty()) {
         out.printf("  sudo sh %s/install.sh%n", folder);
       } else {
@@ -316,17 +318,12 @@ final class InitCommand extends Subcommand {
       out.printf(
           "%nBe an operator on this machine:%n  cachectl context set blockring https://%s --ca-file %s --token-file %s%n",
           String.join(" https://", installation.members()),
-          forShell(root.resolve("ca.pem").toAbsolutePath()),
-          forShell(root.resolve("operator.token").toAbsolutePath()));
+          Human.shellWord(root.resolve("ca.pem").toAbsolutePath().toString()),
+          Human.shellWord(root.resolve("operator.token").toAbsolutePath().toString()));
     }
     if (installation.members().size() > 1) {
       out.println(
           "\nMounts go on when their server's node dies. S3 tools do so behind a proxy: docs/operate/upgrade.md#a-proxy-for-s3-readers");
     }
-  }
-
-  private static String forShell(Path path) {
-    String text = path.toString();
-    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

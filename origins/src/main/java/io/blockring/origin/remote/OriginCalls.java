@@ -124,7 +124,8 @@ public final class OriginCalls {
       Retry.Sleeper sleeper) {
     this.clock = clock;
     this.sleeper = sleeper;
-    this.retries = new RetryBudget(clock);
+    // One retry for ten requests, ten more a second, 100 saved.
+    this.retries = new RetryBudget(10, 10, 100, clock);
     this.limits = settings.limits();
     this.counters = counters;
     this.errors = errors;

@@ -366,9 +366,11 @@ public abstract class CloudContract extends OriginContract {
     ObjectMetadata newer =
         new ObjectMetadata(Identity.ofEtag("\"b\""), 200, 5000, "\"b\"", "text/x");
     try (Copies copies =
-            Origins.openCopies(settings(), OriginSettings.at("s3://source"), counters);
+            Origins.openCopies(
+                settings(), OriginSettings.at("s3://source", "", Map.of()), counters);
         Copies strangers =
-            Origins.openCopies(settings(), OriginSettings.at("s3://other"), counters)) {
+            Origins.openCopies(
+                settings(), OriginSettings.at("s3://other", "", Map.of()), counters)) {
       Duration minute = Duration.ofMinutes(1);
       copies.store("whole", version, _ -> Arrays.copyOf(CONTENT, 200), minute);
       copies.store(

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
@@ -125,7 +126,7 @@ class FileListingTest {
   }
 
   private Origin open() {
-    return Origins.open(OriginSettings.at("file://" + root), new OriginCounters());
+    return Origins.open(OriginSettings.at("file://" + root, "", Map.of()), new OriginCounters());
   }
 
   private static List<String> names(ListPage page) {

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,13 +38,13 @@ class FileOriginTest extends OriginContract {
 
   @Override
   protected OriginSettings settings() {
-    return OriginSettings.at("file://" + temporary.resolve("root"))
+    return OriginSettings.at("file://" + temporary.resolve("root"), "", Map.of())
         .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(2));
   }
 
   @Override
   protected OriginSettings missingSettings() {
-    return OriginSettings.at("file://" + temporary.resolve("nowhere"));
+    return OriginSettings.at("file://" + temporary.resolve("nowhere"), "", Map.of());
   }
 
   @Override

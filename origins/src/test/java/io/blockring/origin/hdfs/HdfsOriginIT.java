@@ -87,12 +87,12 @@ class HdfsOriginIT extends OriginContract {
 
   @Override
   protected OriginSettings settings() {
-    return OriginSettings.at("hdfs://" + nameNode + "/" + root);
+    return OriginSettings.at("hdfs://" + nameNode + "/" + root, "", Map.of());
   }
 
   @Override
   protected OriginSettings missingSettings() {
-    return OriginSettings.at("hdfs://" + nameNode + "/nowhere");
+    return OriginSettings.at("hdfs://" + nameNode + "/nowhere", "", Map.of());
   }
 
   @Override
@@ -178,7 +178,8 @@ class HdfsOriginIT extends OriginContract {
     for (String prefix : List.of("/", "dir//", "dir/../", "dir/file/", "dir/file/x/", "a:b/")) {
       assertThat(origin.list(prefix, "", null, 9, in(60_000)).entries()).as(prefix).isEmpty();
     }
-    try (Origin all = Origins.open(OriginSettings.at("hdfs://" + nameNode), new OriginCounters())) {
+    try (Origin all =
+        Origins.open(OriginSettings.at("hdfs://" + nameNode, "", Map.of()), new OriginCounters())) {
       assertThat(all.head(root + "dir/file", in(60_000)).size()).isOne();
       assertFails(Kind.NOT_FOUND, () -> all.head(".reserved/.inodes/" + id, in(60_000)));
     }
@@ -187,7 +188,8 @@ class HdfsOriginIT extends OriginContract {
   @Test
   void a_stopped_name_node_is_named_and_is_used_again_when_it_is_back() throws Exception {
     // The default file system has two name nodes, and the first one is always down.
-    try (Origin lake = Origins.open(OriginSettings.at("hdfs:///" + root), new OriginCounters())) {
+    try (Origin lake =
+        Origins.open(OriginSettings.at("hdfs:///" + root, "", Map.of()), new OriginCounters())) {
       ObjectMetadata before = lake.head("model.safetensors", in(60_000));
       tell("stop", "", NOTHING);
       try {

@@ -32,7 +32,7 @@ class HdfsProviderTest {
   @Test
   void a_missing_client_gets_one_sentence() {
     Map<String, String> environment = Map.of("HADOOP_HOME", home.toString());
-    OriginSettings settings = OriginSettings.at("hdfs://nn/a");
+    OriginSettings settings = OriginSettings.at("hdfs://nn/a", "", Map.of());
     try (Origin origin =
         new HdfsOrigin(
             settings,

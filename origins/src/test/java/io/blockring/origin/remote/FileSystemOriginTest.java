@@ -10,6 +10,7 @@ import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -28,7 +29,7 @@ class FileSystemOriginTest {
   private final FileSystemOrigin<Found> threads =
       (FileSystemOrigin<Found>)
           Origins.open(
-              OriginSettings.at("file:///disk")
+              OriginSettings.at("file:///disk", "", Map.of())
                   .withLimits(OriginLimits.DEFAULT.withMaxConcurrentRequests(1)),
               new OriginCounters());
 

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -130,7 +131,11 @@ class OriginCallsTest {
     OriginCalls.Errors errors =
         (_, thrown) -> new OriginException(Kind.UNAVAILABLE, "no answer", thrown);
     return new OriginCalls(
-        OriginSettings.at("s3://bucket").withLimits(limits), counters, errors, now::get, sleeper);
+        OriginSettings.at("s3://bucket", "", Map.of()).withLimits(limits),
+        counters,
+        errors,
+        now::get,
+        sleeper);
   }
 
   private static long deadline() {

@@ -28,7 +28,8 @@ class S3CopiesTest extends ScriptedBucketTests {
   private static final byte[] HALF = slice(0, OBJECT.length / 2);
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final CopyMark MARK =
-      CopyMark.ofSource(OriginSettings.at("s3://far/prod").location(), "http://far:9000");
+      CopyMark.ofSource(
+          OriginSettings.at("s3://far/prod", "", Map.of()).location(), "http://far:9000");
 
   @Test
   void a_copy_of_another_places_object_is_none() throws Exception {

@@ -40,9 +40,9 @@ public record VolumesHandler(Cluster cluster, VolumeTable volumes, Mirrors mirro
   }
 
   private VolumeStatus message(Volume volume) {
-    long bypassUntil = cluster.view().bypasses().getOrDefault(volume.name(), 0L);
     VolumeSettings settings = volume.settings();
-    return ControlWire.wire(volume.info(), bypassUntil).toBuilder()
+    return ControlWire.wire(volume.info()).toBuilder()
+        .setBypassUntilEpochMillis(cluster.view().bypasses().getOrDefault(volume.name(), 0L))
         .setLocation(settings.authoritativeOrigin().url())
         .setEndpoint(settings.authoritativeOrigin().endpoint())
         .setFreshness(settings.freshness().toString())

@@ -1,7 +1,7 @@
 package io.blockring.node.admin.stats;
 
+import io.blockring.client.units.Human;
 import io.blockring.node.cluster.membership.Problems;
-import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.Problem;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ public record OverBudget(String folder) {
   /** Says what helps, without a full stop. */
   public String advice() {
     return "Raise `volumes.%s.checksPerSecond`, or run `cachectl warmup %s --freshness 1h` if the files do not change"
-        .formatted(volume(), VolumePath.shellWord(folder));
+        .formatted(volume(), Human.shellWord(folder));
   }
 
   private String volume() {

@@ -1,10 +1,10 @@
 package io.blockring.node.admin.why;
 
 import io.blockring.client.read.TierName;
+import io.blockring.client.units.Human;
 import io.blockring.node.admin.stats.ClusterSeries;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.admin.stats.OverBudget;
-import io.blockring.node.volumes.VolumePath;
 import io.blockring.wire.v1.BlockRead;
 import io.blockring.wire.v1.NodeTraffic;
 import io.blockring.wire.v1.Problem;
@@ -198,7 +198,7 @@ final class Reports {
     String detail = worst.getDetail();
     String isolate =
         hasOthers ? " `cachectl node isolate " + node + "` sends readers to other nodes." : "";
-    String warmup = "`cachectl warmup " + VolumePath.shellWord(path) + " --wait`";
+    String warmup = "`cachectl warmup " + Human.shellWord(path) + " --wait`";
     return switch (reader.getCause()) {
       case NO_READS, UNRECOGNIZED ->
           new Words(
@@ -245,7 +245,7 @@ final class Reports {
                   ? "the reader waited for its mount to look up, open or list files"
                   : "the reader waited for " + node + " to name the current version of a file",
               "Let the job open more files at once, or pack small files into large ones. If the waits for the origin grow in `cachectl status`, run `cachectl warmup "
-                  + VolumePath.shellWord(path)
+                  + Human.shellWord(path)
                   + " --freshness 1h`, or raise the volume's `freshness`.");
       case SAVE_BUCKET ->
           ofSave(

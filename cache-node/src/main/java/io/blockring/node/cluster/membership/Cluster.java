@@ -358,11 +358,9 @@ public final class Cluster implements AutoCloseable {
   /**
    * Removes a member's record, so that others own its slots. A node that runs under that id, now or
    * later, joins as a new member.
-   *
-   * @return false when there is no such member
    */
-  public boolean remove(String memberId) {
-    return edit(memberId, member -> member.setRemovedBecause(MemberRecords.OPERATOR));
+  public void remove(String memberId) {
+    edit(memberId, member -> member.setRemovedBecause(MemberRecords.OPERATOR));
   }
 
   /** Sends every node's reads of a volume straight to the bucket until then; 0 ends it. */

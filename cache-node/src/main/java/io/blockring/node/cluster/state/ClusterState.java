@@ -343,15 +343,14 @@ public final class ClusterState implements AutoCloseable {
    * only until the peer sends its own.
    *
    * @param theirs the stamp of the peer's clearing. If that is later, also those of all its records
-   * @return the records that changed
    */
-  public Set<RecordKey> merge(Map<RecordKey, RecordStamp> theirs, Collection<StateRecord> others) {
+  public void merge(Map<RecordKey, RecordStamp> theirs, Collection<StateRecord> others) {
     RecordStamp cleared = theirs.get(CLEARED);
     long clearedEpochMillis = cleared == null ? 0 : cleared.getVersion();
     Set<RecordKey> changed = new TreeSet<>();
     synchronized (writeLock) {
       if (clearedEpochMillis < clearedEpochMillis()) {
-        return changed;
+        return;
       }
       if (cleared != null && clearedEpochMillis > clearedEpochMillis()) {
         changed.addAll(follow(theirs, cleared));
@@ -360,7 +359,6 @@ public final class ClusterState implements AutoCloseable {
       flush();
     }
     notifyListeners(changed);
-    return changed;
   }
 
   /** Adopts a peer's later clearing; the caller holds writeLock. Returns what changed. */

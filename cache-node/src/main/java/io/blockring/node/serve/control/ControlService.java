@@ -48,7 +48,6 @@ public final class ControlService extends Service {
   /** A mount's --timeout can be this long. */
   static final Duration MAX_DEADLINE = Duration.ofMinutes(10);
 
-  private final String clusterName;
   private final Cluster cluster;
   private final VolumeTable volumes;
   private volatile @Nullable Built built;
@@ -61,13 +60,11 @@ public final class ControlService extends Service {
    * @param stats of this node; asks no other node
    */
   public ControlService(
-      String clusterName,
       Cluster cluster,
       VolumeTable volumes,
       Function<StatsRequest, Stats> stats,
       Function<GateRequest, Warmup> gates) {
     super(ControlGrpc.SERVICE_NAME);
-    this.clusterName = clusterName;
     this.cluster = cluster;
     this.volumes = volumes;
     on(ControlGrpc.getGetTopologyMethod(), this::topology);
@@ -96,7 +93,6 @@ public final class ControlService extends Service {
     var ring = view.ring().parameters();
     Topology.Builder topology =
         Topology.newBuilder()
-            .setCluster(clusterName)
             .setRing(
                 RingParameters.newBuilder()
                     .setSlotBits(ring.slotBits())
@@ -105,8 +101,7 @@ public final class ControlService extends Service {
             .setRingFingerprint(view.ring().fingerprint());
     view.members().forEach(member -> topology.addMembers(member(member)));
     for (VolumeInfo volume : infos) {
-      topology.addVolumes(
-          ControlWire.wire(volume, view.bypasses().getOrDefault(volume.name(), 0L)));
+      topology.addVolumes(ControlWire.wire(volume));
       topology.putFreshnessMillis(volume.name(), volume.freshness().toMillis());
     }
     byte[] hash = Digest.algorithm("SHA-256").digest(topology.build().toByteArray());
@@ -123,10 +118,7 @@ public final class ControlService extends Service {
         .setHost(address.host())
         .setBlockPort(address.blockPort())
         .setControlPort(address.controlPort())
-        .setS3Port(address.s3Port())
-        .setAdminPort(address.adminPort())
         .setAlive(member.isAlive())
-        .setMaintenanceUntilEpochMillis(member.maintenanceUntilEpochMillis())
         .setIsolated(member.isIsolated())
         .build();
   }

@@ -50,9 +50,7 @@ public final class BlockTransfer {
   /** The reply that a transfer is part of. It is called on the event loop. */
   public interface Listener {
     /** Starts to read from the disk, or returns null to end the transfer here. */
-    default @Nullable CompletableFuture<Loaded> load(int offset, int length) {
-      return null;
-    }
+    @Nullable CompletableFuture<Loaded> load(int offset, int length);
 
     /**
      * The first chunk is at hand, so a head can be written now.

@@ -12,12 +12,46 @@ import io.blockring.wire.v1.WarmSet;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** A cluster in whose bucket there is nothing to warm up. */
 public class EmptyCluster implements WarmupCluster {
   @Override
   public WarmupCluster withReplicas(int replicas) {
     return this;
+  }
+
+  @Override
+  public WarmupCluster forGate() {
+    return this;
+  }
+
+  @Override
+  public boolean servesKnownNames(String path) {
+    return false;
+  }
+
+  @Override
+  public void originIsAway() {}
+
+  @Override
+  public List<String> excused() {
+    return List.of();
+  }
+
+  @Override
+  public WarmupResult checkHash(ListPage.Entry entry, boolean mayCompute, ReadScope scope) {
+    return WarmupResult.OK;
+  }
+
+  @Override
+  public boolean hasHashes(String path) {
+    return false;
+  }
+
+  @Override
+  public @Nullable String rejection(ListPage.Entry entry) {
+    return null;
   }
 
   @Override

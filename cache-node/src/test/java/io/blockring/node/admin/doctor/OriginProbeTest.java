@@ -7,6 +7,7 @@ import io.blockring.origin.OriginSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,7 +16,7 @@ class OriginProbeTest {
 
   private static List<OriginProbe.Step> probe(Path path) {
     return OriginProbe.probe(
-        OriginSettings.at("file://" + path),
+        OriginSettings.at("file://" + path, "", Map.of()),
         new OriginCounters(),
         System.nanoTime() + 60_000_000_000L);
   }

@@ -124,7 +124,8 @@ final class LoneNode implements AutoCloseable {
             _ -> {});
     Origin origin =
         Origins.open(
-            OriginSettings.at("file://" + Files.createDirectories(folder.resolve("bucket"))),
+            OriginSettings.at(
+                "file://" + Files.createDirectories(folder.resolve("bucket")), "", Map.of()),
             new OriginCounters());
     VolumeTable volumes =
         new VolumeTable(

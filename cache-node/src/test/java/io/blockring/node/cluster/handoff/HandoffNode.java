@@ -5,14 +5,17 @@ import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerAddress;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
@@ -43,6 +46,9 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -230,6 +236,22 @@ final class HandoffNode implements AutoCloseable {
     @Override
     public Filling fill(BlockRange wanted, ReadScope scope, BlockWire.Kind kind) {
       throw new AssertionError("no handoff fills: " + wanted);
+    }
+
+    @Override
+    public @Nullable CompletionStage<Optional<Answer>> checkName(Version version, ReadScope scope) {
+      return null;
+    }
+
+    @Override
+    public CompletableFuture<Loaded> load(
+        BlockLease lease, int offset, int length, boolean isVerified, ReadScope scope) {
+      return lease.load(offset, length, isVerified, null);
+    }
+
+    @Override
+    public TierName tierOfResident(BlockKey key) {
+      return TierName.SSD;
     }
 
     @Override

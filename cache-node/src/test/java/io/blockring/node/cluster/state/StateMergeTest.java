@@ -46,7 +46,8 @@ class StateMergeTest {
     for (StateRecord state : states) {
       assertThat(shuffled.get(state.key())).isEqualTo(inOrder.get(state.key()));
     }
-    assertThat(shuffled.merge(Map.of(), states)).as("a second time").isEmpty();
+    shuffled.merge(Map.of(), states);
+    assertThat(shuffled.fingerprint()).as("a second time").isEqualTo(inOrder.fingerprint());
   }
 
   @ParameterizedTest(name = "seed {0}")

@@ -201,6 +201,16 @@ public final class FakeStore implements BlockStore {
     }
 
     @Override
+    public boolean isVerified(int offset, int length) {
+      return false;
+    }
+
+    @Override
+    public boolean isDiskBusy() {
+      return false;
+    }
+
+    @Override
     public boolean isPlain() {
       return false;
     }

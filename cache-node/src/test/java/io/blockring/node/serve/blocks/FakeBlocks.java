@@ -7,8 +7,10 @@ import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.peer.BlockWire;
+import io.blockring.client.read.Answer;
 import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.ServedBlocks;
@@ -22,7 +24,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -121,6 +126,22 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
   @Override
   public Hint hint(BlockRange block, ReadScope scope) {
     return takesHints ? Hint.TAKEN : Hint.REFUSED;
+  }
+
+  @Override
+  public @Nullable CompletionStage<Optional<Answer>> checkName(Version version, ReadScope scope) {
+    return null;
+  }
+
+  @Override
+  public CompletableFuture<Loaded> load(
+      BlockLease lease, int offset, int length, boolean isVerified, ReadScope scope) {
+    return lease.load(offset, length, isVerified, null);
+  }
+
+  @Override
+  public TierName tierOfResident(BlockKey key) {
+    return TierName.SSD;
   }
 
   @Override

@@ -62,6 +62,16 @@ final class FakeLease implements BlockLease {
   }
 
   @Override
+  public boolean isVerified(int offset, int length) {
+    return false;
+  }
+
+  @Override
+  public boolean isDiskBusy() {
+    return false;
+  }
+
+  @Override
   public boolean isPlain() {
     return !script.isPacked;
   }

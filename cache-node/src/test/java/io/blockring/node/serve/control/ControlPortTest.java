@@ -182,7 +182,6 @@ class ControlPortTest {
         admission,
         new ControlServer.Limits(4, 8, handshakeTimeout),
         new ControlService(
-            "test",
             cluster,
             volumes,
             request -> stats(Duration.ofMillis(request.getWindowMillis())),
@@ -230,8 +229,8 @@ class ControlPortTest {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
       try (MemberClient member = new MemberClient(members, ControlClient.SILENCE);
           MemberClient stranger = new MemberClient(strangers, ControlClient.SILENCE)) {
-        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).getCluster())
-            .isEqualTo("test");
+        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).hasRing())
+            .isTrue();
         assertThatThrownBy(() -> client.topology(there, Topology.getDefaultInstance(), DEADLINE))
             .hasMessageContaining("UNAUTHENTICATED: this port needs a token of its cluster");
         assertThatThrownBy(() -> stranger.topology(there, Topology.getDefaultInstance(), DEADLINE))
@@ -259,8 +258,8 @@ class ControlPortTest {
       ControlAddress there = new ControlAddress("127.0.0.1", closed.start());
       try (MemberClient member = new MemberClient(members, ControlClient.SILENCE);
           MemberClient stranger = new MemberClient(strangers, ControlClient.SILENCE)) {
-        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).getCluster())
-            .isEqualTo("test");
+        assertThat(member.topology(there, Topology.getDefaultInstance(), DEADLINE).hasRing())
+            .isTrue();
         for (MemberClient refused : List.of(client, stranger)) {
           assertThatThrownBy(() -> refused.topology(there, Topology.getDefaultInstance(), DEADLINE))
               .isInstanceOfSatisfying(
@@ -318,8 +317,8 @@ class ControlPortTest {
     while (server.connectionLimit().open() > 0) {
       Thread.sleep(20);
     }
-    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getCluster())
-        .isEqualTo("test");
+    assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).hasRing())
+        .isTrue();
   }
 
   @Test
@@ -334,10 +333,8 @@ class ControlPortTest {
 
   @Test
   void topology_names_members_volumes_and_the_same_ring() throws Exception {
-    cluster.setBypass("models", Long.MAX_VALUE);
     Topology topology = client.topology(address, Topology.getDefaultInstance(), DEADLINE);
 
-    assertThat(topology.getCluster()).isEqualTo("test");
     assertThat(topology.getRingFingerprint()).isEqualTo(cluster.view().ring().fingerprint());
     io.blockring.wire.v1.Member member = topology.getMembers(0);
     assertThat(member.getId()).isEqualTo("gpu-01");
@@ -345,9 +342,9 @@ class ControlPortTest {
     assertThat(member.getControlPort()).isEqualTo(address.port());
     assertThat(member.getAlive()).isTrue();
     assertThat(topology.getVolumesList())
-        .containsExactly(ControlWire.wire(ALIAS, 0), ControlWire.wire(VOLUME, Long.MAX_VALUE));
+        .containsExactly(ControlWire.wire(ALIAS), ControlWire.wire(VOLUME));
+    assertThat(ClusterWatch.ring(topology).fingerprint()).isEqualTo(topology.getRingFingerprint());
     try (ClusterWatch watch = new ClusterWatch(client, List.of(address), "", null, Duration.ZERO)) {
-      assertThat(watch.ring().fingerprint()).isEqualTo(topology.getRingFingerprint());
       assertThat(watch.volumes()).containsExactly(immutable(ALIAS), immutable(VOLUME));
     }
   }
@@ -372,7 +369,7 @@ class ControlPortTest {
 
     volumes.put(ALIAS.name(), null);
     assertThat(client.topology(address, Topology.getDefaultInstance(), DEADLINE).getVolumesList())
-        .containsExactly(ControlWire.wire(VOLUME, 0));
+        .containsExactly(ControlWire.wire(VOLUME));
   }
 
   private static VolumeInfo immutable(VolumeInfo volume) {

@@ -86,7 +86,7 @@ class FairCallsTest {
                     () ->
                         Topology.newBuilder()
                             .setWireVersion(WireVersion.CURRENT)
-                            .setCluster("x".repeat(1 << 18))
+                            .setFingerprint("x".repeat(1 << 18))
                             .build());
               }
             },
@@ -200,12 +200,14 @@ class FairCallsTest {
     awaitReaders(7, 93);
 
     assertThat(
-            client(member).topology(address, Topology.getDefaultInstance(), DEADLINE).getCluster())
+            client(member)
+                .topology(address, Topology.getDefaultInstance(), DEADLINE)
+                .getFingerprint())
         .isNotEmpty();
     assertThat(
             client(reader("other"))
                 .topology(address, Topology.getDefaultInstance(), DEADLINE)
-                .getCluster())
+                .getFingerprint())
         .isNotEmpty();
     Eventually.within(DEADLINE, () -> readers().shortage() != null, readers()::stats);
     assertThat(readers().shortage()).contains("greedy at 127.0.0.1 holds 7 of 8");
@@ -223,7 +225,7 @@ class FairCallsTest {
     awaitReaders(CALLS, CALLS);
 
     ControlClient own = client(member);
-    assertThat(own.topology(address, Topology.getDefaultInstance(), DEADLINE).getCluster())
+    assertThat(own.topology(address, Topology.getDefaultInstance(), DEADLINE).getFingerprint())
         .isNotEmpty();
     assertThat(own.pages(address, PageRequest.getDefaultInstance(), ReadScope.forReader(60_000)))
         .isNotNull();

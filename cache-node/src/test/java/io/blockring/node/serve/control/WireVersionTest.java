@@ -56,7 +56,7 @@ class WireVersionTest {
         new ControlGrpc.ControlImplBase() {
           @Override
           public void getTopology(TopologyRequest request, StreamObserver<Topology> reply) {
-            Service.answer(reply, () -> Topology.newBuilder().setCluster("old").build());
+            Service.answer(reply, () -> Topology.newBuilder().setFingerprint("old").build());
           }
 
           @Override

@@ -164,7 +164,9 @@ class S3WritesTest {
     awaitTrue(() -> admin(second, "GET", "ring", "").contains("\"id\":\"one\""));
     one = client(first.address.s3Port(), "WRITER");
     two = client(second.address.s3Port(), "WRITER");
-    cache = closing(CacheClient.connect(CacheClientSettings.of(first.control())));
+    cache =
+        closing(
+            CacheClient.connect(CacheClientSettings.of(PeerCredentials.none(), first.control())));
   }
 
   private static TestedNode node(Path folder, String id, String... more) throws Exception {
