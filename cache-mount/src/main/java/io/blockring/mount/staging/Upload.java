@@ -1,5 +1,7 @@
 package io.blockring.mount.staging;
 
+import static io.blockring.client.names.Blocks.DEFAULT_BLOCK_BYTES;
+
 import io.blockring.client.flow.HostShare;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -95,8 +97,9 @@ final class Upload {
     this.copiedEnd = copiedEnd;
     // Some stores want parts of one size. This one leaves only a few bytes of the base over.
     long even = isCopy ? copiedEnd / Math.ceilDiv(copiedEnd, COPIED_PART_BYTES) : PART_BYTES;
-    this.partBytes =
-        Math.max(copiedEnd == size ? COPIED_PART_BYTES : even, Math.ceilDiv(size, MAX_PARTS));
+    // A block that two parts share would not be cached.
+    long least = Math.ceilDiv(size, (long) MAX_PARTS * DEFAULT_BLOCK_BYTES) * DEFAULT_BLOCK_BYTES;
+    this.partBytes = Math.max(copiedEnd == size ? COPIED_PART_BYTES : even, least);
   }
 
   /** Starts the parts that end at this offset or before it. */

@@ -32,6 +32,15 @@ class UploadTest extends TwoHosts {
   }
 
   @Test
+  void the_parts_of_a_file_of_200_gb_end_where_blocks_end() throws Exception {
+    Handle open = open(Mode.TRUNCATE);
+    here.files.resize(open.file(), 200_000_000_000L, true);
+    open.write(0, BYTES).write(PART, BYTES);
+    awaitParts(open.file());
+    assertThat(bucket.sent(Kind.PUT_PART)).extracting(Change::getLength).containsExactly(20L << 20);
+  }
+
+  @Test
   void an_early_part_is_sent_once() throws Exception {
     Handle open = withEarlyPart();
     here.journal.abortUploads();

@@ -3,6 +3,7 @@ package io.blockring.node.write;
 import static io.blockring.node.write.PendingBlocks.ABANDONED_AFTER;
 
 import io.blockring.client.flow.Caches;
+import io.blockring.client.flow.HostShare;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Crcs;
 import io.blockring.client.names.Digest;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * for many threads.
  */
 public final class Uploads {
-  private static final int MAX_PARTS = 50_000;
+  private static final int MAX_PARTS = HostShare.scale(50_000, HostShare.current().processors());
   private static final int MAX_UPLOADS = 5_000;
   private static final long MAX_OFFSET = 5L << 40;
   private static final Duration PUSH_DEADLINE = Duration.ofSeconds(5);
