@@ -40,6 +40,18 @@ class LauncherTest {
         .endsWith("-jar", home + "/cache-node.jar", "my node.yaml");
   }
 
+  /** With Persian digits, a node would not know its own disks after a restart. */
+  @Test
+  void only_the_command_line_keeps_the_locale_of_its_host() throws IOException {
+    write("runtime/bin/java", "#!/bin/sh\nprintf %s \"$LC_ALL\"\n");
+    write("cache-mount.jar", "");
+    write("cachectl-cli.jar", "");
+    for (String command : List.of("serve", "mount", "status")) {
+      assertThat(Programs.run("env", "LC_ALL=fa_IR.UTF-8", "sh", home + "/bin/cachectl", command))
+          .endsWith(command.equals("status") ? "fa_IR.UTF-8" : "C.UTF-8");
+    }
+  }
+
   @Test
   void only_a_practised_cache_delays_the_second_compiler() throws IOException {
     assertThat(serve()).contains("-XX:Tier4InvocationThreshold=2000");
