@@ -42,7 +42,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -105,7 +107,8 @@ public record BlocksHandler(
     return new Reply.Download(namespace, response);
   }
 
-  private ObjectStatus stat(Call call) throws OperationException, ReadException {
+  private ObjectStatus stat(Call call)
+      throws OperationException, ReadException, InterruptedException {
     OpenObject object = open(Namespace.Intent.STAT, call);
     ObjectStatus.Builder status =
         ObjectStatus.newBuilder()
@@ -123,29 +126,35 @@ public record BlocksHandler(
     return status.build();
   }
 
-  private void addNodes(Version version, ObjectStatus.Builder status, ReadScope scope) {
+  private void addNodes(Version version, ObjectStatus.Builder status, ReadScope scope)
+      throws InterruptedException {
     Tally tally = new Tally();
-    RoaringBitmap anywhere = new RoaringBitmap();
-    for (Member member : cluster.view().members()) {
-      RoaringBitmap held =
-          tally.ask(member, node -> control.residency(node, version, scope.remaining()));
-      if (held != null) {
-        anywhere.or(held);
-        long bytes = bytes(version, held);
-        status.addNodes(
-            ObjectStatus.NodeShare.newBuilder()
-                .setNode(member.id())
+    Map<String, RoaringBitmap> byNode = new ConcurrentSkipListMap<>();
+    Question<RoaringBitmap> residency = node -> control.residency(node, version, scope.remaining());
+    onAllMembers(
+        one ->
+            Optional.ofNullable(tally.ask(one, residency))
+                .ifPresent(held -> byNode.put(one.id(), held)));
+    byNode.forEach(
+        (node, held) ->
+            status
+                .addNodesBuilder()
+                .setNode(node)
                 .setBlocks(held.getCardinality())
-                .setBytes(bytes)
-                .setPercent(Percent.of(bytes, version.size())));
-      }
-    }
+                .setBytes(bytes(version, held))
+                .setPercent(Percent.of(bytes(version, held), version.size())));
+    RoaringBitmap anywhere = RoaringBitmap.or(byNode.values().iterator());
     long bytes = bytes(version, anywhere);
     status
         .setResidentBlocks(anywhere.getCardinality())
         .setResidentBytes(bytes)
         .setResidentPercent(Percent.of(bytes, version.size()))
         .addAllUnanswered(tally.unanswered());
+  }
+
+  /** In turn, one slow member or a thousand fast ones would use up the deadline. */
+  private void onAllMembers(Consumer<Member> call) throws InterruptedException {
+    BoundedThreads.forEach(MAX_CONCURRENT, cluster.view().members(), call::accept);
   }
 
   /** Costs a bounded number of calls, however large the directory and the cluster are. */
@@ -234,16 +243,15 @@ public record BlocksHandler(
     if (action == Action.UNPIN && path.equals("/")) {
       // This also reaches the pins of versions that are not listed any more.
       call.requireMayRead(path);
-      for (Member member : cluster.view().members()) {
-        tally.keep(member, node -> control.unpinAll(node, call.scope().remaining()));
-      }
+      onAllMembers(
+          one -> tally.keep(one, node -> control.unpinAll(node, call.scope().remaining())));
       return tally.page(path, 0, "");
     }
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
     ListPage page =
         metadata.listings.load(found.volume(), query(found, fields, call), call.scope()).page();
     List<String> keys = keys(found, page);
-    BoundedThreads.forEach(
+    BoundedThreads.<String, ReadException>forEach(
         MAX_CONCURRENT, keys, key -> keep(action, found.volume(), key, tally, call.scope()));
     return tally.page(path, keys.size(), page.isLast() ? "" : found.pathOf(page.nextStartAfter()));
   }
@@ -264,15 +272,16 @@ public record BlocksHandler(
   }
 
   private void keep(Action action, VolumeInfo volume, String key, Tally tally, ReadScope scope)
-      throws ReadException {
+      throws ReadException, InterruptedException {
     Version version = current(volume, key, scope);
     if (version == null || version.blockCount() == 0) {
       return;
     }
     RoaringBitmap all = RoaringBitmap.bitmapOfRange(0, version.blockCount());
-    for (Member member : cluster.view().members()) {
-      tally.keep(member, node -> control.keepBlocks(node, version, all, action, scope.remaining()));
-    }
+    onAllMembers(
+        one ->
+            tally.keep(
+                one, node -> control.keepBlocks(node, version, all, action, scope.remaining())));
   }
 
   /** Returns null when the object is gone, or cannot be cached. */
@@ -323,10 +332,7 @@ public record BlocksHandler(
     listed.forEach(key -> names.add(new ObjectName(found.volume().id(), key)));
     metadata.question(names); // This comes first, so that no new reader asks for the old blocks.
     Tally tally = new Tally();
-    BoundedThreads.forEach(
-        MAX_CONCURRENT,
-        cluster.view().members(),
-        member -> tally.keep(member, node -> control.purge(node, List.copyOf(versions), scope)));
+    onAllMembers(one -> tally.keep(one, node -> control.purge(node, List.copyOf(versions), scope)));
     // A member that has not answered may still have the bytes that were rejected.
     if (tally.unanswered().isEmpty()) {
       owners.hashes().forget(versions);
