@@ -224,6 +224,19 @@ tests:
         exp_samples:
           - labels: '{alertname="BlockringHitRateDrop"}'
             value: 1
+  - name: a drop of the hit rate after one cold read of 4 KiB in an idle cluster
+    interval: 1m
+    input_series:
+      - series: 'blockring_delivered_bytes_total{cluster="c",instance="n1"}'
+        values: '0x9 4096x9 4096+6000000000x180'
+      - series: 'blockring_reader_origin_bytes_total{cluster="c",instance="n1"}'
+        values: '0x9 4194304x90 3004194304+3000000000x99'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - labels: '{alertname="BlockringHitRateDrop"}'
+            value: 1
   - name: BlockringReadsFailing
     interval: 1m
     input_series:

@@ -84,7 +84,7 @@ groups:
           runbook_url: docs/operate/runbook.md#blockringrestarting
       - alert: BlockringHitRateDrop
         expr: >-
-          (avg_over_time(cluster:blockring_hit_ratio:rate5m[1d]) - cluster:blockring_hit_ratio:rate5m > 0.2) and on (cluster) (cluster:blockring_delivered_bytes:rate5m > 10000000)
+          (cluster:blockring_hit_ratio:rate1d - cluster:blockring_hit_ratio:rate5m > 0.2) and on (cluster) (cluster:blockring_delivered_bytes:rate5m > 10000000)
         for: 15m
         labels:
           severity: warning

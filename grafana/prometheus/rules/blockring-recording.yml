@@ -15,6 +15,11 @@ groups:
         expr: >-
           1 - sum by (cluster) (rate(blockring_reader_origin_bytes_total[1h]))
           / (sum by (cluster) (rate(blockring_delivered_bytes_total[1h])) > 0)
+      # It weighs by bytes. In a mean of ratios, one cold read of 4 KiB would count as -1,023.
+      - record: cluster:blockring_hit_ratio:rate1d
+        expr: >-
+          1 - sum_over_time(cluster:blockring_reader_origin_bytes:rate5m[1d])
+          / (sum_over_time(cluster:blockring_delivered_bytes:rate5m[1d]) > 0)
       - record: cluster_tier:blockring_read_bytes:rate5m
         expr: sum by (cluster, tier) (rate(blockring_read_bytes_total{class=~"read|read-ahead"}[5m]))
       - record: cluster_volume:blockring_origin_bytes:rate5m
