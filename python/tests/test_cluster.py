@@ -122,6 +122,19 @@ class ClusterTest(unittest.TestCase):
         Progress(True).show("fetching", run)
         self.assertEqual("fetching 40 %, 160.0 MiB of 400.0 MiB, 30.0 MiB/s, 0:00:08 left\n", self.stderr.getvalue())
 
+    def test_a_warm_up_outlasts_a_node_that_has_not_heard_of_it(self):
+        data = {"total": 1, "resident": 1, "fetched": 0}
+        run = {"set": {"name": "w-1"}, "bytes": data, "objects": data, "etaMillis": 0}
+        answers = [run | {"state": "waiting"}, NotFound("w-1"), run | {"state": "complete"}]
+        with mock.patch("blockring._admin.Admin.ask", side_effect=answers):
+            self.assertTrue(cluster().warm("/data/any").is_warm)
+
+    def test_a_path_is_not_known_to_be_warm_while_an_owner_is_away(self):
+        data = {"total": 1, "resident": 1}
+        run = {"state": "complete", "bytes": data, "objects": data, "excusedNodes": ["gpu-03"]}
+        with mock.patch("blockring._admin.Admin.ask", return_value=run):
+            self.assertFalse(cluster().residency("/data/any").is_warm)
+
     def test_many_warm_ups_leave_a_bounded_number_of_records(self):
         path = folder("many", map(str, range(24)))
         with ThreadPoolExecutor(3) as ranks:

@@ -4,6 +4,7 @@ import random
 import time
 from collections.abc import Sequence
 from contextlib import closing
+from dataclasses import replace
 from urllib.parse import quote, urlencode
 
 from ._admin import Admin, Busy, Json
@@ -12,6 +13,7 @@ from ._host import in_cluster, server_defaults
 from ._residency import Progress, Residency, residency_of
 
 RUNNING = ("waiting", "paused", "listing", "fetching", "checking")
+GOSSIP_SECONDS = 15
 
 
 class Cluster:
@@ -44,6 +46,7 @@ class Cluster:
         run = self._start(body, deadline)
         name = run["set"]["name"]
         silence = ""
+        known_everywhere = time.monotonic() + GOSSIP_SECONDS
         with closing(Progress(progress)) as bar:
             bar.show(run["state"], run)
             while run["state"] in RUNNING and _pause(0.5, deadline):
@@ -52,6 +55,8 @@ class Cluster:
                 except Unavailable as e:  # A warm-up outlives a node.
                     silence = f"; then {e}"
                 except NotFound:
+                    if time.monotonic() < known_everywhere:
+                        continue  # Behind a load balancer, this node may not have heard of the warm-up yet.
                     raise NotWarm(f"the warm-up {name} was removed or replaced before its end was seen") from None
                 bar.show(run["state"], run)
         if run["state"] == "not_found":
@@ -68,7 +73,9 @@ class Cluster:
         run = self._check(path, include, exclude, time.monotonic() + timeout)
         if run["state"] not in ("complete", "fits", "does_not_fit"):
             raise BlockringError(f"{path} could not be checked{_reason(run)}")
-        return residency_of(run)
+        found = residency_of(run)
+        # The gate counts the blocks of a node that is away, although nobody may have them.
+        return replace(found, is_warm=False) if run.get("excusedNodes") else found
 
     def wait(
         self, path: str, *, include: Sequence[str] = (), exclude: Sequence[str] = (),
