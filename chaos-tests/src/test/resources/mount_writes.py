@@ -121,6 +121,60 @@ def a_redirection_keeps_the_old_object_until_its_command_ends():
     assert seen("file") == b"old" and seen("empty") == b""
 
 
+def the_close_of_a_duplicate_descriptor_saves_no_half_file():
+    """NumPy's tofile duplicates the descriptor for each array."""
+    save("file", b"good")
+    with contextlib.ExitStack() as others:
+        for _ in range(20):
+            others.enter_context(open(os.devnull))
+        with open("file", "wb", buffering=0) as file:
+            file.write(b"\0half")
+            os.close(os.dup(file.fileno()))
+            assert seen("file") == b"good"
+            save("file", b"\0both", "r+b")
+            assert seen("file") == b"\0both", "the close of another open has saved nothing"
+            file.write(b"\0whole")
+    assert seen("file") == b"\0both\0whole"
+    # The daemon looks at the descriptors of a process that is in the middle of its exec.
+    script = "import os; file = open('file', 'wb', 0); file.write(b'exec'); os.dup(file.fileno()); os.execvp('true', ['true'])"
+    subprocess.run([sys.executable, "-c", script], check=True)
+    assert seen("file") == b"exec"
+
+
+def ranks_rewrite_one_file_at_once():
+    """The kernel repeats an open only once, and the renames delay its second look-up."""
+
+    def rewrite(_):
+        for _ in range(300):
+            save("config", b"x")
+
+    def rename(name):
+        for _ in range(150):
+            save(name, b"")
+            os.replace(name, name + ".done")
+
+    save("config", b"x")
+    with concurrent.futures.ThreadPoolExecutor(5) as ranks:
+        for rank in [ranks.submit(work, name) for work, name in zip([rewrite] * 2 + [rename] * 3, "abcde")]:
+            rank.result()
+    assert seen("config") == b"x"
+
+
+def two_hosts_make_one_lock_file():
+    """Python's filelock asks for O_EXCL. A file that nobody locks is a claim, which one host loses."""
+    with open("lock", "xb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        save(f"{there}/lock", b"", "xb")
+    for name, theirs in [("claim", b""), ("filled", b"theirs")]:
+        loser = open(name, "xb")
+        if theirs:
+            fcntl.flock(loser, fcntl.LOCK_EX)
+        save(f"{there}/{name}", theirs, "xb")
+        fails(errno.ESTALE, loser.close)
+        assert seen(name) == theirs
+        os.unlink(name)
+
+
 def a_reader_keeps_its_version():
     save("file", content(3 * MIB))
     with open(f"{there}/file", "rb") as reader:

@@ -212,7 +212,7 @@ final class Daemon {
       MountState.Mounted mounted,
       @Nullable CacheDirectory cache)
       throws IOException {
-    FileSystem.Options settings = settings();
+    FileSystem.Options settings = settings(mounted.device());
     ReadAhead readAhead = options.readAhead(cluster);
     BackingFiles backing = null;
     if (cache != null) {
@@ -249,7 +249,7 @@ final class Daemon {
     }
   }
 
-  private FileSystem.Options settings() throws IOException {
+  private FileSystem.Options settings(String device) throws IOException {
     return new FileSystem.Options(
         options.volume(),
         options.prefix(),
@@ -257,6 +257,7 @@ final class Daemon {
         options.freshness,
         options.memory.bytes(),
         options.ownership(),
+        device,
         state == null ? null : state.directory());
   }
 

@@ -151,6 +151,8 @@ class MountWritesIT {
         "a_memory_map_is_saved",
         "a_memory_map_overwrites_no_write_to_its_page",
         "a_redirection_keeps_the_old_object_until_its_command_ends",
+        "the_close_of_a_duplicate_descriptor_saves_no_half_file",
+        "two_hosts_make_one_lock_file",
         "a_reader_keeps_its_version",
         "a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced",
         "an_idle_writer_follows_renames_after_the_save_of_another_host",
@@ -176,6 +178,12 @@ class MountWritesIT {
       })
   void programs_can_rely_on(String rule) throws Exception {
     check(rule, rule);
+  }
+
+  @Test
+  @Tag("long")
+  void ranks_rewrite_one_file_at_once() throws Exception {
+    check("ranks_rewrite_one_file_at_once", "ranks");
   }
 
   @Test

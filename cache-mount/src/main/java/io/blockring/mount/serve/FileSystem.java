@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +90,7 @@ public final class FileSystem {
     this.links = new Links(lookups);
     if (writing != null) {
       this.shared = new SharedInodes(inodes, writing.files(), backing);
-      this.writes = new FileWrites(writing, shared);
+      this.writes = new FileWrites(writing, shared, settings.device());
       this.names = new NameChanges(lookups, shared, writing, permissions, links);
     }
     this.directories = new Directories(lookups, settings, nanoTime);
@@ -188,7 +189,10 @@ public final class FileSystem {
     }
     long id = pending.request().header().inode();
     switch (pending.request()) {
-      case FuseRequest.Locking asked -> locks.handle(asked, lockPath(asked), pending);
+      case FuseRequest.Locking asked -> {
+        Optional.ofNullable(staged(asked)).ifPresent(file -> file.isLockFile = true);
+        locks.handle(asked, lockPath(asked), pending);
+      }
       case FuseRequest.Change asked -> change(asked, pending);
       case FuseRequest.Lookup asked -> {
         Inode.Directory parent = directory(id);
@@ -572,6 +576,7 @@ public final class FileSystem {
    * @param deadline the time for each request of the kernel
    * @param freshness shortens the time for which the kernel keeps names; may be null
    * @param memoryBytes the size of all buffers for reads; at least 16 MiB
+   * @param device of the mount, as {@code major:minor}
    * @param stateDirectory for what the next daemon of this mount must know; null when none follows
    */
   public record Options(
@@ -581,6 +586,7 @@ public final class FileSystem {
       @Nullable Duration freshness,
       long memoryBytes,
       Ownership owner,
+      String device,
       @Nullable Path stateDirectory) {
     @Nullable Path stateFile(String name) {
       return stateDirectory == null ? null : stateDirectory.resolve(name);

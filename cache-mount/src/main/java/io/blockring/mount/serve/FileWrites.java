@@ -15,6 +15,7 @@ import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.Stamp;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -24,33 +25,33 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the kernel's requests about staged files, and about their journal. Safe for many threads.
  *
- * <p>An open for appends or changes in place keeps the file's inode, so its readers see them. A
- * truncating open gets a new inode, so the readers of the old version keep their pages. It gets
- * ESTALE from here. The kernel then looks the name up again by itself, once, and finds the new
- * file.
+ * <p>An open for appends or changes in place keeps the file's inode, so its readers see them. If it
+ * has readers, a truncating open gets a new inode, so that they keep their pages. It gets ESTALE
+ * from here. The kernel then looks the name up again by itself, once, and finds the new file.
  */
 final class FileWrites {
   /** The kernel takes no longer value of an extended attribute. */
   private static final int MAX_ATTRIBUTE_BYTES = 64 << 10;
 
-  private static final int SHELL_DESCRIPTORS = 10;
   private static final int MAX_THREADS = 1024;
 
   private final FileSystem.Writing writing;
   private final StagedFiles files;
   final Commits commits;
   private final SharedInodes shared;
+  private final String device;
 
   /** The threads of each handle whose processes are noted already. */
   private final Map<Long, Set<Integer>> writingThreads = new ConcurrentHashMap<>();
 
-  FileWrites(FileSystem.Writing writing, SharedInodes shared) {
+  FileWrites(FileSystem.Writing writing, SharedInodes shared, String device) {
+    this.device = device;
     this.shared = shared;
     this.writing = writing;
     this.files = writing.files();
@@ -139,7 +140,7 @@ final class FileWrites {
 
     if (asked instanceof FuseRequest.Open open
         && open.isTruncating()
-        && (current == null || current.size() > 0)) {
+        && (current == null || (current.size() > 0 && shared.inodes().isOpen(inode.id())))) {
       commits.leaveToReaders(files.stage(volume, key, current, files::empty));
     } else if (current == null) {
       throw new ErrnoException(Errno.ESTALE, key + " was deleted");
@@ -260,7 +261,7 @@ final class FileWrites {
         if (file.isWritableBy(asked.handle())
             && (writingThreads.getOrDefault(asked.handle(), Set.of()).contains(thread)
                 || file.isWrittenBy(process(thread)))
-            && !isRedirection(file, thread)) {
+            && !staysOpen(file, thread)) {
           commits.close(file);
         }
       }
@@ -280,17 +281,26 @@ final class FileWrites {
   }
 
   /**
-   * Whether a process closes an empty file that it has just made its output. A shell does that for
-   * {@code command > file}, and the empty file must not replace the old object meanwhile.
+   * Whether a process closes only a duplicate of its descriptor. A shell does that for {@code
+   * command > file}, and NumPy for each array. Half a file must not replace the old object.
    */
-  private static boolean isRedirection(StagedFile file, int thread) {
+  private boolean staysOpen(StagedFile file, int thread) {
     Attributes attributes = file.attributes();
-    return attributes.size() == 0
-        && IntStream.range(0, SHELL_DESCRIPTORS)
-            .mapToObj(descriptor -> "fdinfo/" + descriptor)
+    boolean mayBeDuplicate = !file.isSaved() && (attributes.size() == 0 || file.hasOneWriter());
+    String[] open = mayBeDuplicate ? new File("/proc/" + thread + "/fdinfo").list() : null;
+    return open != null
+        && Stream.of(open)
+            .map(descriptor -> "fdinfo/" + descriptor)
             .filter(info -> field(thread, info, "ino:") == attributes.inode())
+            .filter(info -> !isInOtherMount(thread, field(thread, info, "mnt_id:")))
             // The last octal digit of the flags is 0 for a descriptor that only reads.
             .anyMatch(info -> field(thread, info, "flags:") % 10 != 0);
+  }
+
+  /** An object has one inode number in all mounts. The device follows the id of the parent. */
+  private boolean isInOtherMount(int thread, long mount) {
+    String[] fields = text(thread, "mountinfo", mount + " ").split(" ", 3);
+    return fields.length == 3 && !fields[1].equals(device);
   }
 
   /** Returns a number from a thread's file in {@code /proc}; 0 when it cannot be read. */

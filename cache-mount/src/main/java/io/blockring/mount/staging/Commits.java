@@ -348,7 +348,10 @@ public final class Commits {
     WriteReply reply =
         objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end));
     file.etagAtFailure = reply.getEtag();
-    return etagOf(reply);
+    // Python's filelock asks for O_EXCL, but would take another host's empty file just as well.
+    boolean mayShare = !Bucket.isDone(reply) && end == 0 && file.isLockFile;
+    OpenObject rival = mayShare ? files.current(file) : null;
+    return rival != null && rival.size() == 0 ? rival.etag() : etagOf(reply);
   }
 
   private static String etagOf(WriteReply reply) throws ErrnoException {

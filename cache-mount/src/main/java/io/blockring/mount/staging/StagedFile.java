@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -147,6 +148,9 @@ public final class StagedFile {
   // The other fields end with this daemon.
   volatile boolean isPublishing;
   volatile boolean wasPublished;
+
+  /** Whether a program has asked for a lock on this file. */
+  public volatile boolean isLockFile;
 
   /** The size at the last close of a busy log that has not waited for the bucket; else -1. */
   volatile long journaledSize = -1;
@@ -607,6 +611,10 @@ public final class StagedFile {
   /** Whether this file is open for writing, and another host's change has taken its name. */
   boolean isSuperseded() {
     return !isNamed && !isDeleted && !state.isFailed() && hasWriters();
+  }
+
+  public boolean hasOneWriter() {
+    return Collections.frequency(handles.values(), true) == 1;
   }
 
   public boolean hasWriters() {

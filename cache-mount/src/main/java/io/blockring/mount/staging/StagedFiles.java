@@ -145,12 +145,12 @@ public final class StagedFiles {
    */
   public Attributes attributes(Inode.File inode) {
     Attributes own = inode.attributes();
-    long number = own.size() == 0 ? freeNumber(inode.volume(), inode.key()) : own.inode();
+    long number = freeNumber(own.inode(), inode.key());
     return new Attributes(number, own.type(), own.size(), own.modified(), own.changed());
   }
 
-  private long freeNumber(String volume, String key) {
-    for (long number = Inode.numberOfEmptyFile(volume, key); ; number++) {
+  private long freeNumber(long first, String key) {
+    for (long number = first; ; number++) {
       StagedFile user = bySharedNumber.get(number);
       if (user == null || user.handles.isEmpty() || (!user.isDeleted && user.key.equals(key))) {
         return number;
@@ -292,7 +292,7 @@ public final class StagedFiles {
     if (file.baseEtag.isEmpty()) {
       file.changes.created(isExclusive, isTruncating);
       if (isExclusive) {
-        file.sharedNumber = freeNumber(volume.name(), key);
+        file.sharedNumber = freeNumber(Inode.numberOfEmptyFile(volume.name(), key), key);
         addInode(file);
       }
     }

@@ -163,7 +163,7 @@ class RequestsFuzzTest {
       var writing = new FileSystem.Writing(bucket, staged, journal.commits(), journal);
       var options =
           new FileSystem.Options(
-              "runs", "", TIMEOUT, null, 16 << 20, new Ownership(0, 0, 0644), null);
+              "runs", "", TIMEOUT, null, 16 << 20, new Ownership(0, 0, 0644), "0:1", null);
       files =
           new FileSystem(
               nodes,

@@ -93,7 +93,7 @@ final class ScriptedKernel implements KernelChannel {
       @Nullable BackingFiles backing) {
     FileSystem.Options settings =
         new FileSystem.Options(
-            "models", "", deadline, freshness, 64L << 20, new Ownership(0, 0, 0444), state);
+            "models", "", deadline, freshness, 64L << 20, new Ownership(0, 0, 0444), "0:1", state);
     FileSystem files =
         new FileSystem(
             cluster,
