@@ -135,6 +135,12 @@ def the_close_of_a_duplicate_descriptor_saves_no_half_file():
             assert seen("file") == b"\0both", "the close of another open has saved nothing"
             file.write(b"\0whole")
     assert seen("file") == b"\0both\0whole"
+    with open("mapped", "w+b", buffering=0) as file:
+        file.write(b"mapped")
+        memory = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
+    assert seen("mapped") == memory[:], "the hidden descriptor of a map has delayed the save"
+    script = 'set -C; exec 3>inherited; echo theirs >"$0/inherited"; ! head -c 9 /dev/zero >&3 && rm inherited'
+    subprocess.run(["bash", "-c", script, there], check=True)
     # The daemon looks at the descriptors of a process that is in the middle of its exec.
     script = "import os; file = open('file', 'wb', 0); file.write(b'exec'); os.dup(file.fileno()); os.execvp('true', ['true'])"
     subprocess.run([sys.executable, "-c", script], check=True)
@@ -165,11 +171,13 @@ def two_hosts_make_one_lock_file():
     with open("lock", "xb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         save(f"{there}/lock", b"", "xb")
-    for name, theirs in [("claim", b""), ("filled", b"theirs")]:
+    for name, theirs in [("claim", b""), ("filled", b"theirs"), ("synced", b"")]:
         loser = open(name, "xb")
-        if theirs:
+        if name != "claim":
             fcntl.flock(loser, fcntl.LOCK_EX)
         save(f"{there}/{name}", theirs, "xb")
+        if name == "synced":
+            fails(errno.ESTALE, os.fsync, loser.fileno())
         fails(errno.ESTALE, loser.close)
         assert seen(name) == theirs
         os.unlink(name)

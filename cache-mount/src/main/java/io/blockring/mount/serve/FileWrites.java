@@ -1,5 +1,7 @@
 package io.blockring.mount.serve;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.OpenObject;
 import io.blockring.mount.kernel.Attributes;
@@ -41,6 +43,16 @@ final class FileWrites {
 
   private static final int MAX_THREADS = 1024;
 
+  /** A look at a descriptor takes about as long as sending this many bytes. */
+  private static final int BYTES_PER_DESCRIPTOR = 4096;
+
+  private static final int MIN_DESCRIPTORS = 256;
+
+  // These match a descriptor's octal flags. The second wants O_WRONLY and O_CLOEXEC, because nobody
+  // hears the error of the last close of an inherited descriptor, or of that of a memory map.
+  private static final String WRITABLE = ".*[12]";
+  private static final String OWN_OUTPUT = ".*[2367].....1";
+
   private final FileSystem.Writing writing;
   private final StagedFiles files;
   final Commits commits;
@@ -49,6 +61,10 @@ final class FileWrites {
 
   /** The threads of each handle whose processes are noted already. */
   private final Map<Long, Set<Integer>> writingThreads = new ConcurrentHashMap<>();
+
+  /** The first request of each thread whose truncating open has not succeeded yet. */
+  private final Cache<Integer, Long> firstTries =
+      Caches.expiring(MAX_THREADS, Duration.ofSeconds(5));
 
   FileWrites(FileSystem.Writing writing, SharedInodes shared, String device) {
     this.device = device;
@@ -140,7 +156,8 @@ final class FileWrites {
 
     if (asked instanceof FuseRequest.Open open
         && open.isTruncating()
-        && (current == null || (current.size() > 0 && shared.inodes().isOpen(inode.id())))) {
+        && (current == null
+            || (isFirstTry(asked) && current.size() > 0 && shared.inodes().isOpen(inode.id())))) {
       commits.leaveToReaders(files.stage(volume, key, current, files::empty));
     } else if (current == null) {
       throw new ErrnoException(Errno.ESTALE, key + " was deleted");
@@ -160,6 +177,13 @@ final class FileWrites {
     if (pending.isAnswered()) {
       throw new ErrnoException(Errno.EINTR, "its program was killed");
     }
+  }
+
+  /** A second ESTALE would reach the program, so a repeated open truncates under its readers. */
+  private boolean isFirstTry(FuseRequest asked) {
+    FuseRequest.Header header = asked.header();
+    return header.processId() == 0
+        || firstTries.get(header.processId(), _ -> header.id()) == header.id();
   }
 
   private static boolean isAppend(FuseRequest asked) {
@@ -182,7 +206,7 @@ final class FileWrites {
       commits.admit(asked.header().userId(), file.volume(), file.key(), false, null);
     }
     requireAlive(pending);
-    if (asked.isTruncating() && commits.leaveToReaders(file)) {
+    if (asked.isTruncating() && isFirstTry(asked) && commits.leaveToReaders(file)) {
       throw new ErrnoException(Errno.ESTALE, file + " has a new inode");
     }
     open(file, true, asked.isTruncating(), pending, Replies.opened(handle));
@@ -199,6 +223,7 @@ final class FileWrites {
     files.open(file, header.id(), mayWrite, pending.user());
     if (mayWrite) {
       noteWriter(file, header.id(), header.processId());
+      firstTries.invalidate(header.processId());
     }
     boolean isOpen = false;
     try {
@@ -267,6 +292,7 @@ final class FileWrites {
       }
       case FuseRequest.Sync asked -> {
         file.adopt(asked.handle(), pending::user);
+        file.isLockFile = false; // A program that syncs a claim must hear whether it has won.
         // A reader must not publish another user's unfinished file, or retry a failed one.
         if (file.isWritableBy(asked.handle()) || file.obeys(asked.header().userId())) {
           commits.commit(file);
@@ -286,15 +312,17 @@ final class FileWrites {
    */
   private boolean staysOpen(StagedFile file, int thread) {
     Attributes attributes = file.attributes();
-    boolean mayBeDuplicate = !file.isSaved() && (attributes.size() == 0 || file.hasOneWriter());
+    boolean isEmpty = attributes.size() == 0;
+    boolean mayBeDuplicate = !file.isSaved() && (isEmpty || file.hasOneWriter());
     String[] open = mayBeDuplicate ? new File("/proc/" + thread + "/fdinfo").list() : null;
     return open != null
         && Stream.of(open)
+            .limit(MIN_DESCRIPTORS + attributes.size() / BYTES_PER_DESCRIPTOR)
             .map(descriptor -> "fdinfo/" + descriptor)
             .filter(info -> field(thread, info, "ino:") == attributes.inode())
             .filter(info -> !isInOtherMount(thread, field(thread, info, "mnt_id:")))
-            // The last octal digit of the flags is 0 for a descriptor that only reads.
-            .anyMatch(info -> field(thread, info, "flags:") % 10 != 0);
+            .map(info -> text(thread, info, "flags:"))
+            .anyMatch(flags -> flags.matches(isEmpty ? WRITABLE : OWN_OUTPUT));
   }
 
   /** An object has one inode number in all mounts. The device follows the id of the parent. */

@@ -142,6 +142,26 @@ class RequestsFuzzTest {
     }
   }
 
+  @Test
+  void a_truncating_open_that_meets_readers_twice_gets_only_one_estale(@TempDir Path folder)
+      throws IOException {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.nodes.put("config", "old");
+      assertThat(kernel.open("config", 1, /* flags= */ 0)).isTrue();
+      assertThat(kernel.open("config", 2, /* flags= */ 01001)).isFalse();
+      // Before the kernel repeats that open, other ranks write the file and read it.
+      assertThat(kernel.open("config", 3, /* flags= */ 01001)).isTrue();
+      Handle writer = kernel.handles.getLast();
+      assertThat(kernel.open("config", 1, /* flags= */ 0)).isTrue();
+      FuseRequest.Header file = kernel.header(writer.inode);
+      kernel.send(new FuseRequest.Write(file, writer.number, 0, UTF_8.encode("new"), false));
+      kernel.send(new FuseRequest.Release(file, writer.number));
+
+      assertThat(kernel.open("config", 2, /* flags= */ 01001)).isTrue();
+    }
+  }
+
   private record Handle(long inode, long number) {}
 
   private final class Kernel implements KernelChannel {
@@ -198,6 +218,15 @@ class RequestsFuzzTest {
     FuseRequest.Header lookUp(long parent, String name) {
       send(new FuseRequest.Lookup(header(parent), name));
       return new FuseRequest.Header(0, ++unique, folders.getLast(), 0, 0, 0);
+    }
+
+    /** Returns whether a thread has got a handle. */
+    boolean open(String name, int thread, int flags) {
+      int before = handles.size();
+      lookUp(InodeTable.ROOT, name);
+      var header = new FuseRequest.Header(0, ++unique, inodes.getLast(), thread, 0, 0);
+      send(new FuseRequest.Open(header, flags, false));
+      return handles.size() > before;
     }
 
     void send(FuseRequest next) {
