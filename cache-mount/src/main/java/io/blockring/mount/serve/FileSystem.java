@@ -106,24 +106,15 @@ public final class FileSystem {
       case FuseRequest.GetXattr asked ->
           !BackingFiles.ATTRIBUTE.equals(asked.name()) && !ROOM.equals(asked.name());
       case FuseRequest.Release _ -> !isAboutStagedFile(request);
-      case FuseRequest.Locking _ -> true;
-      case FuseRequest.Change _,
-          FuseRequest.Lookup _,
-          FuseRequest.GetAttributes _,
-          FuseRequest.Open _,
-          FuseRequest.Read _,
-          FuseRequest.ReadLink _,
-          FuseRequest.Access _,
-          FuseRequest.OpenDirectory _,
-          FuseRequest.ReadDirectory _ ->
-          false;
       case FuseRequest.Init _,
           FuseRequest.Forget _,
           FuseRequest.ReleaseDirectory _,
           FuseRequest.StatFs _,
+          FuseRequest.Locking _,
           FuseRequest.Interrupt _,
           FuseRequest.Unsupported _ ->
           true;
+      default -> false;
     };
   }
 
