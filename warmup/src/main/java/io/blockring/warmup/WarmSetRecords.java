@@ -21,9 +21,6 @@ public interface WarmSetRecords {
   /** Returns "RING without ID ID": the ring's fingerprint, and the owners that are away. */
   String owners();
 
-  /** Whether no owner is away. */
-  boolean isWhole();
-
   /** Returns the id of this member. */
   String self();
 

@@ -164,7 +164,7 @@ public final class WarmSetRunner implements AutoCloseable {
             one.run().cancel();
           }
         });
-    return new WarmSetSchedule(owners, ownersSinceEpochMillis, records.isWhole(), now);
+    return new WarmSetSchedule(owners, ownersSinceEpochMillis, now);
   }
 
   private synchronized Notes notesOf(WarmSetEntry entry) {
@@ -285,7 +285,8 @@ public final class WarmSetRunner implements AutoCloseable {
       if (end.getState() == State.CANCELLED) {
         return;
       }
-      if (end.getState() != State.COMPLETE && !(records.isWhole() && end.getIsListed())) {
+      boolean isWhole = WarmSetSchedule.away(records.owners()).isEmpty();
+      if (end.getState() != State.COMPLETE && !(isWhole && end.getIsListed())) {
         synchronized (this) {
           notesOf(entry).unpinFromEpochMillis =
               clock.epochMillis() + WarmSetSchedule.RETRY.toMillis();

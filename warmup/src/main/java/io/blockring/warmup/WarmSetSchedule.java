@@ -17,10 +17,9 @@ import java.util.stream.Stream;
  *
  * @param owners the value of {@link WarmSetRecords#owners}
  * @param ownersSince when the owners last changed, in milliseconds since the epoch
- * @param isWhole whether no owner is away
  * @param now the time, in milliseconds since the epoch
  */
-record WarmSetSchedule(String owners, long ownersSince, boolean isWhole, long now) {
+record WarmSetSchedule(String owners, long ownersSince, long now) {
   /** A kept set that was not complete is tried again after this time. */
   static final Duration RETRY = Duration.ofMinutes(1);
 
@@ -98,7 +97,7 @@ record WarmSetSchedule(String owners, long ownersSince, boolean isWhole, long no
     // An owner that was away and is back may have come back empty.
     boolean haveOwnersChanged = ownersSince > endedEpochMillis(last);
     if (entry.isOutdated(owners, now) || (set.getKeep() && haveOwnersChanged)) {
-      Duration wait = isComplete && !isWhole ? ABSENCE_TIMEOUT : SETTLING;
+      Duration wait = isComplete && !away(owners).isEmpty() ? ABSENCE_TIMEOUT : SETTLING;
       return now - ownersSince >= wait.toMillis();
     }
     Warmup found = Objects.requireNonNullElse(entry.found(), last);
@@ -117,7 +116,8 @@ record WarmSetSchedule(String owners, long ownersSince, boolean isWhole, long no
     return set.getKeep() && restMillis >= rest.toMillis();
   }
 
-  private static List<String> away(String owners) {
+  /** Returns the owners that are away, from a value of {@link WarmSetRecords#owners}. */
+  static List<String> away(String owners) {
     return Stream.of(owners.split(" ")).skip(2).toList();
   }
 

@@ -22,7 +22,6 @@ final class FakeRecords {
   final List<Warmup> ends = new ArrayList<>(); // Guarded by this, as all here.
   private int runner;
   private String owners = "";
-  private boolean isWhole = true;
 
   /** Somebody asks for a set, for the first time. */
   synchronized void put(WarmSet.Builder set) {
@@ -43,10 +42,6 @@ final class FakeRecords {
 
   synchronized void ownersAre(String text) {
     owners = text;
-  }
-
-  synchronized void somebodyIsAway(boolean isAway) {
-    isWhole = !isAway;
   }
 
   /** The newest run of a set and who owned what when it began. */
@@ -91,13 +86,6 @@ final class FakeRecords {
     public String owners() {
       synchronized (FakeRecords.this) {
         return owners;
-      }
-    }
-
-    @Override
-    public boolean isWhole() {
-      synchronized (FakeRecords.this) {
-        return isWhole;
       }
     }
 

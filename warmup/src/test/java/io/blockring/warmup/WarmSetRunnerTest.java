@@ -323,12 +323,10 @@ class WarmSetRunnerTest {
     records.put(set("kept", "/models").setKeep(true));
     runner.tick();
 
-    records.ownersAre("without a");
-    records.somebodyIsAway(true);
+    records.ownersAre("ring without a");
     assertThat(endsAfter(1)).isEqualTo(1);
     assertThat(endsAfter(500)).isEqualTo(1);
     records.ownersAre("");
-    records.somebodyIsAway(false);
     assertThat(endsAfter(1)).isEqualTo(1);
     assertThat(endsAfter(5)).isEqualTo(2);
   }
@@ -419,14 +417,14 @@ class WarmSetRunnerTest {
     records.put(pinned("all", "/models"));
     runner.tick();
     cluster.away = List.of("node-1");
-    records.somebodyIsAway(true);
+    records.ownersAre("ring without node-1");
 
     records.remove("all");
     runner.tick();
     assertThat(records.view().all()).as("sets that still have pins").hasSize(1);
 
     cluster.away = List.of();
-    records.somebodyIsAway(false);
+    records.ownersAre("");
     endsAfter(60);
     assertThat(cluster.pinned).isEmpty();
     assertThat(records.view().all()).isEmpty();

@@ -130,11 +130,6 @@ final class ModelledOwners implements WarmupCluster {
     }
 
     @Override
-    public boolean isWhole() {
-      return true;
-    }
-
-    @Override
     public String self() {
       return "node-0";
     }

@@ -113,12 +113,6 @@ public final class StoredWarmSets implements WarmSetRecords {
   }
 
   @Override
-  public boolean isWhole() {
-    return cluster.view().members().stream()
-        .allMatch(member -> member.ringWeight() == 0 || member.isAsked());
-  }
-
-  @Override
   public String self() {
     return cluster.view().selfId();
   }
