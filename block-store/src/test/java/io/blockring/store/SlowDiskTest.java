@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -235,7 +236,8 @@ class SlowDiskTest {
 
   private static boolean isReadWaitingForTable() {
     return Thread.getAllStackTraces().values().stream()
-        .anyMatch(stack -> stack.length > 0 && stack[0].getMethodName().equals("dropCorrupt"));
+        .flatMap(Arrays::stream)
+        .anyMatch(frame -> frame.getMethodName().equals("dropCorrupt"));
   }
 
   @Test

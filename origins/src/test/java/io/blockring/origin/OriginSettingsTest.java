@@ -148,7 +148,10 @@ class OriginSettingsTest {
         };
 
     Class<?> settings = fresh.loadClass(OriginSettings.class.getName());
-    Object directory = settings.getMethod("at", String.class).invoke(null, "file:///data");
+    Object directory =
+        settings
+            .getMethod("at", String.class, String.class, Map.class)
+            .invoke(null, "file:///data", "", Map.of());
     Class<?> origins = fresh.loadClass(Origins.class.getName());
     Class<?> counters = fresh.loadClass(OriginCounters.class.getName());
     Object counts = counters.getConstructor().newInstance();
