@@ -75,11 +75,18 @@ record AistoreRow(Bench bench) {
         }
         // AIStore has no compiler to wait for.
         long passes = Bench.scaled(Rounds.PASSING * Bench.GIB) / (shape.count * shape.bytes);
-        for (int pass = fleet.servers().size(); pass < passes; pass++) {
-          ours.read(fleet.servers().get(pass % fleet.servers().size()), shape, spare, "/dev/null");
-        }
         // A node may keep copies of what its own server reads, so the warm reads use another one.
         Server other = fleet.servers().getLast();
+        // These reads go the ways of the timed ones. Hits in the page cache would compile other
+        // code.
+        List<Server> readers = List.of(fleet.first(), fleet.servers().get(1), other, other);
+        for (int round = spare + 1; round <= spare + passes / readers.size(); round++) {
+          bench.bucket().put(shape.folder(round), shape.count, shape.bytes);
+          for (Server server : readers) {
+            Cost.dropPageCache();
+            ours.read(server, shape, round, "/dev/null");
+          }
+        }
         lines.add(measure("cold", both, shape, fleet.first()));
         Line first = measure("warm, a server's first read", both, shape, other);
         lines.add(first);
