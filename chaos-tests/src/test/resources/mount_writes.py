@@ -121,6 +121,11 @@ def a_redirection_keeps_the_old_object_until_its_command_ends():
     assert seen("file") == b"old" and seen("empty") == b""
 
 
+def discard_conflicts():
+    os.setxattr(".", "user.blockring.journal", b"discard")
+    until(lambda: not os.getxattr(".", "user.blockring.journal"))
+
+
 def the_close_of_a_duplicate_descriptor_saves_no_half_file():
     """NumPy's tofile duplicates the descriptor for each array."""
     save("file", b"good")
@@ -139,8 +144,9 @@ def the_close_of_a_duplicate_descriptor_saves_no_half_file():
         file.write(b"mapped")
         memory = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
     assert seen("mapped") == memory[:], "the hidden descriptor of a map has delayed the save"
-    script = 'set -C; exec 3>inherited; echo theirs >"$0/inherited"; ! head -c 9 /dev/zero >&3 && rm inherited'
+    script = 'set -C; exec 3>inherited; echo theirs >"$0/inherited"; ! head -c 9 /dev/zero >&3'
     subprocess.run(["bash", "-c", script, there], check=True)
+    discard_conflicts()
     # The daemon looks at the descriptors of a process that is in the middle of its exec.
     script = "import os; file = open('file', 'wb', 0); file.write(b'exec'); os.dup(file.fileno()); os.execvp('true', ['true'])"
     subprocess.run([sys.executable, "-c", script], check=True)
@@ -180,7 +186,7 @@ def two_hosts_make_one_lock_file():
             fails(errno.ESTALE, os.fsync, loser.fileno())
         fails(errno.ESTALE, loser.close)
         assert seen(name) == theirs
-        os.unlink(name)
+        discard_conflicts()
 
 
 def a_reader_keeps_its_version():
