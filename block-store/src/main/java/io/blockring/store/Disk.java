@@ -87,7 +87,6 @@ final class Disk implements AutoCloseable {
       LongSupplier nanoTime,
       String name)
       throws IOException {
-
     this.settings = settings;
     this.counters = counters;
     this.directory = directory;

@@ -485,7 +485,6 @@ public final class Commits {
    */
   public void move(User user, List<Move> moves, @Nullable StagedFile replaced)
       throws ErrnoException {
-
     List<StagedFile> locked =
         Stream.concat(moves.stream().map(Move::file), Stream.ofNullable(replaced))
             .sorted(Comparator.comparingLong(StagedFile::id))

@@ -249,7 +249,6 @@ final class StagedBytes implements Source {
           after.putInt((int) crc.getValue() ^ OF_ZEROS);
         } else {
           // A cell that differs from its sum goes on differing.
-
           ByteBuffer cell = fill(data, at - skipped, changedCell.clear().put(0, ZEROS)).rewind();
           int damage = sumsAt(at, 1).getInt() ^ sum(cell, 0);
           after.putInt(damage ^ sum(cell.put(skipped, bytes, index, count), 0));

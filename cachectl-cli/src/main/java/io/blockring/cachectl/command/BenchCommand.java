@@ -267,6 +267,7 @@ final class BenchCommand extends Subcommand {
       String what = share.text("cause").replace("not_warm", "bucket").replaceFirst(".*_", "");
       waits.merge(what, requireNonNull(share.decimal("percent")), Double::sum);
     }
+    waits.replaceAll((_, percent) -> Math.round(10 * percent) / 10.0);
     for (String kind : List.of("link", "cpu")) {
       if (row.get(kind + "Percent") instanceof Long percent && percent >= 85) {
         return kind;

@@ -55,26 +55,28 @@ final class BenchStream implements Runnable {
   @Override
   public void run() {
     long endNanos = System.nanoTime() + time.toNanos();
-    while ((work == Work.WARM ? !pieces.isEmpty() : done < pieces.size()) && !isOver(endNanos)) {
-      Piece piece = pieces.get(done % pieces.size());
-      try (FileChannel file = FileChannel.open(piece.file, options)) {
-        long moved = move(file, piece, endNanos);
-        bytes += moved;
-        if (work == Work.COLD) {
-          warmed.add(new Piece(piece.file, piece.offset, moved));
-        }
-        done += moved < piece.bytes ? 0 : 1;
+    while (!isOver(endNanos)) {
+      Path path = next().file;
+      try (FileChannel file = FileChannel.open(path, options)) {
+        // A large file stays open, because each open of a partly cached one asks the bucket.
+        do {
+          move(file, next(), endNanos);
+        } while (!isOver(endNanos) && next().file.equals(path) && next().bytes >= MIB);
       } catch (IOException | UnsupportedOperationException e) {
-        if (work != Work.SAVE && Files.notExists(piece.file)) {
-          pieces.remove(piece); // A job has deleted it.
+        if (work != Work.SAVE && Files.notExists(path)) {
+          pieces.remove(next()); // A job has deleted it.
         } else {
-          stop.complete(piece.file + ": " + e);
+          stop.complete(path + ": " + e);
         }
       }
     }
   }
 
-  private long move(FileChannel file, Piece piece, long endNanos) throws IOException {
+  private Piece next() {
+    return pieces.get(done % pieces.size());
+  }
+
+  private void move(FileChannel file, Piece piece, long endNanos) throws IOException {
     long moved = 0;
     do {
       buffer.clear();
@@ -84,10 +86,15 @@ final class BenchStream implements Runnable {
       }
       moved += count;
     } while (moved < piece.bytes && !isOver(endNanos));
-    return moved;
+    bytes += moved;
+    if (work == Work.COLD) {
+      warmed.add(new Piece(piece.file, piece.offset, moved));
+    }
+    done += moved < piece.bytes ? 0 : 1;
   }
 
   private boolean isOver(long endNanos) {
-    return stop.isDone() || System.nanoTime() > endNanos;
+    boolean hasWork = work == Work.WARM ? !pieces.isEmpty() : done < pieces.size();
+    return !hasWork || stop.isDone() || System.nanoTime() > endNanos;
   }
 }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,34 @@ class BenchLimitsTest {
     List<BenchStream.Piece> gone = List.of(new BenchStream.Piece(root.resolve("gone"), 0, 1));
     new BenchStream(work, gone, Duration.ofDays(1), stop).run();
     assertThat(stop).isNotDone();
+  }
+
+  /** The file is deleted after the first read, so a second open would find nothing. */
+  @ParameterizedTest
+  @CsvSource({"1048576, 2", "4096, 1"})
+  void only_a_small_file_is_opened_for_each_piece(int bytes, int read) throws Exception {
+    Path file = Files.write(root.resolve("file"), new byte[2 * bytes]);
+    var stop =
+        new CompletableFuture<String>() {
+          @Nullable BenchStream watched;
+
+          @Override
+          public boolean isDone() {
+            if (watched != null && watched.done > 0) {
+              file.toFile().delete();
+            }
+            return super.isDone();
+          }
+        };
+    List<BenchStream.Piece> pieces =
+        List.of(new BenchStream.Piece(file, 0, bytes), new BenchStream.Piece(file, bytes, bytes));
+    BenchStream stream = new BenchStream(BenchStream.Work.COLD, pieces, Duration.ofDays(1), stop);
+    stop.watched = stream;
+
+    stream.run();
+
+    assertThat(stop.getNow("no failure")).isEqualTo("no failure");
+    assertThat(stream.done).isEqualTo(read);
   }
 
   /** Each second, eth1 receives 180 Gb, and a quarter of the processors work. */
@@ -89,6 +118,17 @@ class BenchLimitsTest {
     Map<String, Object> row = new HashMap<>(Map.of("linkPercent", link, "cpuPercent", cpu));
 
     assertThat(BenchCommand.limit(row, List.of(other, atOneNode, atOneNode))).isEqualTo(limit);
+  }
+
+  @Test
+  void the_sum_of_two_waits_has_one_decimal() throws Exception {
+    Map<String, Object> row = new HashMap<>();
+    BenchCommand.limit(
+        row,
+        List.of(
+            Json.parse(Json.object("cause", "slow_node", "percent", 0.1)),
+            Json.parse(Json.object("cause", "slow_node", "percent", 0.2))));
+    assertThat(row).containsEntry("waitPercent", Map.of("node", 0.3));
   }
 
   @Test

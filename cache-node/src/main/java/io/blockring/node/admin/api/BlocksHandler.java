@@ -355,7 +355,6 @@ public record BlocksHandler(
 
   /** What members answered, and which did not. Safe for many threads. */
   private static final class Tally {
-
     private final Map<String, KeepBlocksReply> byNode = new TreeMap<>();
     private final Map<String, Unanswered> silent = new TreeMap<>();
 

@@ -295,7 +295,6 @@ public final class Fills {
     }
     Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag(), budget);
     BlockStore.Reservation room = reserve(fill);
-
     fill.begin(loan, room);
     if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
       try (room) {
