@@ -4,8 +4,8 @@ import io.blockring.client.read.Routes;
 import java.util.List;
 
 /** Every block has the same members in line, and nobody else holds it. */
-record FixedRoutes(List<Routes.Member> members) implements Routes {
-  FixedRoutes(Routes.Member... members) {
+public record FixedRoutes(List<Routes.Member> members) implements Routes {
+  public FixedRoutes(Routes.Member... members) {
     this(List.of(members));
   }
 
