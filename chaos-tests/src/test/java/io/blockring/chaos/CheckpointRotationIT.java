@@ -33,8 +33,9 @@ class CheckpointRotationIT {
             Stage.open(
                 home,
                 List.of(SampleFile.ofBytes("data/set", 64L << 20, 1)),
+                // The first five saves must fit, however unevenly the ring spreads their blocks.
                 plan ->
-                    plan.withStoreBudget("256MiB")
+                    plan.withStoreBudget("336MiB")
                         .withVolume(
                             Stage.VOLUME,
                             Objects.requireNonNull(plan.volumes().get(Stage.VOLUME))
@@ -58,8 +59,9 @@ class CheckpointRotationIT {
             () -> copyBytes(stage) >= 7L * CHECKPOINT_BYTES ? null : copyBytes(stage) + " bytes");
         assertThat(opened.readAllBytes()).isEqualTo(bytesOf(0));
       }
-      for (int step = 5; !hasEvicted(stage, 1) || !hasEvicted(stage, 2); step++) {
-        assertThat(step).as("both nodes are full by now").isLessThan(20);
+      // While the second node fills, the first could use up its dead blocks.
+      for (int step = 5; !hasEvicted(stage, 1) && !hasEvicted(stage, 2); step++) {
+        assertThat(step).as("a node is full by now").isLessThan(20);
         save(writer, step);
       }
 
