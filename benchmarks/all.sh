@@ -11,7 +11,7 @@ part() {
 }
 
 "${RELEASE:?must be the folder of an unpacked release}/bin/cachectl" --version || exit
-for workload in small large checkpoints; do part dlio.sh $workload; done
+for workload in small large readers checkpoints; do part dlio.sh $workload; done
 for row in aistore tls local small cold fill cold-small window save save-tls save-small bench busy flight stop ssd start; do
   part as-installed.sh $row
 done

@@ -21,7 +21,7 @@
 #     start    a start on sparse stores: 8 disks of 7.68 TB whose budgets of 80 % are full, and 30 million small blocks
 #   These run only when they are named, and with a sixteenth of the data if TRIAL=1. docs/design/peers.md describes them.
 #     aistore  three servers with TLS: large and small objects at the S3 port, cold and warm, beside three of AIStore; needs aisnode
-#     dlio-large, dlio-small, dlio-checkpoints   the workloads of dlio.sh
+#     dlio-large, dlio-readers, dlio-small, dlio-checkpoints   the workloads of dlio.sh
 # Each server has namespaces of its own, so the files of `init` are used unchanged. The page cache is dropped before each read.
 # A figure is the median of three rounds, after 4 GiB have passed (rename: one round; save-small: 5,100 files). CPU is that of the serving processes, until they are idle again.
 # In cold-small, one round passes on each side. Before it, the rest of 39,500 files (4 GiB) passes through our mount on 128 threads, through
@@ -44,11 +44,11 @@ for row; do
     cold | fill | save-tls | probe | tls | ssd) needs perf ;;
     cold-small) needs juicefs ;;
     aistore) needs aisnode ;;
-    dlio-large | dlio-small | dlio-checkpoints)
+    dlio-large | dlio-readers | dlio-small | dlio-checkpoints)
       needs juicefs
       [[ ${DLIO_VENV-} = /* && -x $DLIO_VENV/bin/dlio_benchmark ]] || fail 64 "DLIO_VENV must be the absolute path of a Python environment with DLIO" ;;
     local | small | save | save-small) needs perf juicefs ;;
-    *) fail 64 "'$row' is none of flight, window, stop, cold, fill, cold-small, save, save-tls, save-small, probe, tls, local, small, bench, busy, ssd, start, aistore, dlio-large, dlio-small and dlio-checkpoints" ;;
+    *) fail 64 "'$row' is none of flight, window, stop, cold, fill, cold-small, save, save-tls, save-small, probe, tls, local, small, bench, busy, ssd, start, aistore, dlio-large, dlio-readers, dlio-small and dlio-checkpoints" ;;
   esac
 done
 [ -x "$launcher" ] || fail 64 "RELEASE must be the folder of an unpacked release"

@@ -39,6 +39,7 @@ public final class AsInstalledBenchmark {
           case "busy" -> new BusyRow(bench, busy).run();
           case "start" -> new StartRow(bench).run();
           case "dlio-large" -> new DlioRows(bench).largeSamples();
+          case "dlio-readers" -> new DlioRows(bench).manyReaders();
           case "dlio-small" -> new DlioRows(bench).smallSamples();
           case "dlio-checkpoints" -> new DlioRows(bench).checkpoints();
           case "aistore" -> new AistoreRow(bench).run();

@@ -76,6 +76,11 @@ record DlioRows(Bench bench) {
     train("large", LARGE, "s3fs");
   }
 
+  /** Four accelerators of one host have this many readers, and no mount has buffers for all. */
+  void manyReaders() throws Exception {
+    train("16 readers of large", LARGE + "reader.read_threads=16 ", "s3fs");
+  }
+
   void smallSamples() throws Exception {
     train("small", SMALL, "JuiceFS");
   }
