@@ -14,6 +14,9 @@ final class DirectReads {
   /** For fewer bytes, the pages cost less than opening the file for a direct read. */
   private static final int MIN_BYTES = 64 * 1024;
 
+  /** A mount with many streams reads parts of this size. Each part counts like a block. */
+  private static final int PART_BYTES = 1024 * 1024;
+
   /** This many direct reads are remembered: 128 GiB of whole blocks. */
   private static final int ENTRIES = 32 * 1024;
 
@@ -57,15 +60,16 @@ final class DirectReads {
     this.skipsUntilNanos = pausedUntilNanos;
   }
 
-  /** Whether a read of this many bytes may be direct. Parts of a block are often read again. */
+  /** Whether a read of this many bytes may be direct. Smaller parts are often read again. */
   static boolean isWorthIt(Place place, int bytes) {
-    return bytes >= MIN_BYTES && bytes > place.length() / 2;
+    return bytes >= PART_BYTES || (bytes >= MIN_BYTES && bytes > place.length() / 2);
   }
 
-  /** Counts a read of a block that the page cache lacks. Returns whether it should be direct. */
-  boolean admit(long fingerprint, Place place) {
+  /** Counts a read from an offset that the page cache lacks. Returns whether to read directly. */
+  boolean admit(long fingerprint, Place place, int offset) {
     long now = nanoTime.getAsLong();
-    int index = Math.floorMod(place.isSmall() ? fingerprint : place.extent(), ENTRIES);
+    long part = offset / PART_BYTES * (ENTRIES / 4 + 1L);
+    int index = Math.floorMod((place.isSmall() ? fingerprint : place.extent()) + part, ENTRIES);
     Reads before = recent.get(index);
     int count = 0;
     if (before != null && before.fingerprint == fingerprint) {

@@ -362,7 +362,7 @@ final class StoredBlock implements BlockLease {
     boolean isDirect =
         DirectReads.isWorthIt(place, cellBytes)
             && !file.isCounted(position + start, cellBytes)
-            && disk.directReads.admit(fingerprint, place);
+            && disk.directReads.admit(fingerprint, place, start);
 
     disk.verifiedCells.forget(place); // Even a direct read may fall back on the page cache.
     VerifiedCells.OfBlock verified = isDirect ? null : disk.verifiedCells.of(place);

@@ -21,7 +21,7 @@ class DirectReadsTest {
 
   private boolean isDirectAfter(long seconds, int block) {
     nanos += Duration.ofSeconds(seconds).toNanos();
-    return reads.admit(Digest.mix(block), Place.large(block, 1 << 20));
+    return reads.admit(Digest.mix(block), Place.large(block, 1 << 20), 0);
   }
 
   @Test
@@ -46,10 +46,25 @@ class DirectReadsTest {
   }
 
   @Test
+  void one_reader_of_large_parts_is_no_crowd_and_two_are() {
+    for (int reader = 1; reader <= 2; reader++) {
+      for (int block = 0; block < 20; block++) {
+        Place place = Place.large(block, 4 << 20);
+        assertThat(DirectReads.isWorthIt(place, 1 << 20)).isTrue();
+        assertThat(DirectReads.isWorthIt(place, 1 << 19)).isFalse();
+        for (int offset = 8192; offset < 3 << 20; offset += 1 << 20) {
+          boolean isDirect = reads.admit(Digest.mix(block), place, offset);
+          assertThat(reader == 1 ? isDirect : block < 3 || !isDirect).isTrue();
+        }
+      }
+    }
+  }
+
+  @Test
   void a_small_file_that_many_read_is_no_crowd() {
     Place small = TestBlocks.small(1, 0, 100_000);
     for (int read = 0; read < 30; read++) {
-      assertThat(reads.admit(7, small)).isEqualTo(read % 8 != 2);
+      assertThat(reads.admit(7, small, 0)).isEqualTo(read % 8 != 2);
     }
     assertThat(isDirectAfter(0, 2)).isTrue();
   }

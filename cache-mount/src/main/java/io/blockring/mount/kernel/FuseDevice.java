@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An open {@code /dev/fuse}. The descriptor stays open until the process ends. */
 public final class FuseDevice implements KernelChannel, Passthrough {
+  /** The bytes of the largest read. INIT can say this only in pages, which may have 64 KiB. */
+  public static final int MAX_READ_BYTES = 1 << 20;
+
   private static final String PATH = "/dev/fuse";
   private static final int OUT_HEADER_BYTES = 16;
   private static final int HUGE_PAGE_BYTES = 2 << 20;
@@ -130,7 +133,7 @@ public final class FuseDevice implements KernelChannel, Passthrough {
         "fd=%s,rootmode=40000,max_read=%s,user_id=%s,group_id=%s%s%s"
             .formatted(
                 fd,
-                Protocol.MAX_READ_BYTES,
+                MAX_READ_BYTES,
                 ThisProcess.userId(),
                 ThisProcess.groupId(),
                 owner.isCaller() ? "" : ",default_permissions",

@@ -46,9 +46,6 @@ final class Protocol {
   static final long WANTED_FOR_WRITES =
       BIG_WRITES | HANDLE_KILLPRIV_V2 | ATOMIC_O_TRUNC | POSIX_LOCKS | FLOCK_LOCKS;
 
-  /** The bytes of the largest read. INIT can say this only in pages, which may have 64 KiB. */
-  static final int MAX_READ_BYTES = 1 << 20;
-
   /** The bytes of the largest write: 256 pages. */
   static final int MAX_WRITE_BYTES = 1 << 20;
 

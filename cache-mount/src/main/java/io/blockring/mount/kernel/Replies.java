@@ -37,7 +37,7 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
         .putShort((short) (background * 3 / 4))
         .putInt((flags & Protocol.BIG_WRITES) == 0 ? CACHE_PAGE : Protocol.MAX_WRITE_BYTES)
         .putInt(1) // time granularity in ns
-        .putShort((short) (Protocol.MAX_READ_BYTES / CACHE_PAGE))
+        .putShort((short) (FuseDevice.MAX_READ_BYTES / CACHE_PAGE))
         .putShort((short) 0)
         .putInt((int) (flags >>> 32))
         .putInt(1) // max_stack_depth: with 2, no overlayfs could lie on this mount

@@ -86,7 +86,7 @@ record FileReads(Namespace cluster, Windows windows) {
     }
   }
 
-  /** Finds or starts a held window for each part of the range. */
+  /** Holds a window for each part of the range. One exact read fills the gap between them. */
   private void collect(
       OpenObject object,
       long offset,
@@ -97,21 +97,25 @@ record FileReads(Namespace cluster, Windows windows) {
       throws ErrnoException {
     int size = Windows.bytes(object);
     long end = offset + count;
+    long gap = end;
+    long gapEnd = end;
     for (long at = offset; at < end; ) {
       int part = (int) Math.min(end - at, size - at % size);
-      Window window = windows.find(object, at, part);
-      if (window == null && isSequential) {
-        window = windows.open(object, at, part, scope);
+      boolean isInGap = gap < at && at + part < end; // Only the last part may follow the gap.
+      Window window = isInGap ? null : windows.find(object, at, part, isSequential, scope);
+      if (window != null) {
+        pieces.add(new Piece(window, at, part));
+      } else {
+        gap = Math.min(gap, at);
+        gapEnd = at + part;
       }
-      if (window == null) { // A read that waits for a buffer must not hold another.
-        pieces.forEach(piece -> piece.window().release());
-        pieces.clear();
-        pieces.add(new Piece(windows.alone(object, offset, count, scope), offset, count));
-        pieces.getFirst().window().fetch(cluster, scope);
-        return;
-      }
-      pieces.add(new Piece(window, at, part));
       at += part;
+    }
+    if (gap < end) {
+      int length = (int) (gapEnd - gap);
+      Piece exact = new Piece(windows.exact(object, gap, length, scope), gap, length);
+      pieces.add(pieces.size() - (gapEnd < end ? 1 : 0), exact);
+      exact.window().fetch(cluster, scope);
     }
   }
 

@@ -19,6 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * the creator of a window has the first reference.
  */
 final class Window {
+  static final Duration ABANDONED_AFTER = Duration.ofMillis(500);
+
   private final OpenObject object;
   private final long start;
   private final int length;
@@ -54,8 +56,13 @@ final class Window {
     wantedNanos = System.nanoTime();
   }
 
-  boolean isUnwantedFor(Duration time) {
-    return System.nanoTime() - wantedNanos >= time.toNanos();
+  /** Whether the fetch has failed, or its bytes are abandoned, or fewer than these are left. */
+  boolean isSpent(int restBytes) {
+    int rest = length - served.get();
+    // A slow stream comes back for a large rest.
+    long timeout = ABANDONED_AFTER.toNanos() * (rest < length && rest > length / 8 ? 4 : 1);
+    boolean isLost = isFailed() || System.nanoTime() - wantedNanos >= timeout;
+    return arriving.outcome() != null && (isLost || rest < restBytes);
   }
 
   /** Adds a reference. The caller has one, or the lock of a table that has one. */
@@ -122,11 +129,6 @@ final class Window {
   boolean isTakenAfter(int count) {
     noteWanted();
     return served.addAndGet(count) >= length;
-  }
-
-  /** Whether the fetch is over, with all bytes or with a failure. */
-  boolean isEnded() {
-    return arriving.outcome() != null;
   }
 
   boolean isFailed() {

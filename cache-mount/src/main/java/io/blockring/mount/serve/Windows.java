@@ -1,7 +1,9 @@
 package io.blockring.mount.serve;
 
+import static io.blockring.client.flow.Permits.Holder.SELF;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.blockring.client.flow.Permits;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.ByteBudget;
@@ -12,26 +14,22 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FuseDevice;
-import java.time.Duration;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The windows of all open files, in a bounded number of buffers. A window that the kernel has taken
- * is dropped. When buffers run out, the least recently used window makes room. Safe for many
- * threads.
+ * is dropped. A stream that gets no window makes <em>exact reads</em>, which have buffers of their
+ * own. So streams do not evict each other's next bytes. Safe for many threads. See ADR 0078.
  */
 final class Windows {
   /** The size of the largest window, and of each buffer. */
   static final int BYTES = 4 * 1024 * 1024;
-
-  /** Read-ahead evicts no younger window, or many streams would evict each other's next bytes. */
-  private static final Duration ABANDONED_AFTER = Duration.ofMillis(500);
 
   /** When no buffer has come free for this long, all may wait for a bucket that hangs. */
   private static final long STALL_MILLIS = 500;
@@ -42,6 +40,7 @@ final class Windows {
 
   private final Namespace cluster;
   private final ByteBudget budget;
+  private final ByteBudget exact;
   private final ByteBudget reserve = new ByteBudget(4L * BYTES, BYTES, FuseDevice::newAnswerBuffer);
   private volatile long lentNanos = System.nanoTime();
 
@@ -53,12 +52,18 @@ final class Windows {
   @GuardedBy("this")
   private final SequencedSet<Place> taken = new LinkedHashSet<>();
 
+  // Places with an exact read. The kernel's reads come in any order, so a window might repeat it.
+  private final Map<Place, Boolean> split =
+      Caches.<Place, Boolean>expiring(MAX_TAKEN, Window.ABANDONED_AFTER).asMap();
+
   /**
-   * @param memoryBytes the size of all buffers together; enough for at least four
+   * @param memoryBytes the size of both pools; at least 16 MiB, which windows get in any case
    */
   Windows(Namespace cluster, long memoryBytes) {
     this.cluster = cluster;
-    this.budget = new ByteBudget(memoryBytes, BYTES, FuseDevice::newAnswerBuffer);
+    long sharedBytes = Math.max(4L * BYTES, memoryBytes / 4 * 3);
+    this.budget = new ByteBudget(sharedBytes, BYTES, FuseDevice::newAnswerBuffer);
+    this.exact = new ByteBudget(memoryBytes / 4, FuseDevice.MAX_READ_BYTES);
   }
 
   /** Returns the size of this version's windows. A window never spans two blocks. */
@@ -67,32 +72,28 @@ final class Windows {
   }
 
   /**
-   * Returns a shared window that has or will have all of the range, held for the caller; or null.
+   * Returns a held window that has or will have all of the range, or null. Never waits.
+   *
+   * @param mayStart whether to start a missing window at the offset, if there is room
    */
-  synchronized @Nullable Window find(OpenObject object, long offset, int count) {
-    Window window = shared.get(place(object, offset));
-    return window != null && !window.isFailed() && window.covers(offset, count)
-        ? window.hold()
-        : null;
-  }
-
-  /**
-   * Starts to fetch a shared window from the offset to the next window boundary, and holds it for
-   * the caller. Returns null when no buffer comes free soon.
-   */
-  @Nullable Window open(OpenObject object, long offset, int count, ReadScope scope) {
-    ByteBudget.Loan loan = borrowSoon();
-    if (loan == null) {
-      return null;
-    }
+  @Nullable Window find(
+      OpenObject object, long offset, int count, boolean mayStart, ReadScope scope) {
+    Place place = place(object, offset);
     Window window;
     synchronized (this) {
-      Window other = find(object, offset, count);
-      if (other != null) {
-        loan.close();
-        return other;
+      Window known = shared.get(place);
+      if (known != null && !known.isFailed() && known.covers(offset, count)) {
+        return known.hold();
+      } else if (!mayStart || split.containsKey(place)) {
+        return null;
       }
-      Place place = place(object, offset);
+      boolean isFree = known == null || known.isSpent(0);
+      // A small rest is cheap to fetch again. Often the kernel has it already, as a file's index.
+      ByteBudget.Loan loan = isFree ? makeRoom(() -> budget.borrow(SELF, 0), count / 2) : null;
+      if (loan == null) {
+        split.put(place, true);
+        return null;
+      }
       if (taken.contains(place)) {
         // The kernel has not kept this file's bytes.
         taken.removeIf(earlier -> earlier.version().equals(place.version()));
@@ -109,20 +110,16 @@ final class Windows {
    * @param isNext whether the reader needs this window next; later ones share half of the buffers
    */
   void ahead(OpenObject object, long offset, boolean isNext, ReadScope scope) {
+    Place place = place(object, offset);
     Window window;
     synchronized (this) {
-      Window known = shared.get(place(object, offset));
+      Window known = shared.get(place);
       if (known != null && !known.isFailed()) {
         known.noteWanted();
         return;
       }
-      if (taken.contains(place(object, offset))) {
-        return;
-      }
-      ByteBudget.Loan loan = borrowAhead(isNext);
-      while (loan == null && dropEldest(ABANDONED_AFTER)) {
-        loan = borrowAhead(isNext);
-      }
+      boolean isNeeded = !taken.contains(place) && !split.containsKey(place);
+      ByteBudget.Loan loan = isNeeded ? makeRoom(() -> borrowAhead(isNext), 0) : null;
       if (loan == null) {
         return;
       }
@@ -132,20 +129,22 @@ final class Windows {
   }
 
   /** Returns a window of exactly this range, for the caller alone. The caller fetches it. */
-  Window alone(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
-    ByteBudget.Loan loan = borrowSoon();
-    // The reserve serves only reads that need no bucket. An owner may die, so a stall asks again.
+  Window exact(OpenObject object, long offset, int count, ReadScope scope) throws ErrnoException {
+    // Only a directory that version 0.3 has mounted gets larger reads, where pages have 64 KiB.
+    ByteBudget pool = count > FuseDevice.MAX_READ_BYTES ? reserve : exact;
+    ByteBudget.Loan loan = borrow(pool, millisUntilStall());
+    // Other reads get the reserve only without a bucket. An owner may die, so a stall asks again.
     while (loan == null && !scope.isExpired() && !Thread.currentThread().isInterrupted()) {
       long left = scope.remainingMillis();
       loan =
           isCached(object, offset, scope) && isCached(object, offset + count - 1, scope)
-              ? reserve.borrow(Permits.Holder.SELF, left)
-              : borrow(millisUntilStall() > 0 ? left : Math.min(left, 4 * STALL_MILLIS));
+              ? reserve.borrow(SELF, left)
+              : borrow(pool, millisUntilStall() > 0 ? left : Math.min(left, 4 * STALL_MILLIS));
     }
     if (loan == null) {
       throw new ErrnoException(
           Errno.EIO,
-          "all " + budget.totalBytes() + " bytes of buffers were in use until the deadline");
+          "all " + pool.totalBytes() + " bytes of buffers were in use until the deadline");
     }
     return new Window(object, offset, count, loan);
   }
@@ -175,9 +174,8 @@ final class Windows {
   }
 
   private ByteBudget.@Nullable Loan borrowAhead(boolean isNext) {
-    return isNext || budget.bytesInFlight() < budget.totalBytes() / 2
-        ? budget.borrowIfQuiet(Permits.Holder.SELF)
-        : null;
+    boolean hasRoom = isNext || budget.bytesInFlight() < budget.totalBytes() / 2;
+    return hasRoom ? budget.borrowIfQuiet(SELF) : null;
   }
 
   /** Returns a new window of the table, with a reference for its fetch. */
@@ -208,16 +206,8 @@ final class Windows {
             });
   }
 
-  private ByteBudget.@Nullable Loan borrowSoon() {
-    ByteBudget.Loan loan = borrow(0);
-    while (loan == null && dropEldest(Duration.ZERO)) {
-      loan = borrow(0);
-    }
-    return loan != null ? loan : borrow(millisUntilStall());
-  }
-
-  private ByteBudget.@Nullable Loan borrow(long waitMillis) {
-    ByteBudget.Loan loan = budget.borrow(Permits.Holder.SELF, waitMillis);
+  private ByteBudget.@Nullable Loan borrow(ByteBudget pool, long waitMillis) {
+    ByteBudget.Loan loan = pool.borrow(SELF, waitMillis);
     if (loan != null) {
       lentNanos = System.nanoTime();
     }
@@ -228,20 +218,20 @@ final class Windows {
     return Math.max(0, STALL_MILLIS - (System.nanoTime() - lentNanos) / 1_000_000);
   }
 
-  /**
-   * Drops the eldest fetched window that nobody has wanted for that long. Returns false when there
-   * is none.
-   */
-  private synchronized boolean dropEldest(Duration unwanted) {
-    for (Iterator<Window> windows = shared.values().iterator(); windows.hasNext(); ) {
+  /** Drops spent windows, the eldest first, until the borrowing succeeds. */
+  @GuardedBy("this")
+  private ByteBudget.@Nullable Loan makeRoom(
+      Supplier<ByteBudget.@Nullable Loan> borrowing, int restBytes) {
+    ByteBudget.Loan loan = borrowing.get();
+    for (var windows = shared.values().iterator(); loan == null && windows.hasNext(); ) {
       Window window = windows.next();
-      if (window.isEnded() && window.isUnwantedFor(unwanted)) {
+      if (window.isSpent(restBytes)) {
         windows.remove();
         window.release();
-        return true;
+        loan = borrowing.get();
       }
     }
-    return false;
+    return loan;
   }
 
   private static Place place(OpenObject object, long offset) {

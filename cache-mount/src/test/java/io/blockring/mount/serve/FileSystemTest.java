@@ -2,6 +2,8 @@ package io.blockring.mount.serve;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.read.Namespace;
+import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
@@ -15,7 +17,6 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,8 +113,7 @@ class FileSystemTest {
       assertBytes(kernel.read(handle, at, 512 * 1024).bytes(), "1", at, 512 * 1024);
     }
     assertThat(cluster.fetches).anyMatch(f -> f.trafficClass() == TrafficClass.READ_AHEAD);
-    long fetched = cluster.fetches.stream().mapToLong(FakeCluster.Fetch::length).sum();
-    assertThat(fetched).as("each byte once").isEqualTo(size);
+    assertThat(fetchedBytes()).as("each byte once").isEqualTo(size);
 
     cluster.fetches.clear();
     long other = openFile("f");
@@ -134,6 +134,102 @@ class FileSystemTest {
     cluster.fetches.clear();
     stream(0, 12);
     assertThat(cluster.fetches).anyMatch(f -> f.trafficClass() == TrafficClass.READ_AHEAD);
+  }
+
+  @Test
+  void more_streams_than_buffers_do_not_evict_each_others_next_bytes() throws Exception {
+    int size = 3 * FakeCluster.BLOCK;
+    int count = FakeCluster.BLOCK / 4;
+    long[] handles = new long[32];
+    for (int i = 0; i < handles.length; i++) {
+      cluster.put("f" + i, size, "" + i);
+      handles[i] = openFile("f" + i);
+    }
+    long begun = System.nanoTime();
+    // Like the kernel's, these reads cross the ends of windows.
+    for (int at = count / 2; at < size; at += count) {
+      for (int i = 0; i < handles.length; i++) {
+        assertBytes(
+            kernel.read(handles[i], at, count).bytes(), "" + i, at, Math.min(count, size - at));
+      }
+    }
+
+    // On a busy machine, each of the 12 windows may be abandoned now and then.
+    long abandoned = 12 * ((System.nanoTime() - begun) / Window.ABANDONED_AFTER.toNanos());
+    assertThat(fetchedBytes())
+        .isLessThanOrEqualTo(handles.length * (size - count / 2L) + abandoned * FakeCluster.BLOCK);
+  }
+
+  @Test
+  void a_read_that_was_overtaken_fetches_only_its_own_bytes() throws Exception {
+    int count = FakeCluster.BLOCK / 4;
+    cluster.put("f", 2 * FakeCluster.BLOCK, "1");
+    long handle = openFile("f");
+    cluster.hang = new CountDownLatch(1);
+    List<FuseRequest.Read> reads = new ArrayList<>();
+    for (long at : new long[] {2L * count, count}) {
+      reads.add(new FuseRequest.Read(kernel.header(0), handle, at, count));
+      kernel.send(reads.getLast());
+      awaitFetches(reads.size());
+    }
+    cluster.hang.countDown();
+
+    for (FuseRequest.Read read : reads) {
+      assertBytes(kernel.await(read).bytes(), "1", read.offset(), count);
+    }
+    assertThat(fetchedBytes()).isEqualTo(3L * count);
+  }
+
+  @Test
+  void a_slow_stream_keeps_its_window_longer_than_one_that_was_never_read() throws Exception {
+    cluster.put("f", FakeCluster.BLOCK, "1");
+    ReadScope scope = ReadScope.forReader(60_000);
+    OpenObject object = cluster.open(FakeCluster.MODELS, "f", Namespace.Intent.STAT, scope);
+    Windows windows = new Windows(cluster, 16 << 20);
+    Window slow = windows.exact(object, 0, FakeCluster.BLOCK, scope);
+    slow.fetch(cluster, scope);
+    long readNanos = System.nanoTime();
+    slow.isTakenAfter(FakeCluster.BLOCK / 4);
+    Window unread = windows.exact(object, 0, FakeCluster.BLOCK, scope);
+    unread.fetch(cluster, scope);
+
+    for (Window window : List.of(unread, slow)) {
+      while (!window.isSpent(0) && !scope.isExpired()) {
+        Thread.sleep(5);
+      }
+      assertThat(window.isSpent(0)).isTrue();
+    }
+    assertThat(Duration.ofNanos(System.nanoTime() - readNanos))
+        .isGreaterThan(Duration.ofSeconds(2));
+  }
+
+  /** A directory that version 0.3 has mounted gets such reads where pages have 64 KiB. */
+  @Test
+  void a_read_of_several_windows_is_right_whichever_of_them_are_there() throws Exception {
+    int count = FakeCluster.BLOCK / 4;
+    for (int there = 0; there < 16; there++) {
+      cluster.put("f" + there, 4 * FakeCluster.BLOCK, "1");
+      long handle = openFile("f" + there);
+      for (long block = 0; block < 4; block++) {
+        if ((there >> block & 1) == 1) {
+          kernel.read(handle, block * FakeCluster.BLOCK + count, count);
+        }
+      }
+      int length = 3 * FakeCluster.BLOCK;
+      assertBytes(kernel.read(handle, 2L * count, length).bytes(), "1", 2L * count, length);
+    }
+  }
+
+  private long fetchedBytes() {
+    return cluster.fetches.stream().mapToLong(FakeCluster.Fetch::length).sum();
+  }
+
+  private void awaitFetches(int count) throws InterruptedException {
+    ReadScope timeout = ReadScope.forReader(60_000);
+    while (cluster.fetches.size() < count && !timeout.isExpired()) {
+      Thread.sleep(5);
+    }
+    assertThat(cluster.fetches).hasSizeGreaterThanOrEqualTo(count);
   }
 
   @Test
@@ -169,18 +265,14 @@ class FileSystemTest {
     cluster.cached.add("f");
     long handle = openFile("cold");
     cluster.hang = new CountDownLatch(1);
-    // Each read spans two windows, and there are only 16 buffers.
-    List<FuseRequest.Read> cold =
-        LongStream.rangeClosed(1, 48)
-            .mapToObj(
-                i ->
-                    new FuseRequest.Read(
-                        kernel.header(0), handle, i * 200 * FakeCluster.BLOCK - 50, 100))
-            .toList();
-    cold.forEach(kernel::send);
-    ReadScope timeout = ReadScope.forReader(60_000);
-    while (cluster.fetches.size() < 16 && !timeout.isExpired()) {
-      Thread.sleep(5);
+    // There are 12 windows and 16 buffers for exact reads. The later reads span two windows.
+    int count = FakeCluster.BLOCK / 4;
+    List<FuseRequest.Read> cold = new ArrayList<>();
+    for (long i = 1; i <= 48; i++) {
+      long at = i * 200 * FakeCluster.BLOCK - (i <= 12 ? 0 : 50);
+      cold.add(new FuseRequest.Read(kernel.header(0), handle, at, count));
+      kernel.send(cold.getLast());
+      awaitFetches((int) Math.min(i, 12 + 16));
     }
 
     stream(0, 3);
@@ -192,7 +284,7 @@ class FileSystemTest {
 
     cluster.hang.countDown();
     for (FuseRequest.Read read : cold) {
-      assertBytes(kernel.await(read).bytes(), "2", read.offset(), 100);
+      assertBytes(kernel.await(read).bytes(), "2", read.offset(), count);
     }
   }
 
