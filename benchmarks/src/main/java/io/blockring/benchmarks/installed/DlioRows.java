@@ -76,7 +76,7 @@ record DlioRows(Bench bench) {
     train("large", LARGE, "s3fs");
   }
 
-  /** Four accelerators of one host have this many readers, and no mount has buffers for all. */
+  /** Four accelerators have this many readers. A small host's mount lacks windows for all. */
   void manyReaders() throws Exception {
     train("16 readers of large", LARGE + "reader.read_threads=16 ", "s3fs");
   }

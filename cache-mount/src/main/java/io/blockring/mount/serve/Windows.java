@@ -133,7 +133,7 @@ final class Windows {
     // Only a directory that version 0.3 has mounted gets larger reads, where pages have 64 KiB.
     ByteBudget pool = count > FuseDevice.MAX_READ_BYTES ? reserve : exact;
     ByteBudget.Loan loan = borrow(pool, millisUntilStall());
-    // Other reads get the reserve only without a bucket. An owner may die, so a stall asks again.
+    // Other reads get the reserve only if they are cached. An owner may die, so a stall asks again.
     while (loan == null && !scope.isExpired() && !Thread.currentThread().isInterrupted()) {
       long left = scope.remainingMillis();
       loan =
