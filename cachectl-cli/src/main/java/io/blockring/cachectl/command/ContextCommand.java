@@ -28,13 +28,12 @@ final class ContextCommand extends Subcommand {
     Table table = new Table("", "CONTEXT", "ADDRESSES");
     for (String name : file.names()) {
       boolean isCurrent = name.equals(file.current());
+      List<String> addresses = file.context(name).addresses();
       if (invocation.isJson()) {
-        String line =
-            Json.object(
-                "name", name, "isCurrent", isCurrent, "addresses", file.context(name).addresses());
+        String line = Json.object("name", name, "isCurrent", isCurrent, "addresses", addresses);
         invocation.out().println(line);
       } else {
-        table.add(isCurrent ? "*" : "", name, String.join(" ", file.context(name).addresses()));
+        table.add(isCurrent ? "*" : "", name, String.join(" ", addresses));
       }
     }
     if (!invocation.isJson()) {

@@ -186,8 +186,6 @@ abstract class CredentialsCommand extends Subcommand {
     }
     String expires = expiry == null ? "never" : expiry.toString();
     String words = "wrote " + String.join(" and ", files) + "; expires " + expires;
-    invocation
-        .out()
-        .println(invocation.isJson() ? Json.object("files", files, "expires", expires) : words);
+    invocation.print(Json.parse(Json.object("files", files, "expires", expires)), words);
   }
 }

@@ -79,27 +79,25 @@ final class DrainCommand extends Subcommand {
     }
     progress.clear();
     if (isMoving(answer)) {
-      return end(
+      invocation.print(
           answer,
-          ExitCode.INCOMPLETE,
           "not safe to stop yet: %s%s%nthe drain goes on; cachectl node undrain %s ends it"
               .formatted(line(answer), left(answer), node));
+      return ExitCode.INCOMPLETE.code();
     }
     if (!answer.flag("draining")) {
-      return end(
-          answer,
-          ExitCode.INCOMPLETE,
-          "ended before it was done: " + node + " is not drained any more");
+      invocation.print(answer, "ended before it was done: " + node + " is not drained any more");
+      return ExitCode.INCOMPLETE.code();
     }
-    return end(
+    invocation.print(
         answer,
-        answer.number("leftBlocks") == 0 ? ExitCode.OK : ExitCode.DOES_NOT_FIT,
         "safe to stop: %s handed over, %s of it moved in %s%s"
             .formatted(
                 Human.bytes(answer.number("doneBytes")),
                 Human.bytes(answer.number("movedBytes")),
                 Human.millis(answer.number("elapsedMillis")),
                 left(answer)));
+    return (answer.number("leftBlocks") == 0 ? ExitCode.OK : ExitCode.DOES_NOT_FIT).code();
   }
 
   /** Compares the forecast with the time that the caller will wait. */
@@ -124,11 +122,6 @@ final class DrainCommand extends Subcommand {
 
   private static boolean isMoving(Json handoff) throws CommandFailure {
     return handoff.flag("draining") && !handoff.text("phase").equals("safe_to_stop");
-  }
-
-  private int end(Json answer, ExitCode code, String text) {
-    invocation.print(answer, text);
-    return code.code();
   }
 
   private static String left(Json handoff) throws CommandFailure {

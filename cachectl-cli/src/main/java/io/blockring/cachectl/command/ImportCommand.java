@@ -59,13 +59,11 @@ final class ImportCommand extends Subcommand {
     }
     progress.clear();
     invocation.print(answer, this::printEnd);
-    ExitCode end =
-        switch (answer.text("state")) {
-          case "done" -> ExitCode.OK;
-          case "failed" -> ExitCode.UNAVAILABLE;
-          default -> ExitCode.INCOMPLETE;
-        };
-    return end.code();
+    return switch (answer.text("state")) {
+      case "done" -> ExitCode.OK.code();
+      case "failed" -> ExitCode.UNAVAILABLE.code();
+      default -> ExitCode.INCOMPLETE.code();
+    };
   }
 
   private static void showProgress(ProgressLine progress, Json one) throws CommandFailure {

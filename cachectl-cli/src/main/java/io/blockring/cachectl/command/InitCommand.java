@@ -248,10 +248,9 @@ final class InitCommand extends Subcommand {
     if (!isCheckSkipped) {
       BucketCheck.run(directory.installation(), invocation.environment());
     }
+    PrintStream err = invocation.err();
     if (keyFile.isEmpty() && bucket.matches(CLOUD_URL)) {
-      invocation
-          .err()
-          .println("No --bucket-key: each server needs its own access, such as an instance role.");
+      err.println("No --bucket-key: each server needs its own access, such as an instance role.");
     }
     List<String> variables =
         invocation.environment().variables().keySet().stream()
@@ -259,23 +258,20 @@ final class InitCommand extends Subcommand {
             .sorted()
             .toList();
     if (!variables.isEmpty()) {
-      invocation
-          .err()
-          .printf(
-              "Nodes do not inherit %s from this shell. Where they need them, set them in %s.%n",
-              String.join(", ", variables),
-              namespace.isEmpty() ? "/etc/blockring/node.env" : "the chart's node.env");
+      err.printf(
+          "Nodes do not inherit %s from this shell. Where they need them, set them in %s.%n",
+          String.join(", ", variables),
+          namespace.isEmpty() ? "/etc/blockring/node.env" : "the chart's node.env");
     }
     for (String server : servers) {
       directory.write(
           server, expiry, namespace.isEmpty() ? new SystemdFiles() : new ChartFiles(namespace));
     }
     if (invocation.isJson()) {
-      invocation
-          .out()
-          .println(
-              Json.object(
-                  "directory", root.toString(), "servers", servers, "expires", expiry.toString()));
+      String json =
+          Json.object(
+              "directory", root.toString(), "servers", servers, "expires", expiry.toString());
+      invocation.out().println(json);
     } else {
       printNextSteps(directory, servers, expiry);
     }

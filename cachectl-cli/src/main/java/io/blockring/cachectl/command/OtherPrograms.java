@@ -22,16 +22,11 @@ final class OtherPrograms {
   /** The labels of each command's parameters. */
   static final Map<String, List<String>> PARAMETERS =
       Map.of(
-          "serve",
-          List.of("FILE"),
-          "mount",
-          List.of("PATH", "DIR"),
-          "umount",
-          List.of("DIR"),
-          "journal",
-          List.of("DIR"),
-          "csi",
-          List.of("DIR"));
+          "serve", List.of("FILE"),
+          "mount", List.of("PATH", "DIR"),
+          "umount", List.of("DIR"),
+          "journal", List.of("DIR"),
+          "csi", List.of("DIR"));
 
   private static final Pattern OPTION =
       Pattern.compile("^ {0,6}(?:-\\w, )?(--[\\w.-]+)(?:=(\\S+))?", Pattern.MULTILINE);

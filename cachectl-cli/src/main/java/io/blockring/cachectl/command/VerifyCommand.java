@@ -29,7 +29,6 @@ final class VerifyCommand extends Subcommand {
     paths = invocation.paths(paths);
     AdminClient client = invocation.pollingClient();
     Json first = client.ask(Request.post(Json.object("paths", paths, "verify", true), "warmups"));
-    WarmupView view = new WarmupView(invocation);
-    return view.end(view.follow(client, new Waiting(this), first)).code();
+    return new WarmupView(invocation).follow(client, new Waiting(this), first).code();
   }
 }

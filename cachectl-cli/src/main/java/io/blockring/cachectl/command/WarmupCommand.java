@@ -137,8 +137,7 @@ final class WarmupCommand extends Subcommand {
     Json answer = waiting.begin(client, Request.post(body(), "warmups"));
     if (waiting.isWanted() || isDryRun) {
       showCommits(answer);
-      WarmupView view = new WarmupView(invocation);
-      return view.end(view.follow(client, waiting, answer)).code();
+      return new WarmupView(invocation).follow(client, waiting, answer).code();
     }
     invocation.print(answer, List.of(answer), WarmupView.columns());
     return 0;

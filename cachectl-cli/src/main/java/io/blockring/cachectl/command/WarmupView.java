@@ -20,10 +20,10 @@ record WarmupView(Invocation invocation) {
   }
 
   /**
-   * Shows progress until the warm-up has ended or {@code --timeout} has passed. Returns the last
-   * answer.
+   * Shows progress until the warm-up has ended or {@code --timeout} has passed, and then the last
+   * answer. Returns the exit status.
    */
-  Json follow(AdminClient client, Waiting waiting, Json first)
+  ExitCode follow(AdminClient client, Waiting waiting, Json first)
       throws CommandFailure, InterruptedException {
     String name = first.object("set").text("name");
     ProgressLine progress = new ProgressLine(invocation);
@@ -33,11 +33,11 @@ record WarmupView(Invocation invocation) {
       answer = waiting.nextOrEnd(client, Request.get("warmups", name));
     }
     progress.clear();
-    return answer;
+    return end(answer);
   }
 
   /** Shows the end, and returns the exit status. */
-  ExitCode end(Json answer) throws CommandFailure {
+  private ExitCode end(Json answer) throws CommandFailure {
     if (answer.text("state").equals("not_found") && !invocation.isJson()) {
       List<Json> why = answer.objects("firstFailures");
       throw new CommandFailure(

@@ -106,14 +106,9 @@ public record Changes(List<Json> answers) {
         table.add(thing[0], thing[1], thing[2], thing[3], "", "", "");
       }
       for (Json one : differences) {
-        table.add(
-            thing[0],
-            thing[1],
-            thing[2],
-            thing[3],
-            one.text("key"),
-            shown(one.text("before")),
-            shown(one.text("after")));
+        String before = shown(one.text("before"));
+        String after = shown(one.text("after"));
+        table.add(thing[0], thing[1], thing[2], thing[3], one.text("key"), before, after);
         thing = new String[] {"", "", "", ""};
       }
     }

@@ -9,25 +9,20 @@ import java.util.List;
 /** A text table whose columns are as wide as their longest cell. */
 public final class Table {
   private final List<String[]> rows = new ArrayList<>();
-  private final boolean[] isRight;
+  private final String[] titles;
 
   /**
    * @param titles one for each column; {@code >TITLE} aligns to the right
    */
   public Table(String... titles) {
-    isRight = new boolean[titles.length];
-    String[] shown = new String[titles.length];
-    for (int i = 0; i < titles.length; i++) {
-      isRight[i] = titles[i].startsWith(">");
-      shown[i] = isRight[i] ? titles[i].substring(1) : titles[i];
-    }
-    rows.add(shown);
+    this.titles = titles;
+    rows.add(Arrays.stream(titles).map(one -> one.replaceFirst("^>", "")).toArray(String[]::new));
   }
 
   public void add(String... cells) {
-    if (cells.length != isRight.length) {
+    if (cells.length != titles.length) {
       throw new IllegalArgumentException(
-          cells.length + " cells for " + isRight.length + " columns: " + Arrays.toString(cells));
+          cells.length + " cells for " + titles.length + " columns: " + Arrays.toString(cells));
     }
     rows.add(Arrays.stream(cells).map(Human::oneLine).toArray(String[]::new));
   }
@@ -43,7 +38,7 @@ public final class Table {
   }
 
   private void print(PrintStream out, List<String[]> rows) {
-    int[] widths = new int[isRight.length];
+    int[] widths = new int[titles.length];
     for (String[] row : rows) {
       for (int i = 0; i < widths.length; i++) {
         widths[i] = Math.max(widths[i], row[i].length());
@@ -53,7 +48,7 @@ public final class Table {
       StringBuilder line = new StringBuilder();
       for (int i = 0; i < widths.length; i++) {
         String gap = " ".repeat(widths[i] - row[i].length());
-        line.append(isRight[i] ? gap + row[i] : row[i] + gap).append("  ");
+        line.append(titles[i].startsWith(">") ? gap + row[i] : row[i] + gap).append("  ");
       }
       out.println(line.toString().stripTrailing());
     }
