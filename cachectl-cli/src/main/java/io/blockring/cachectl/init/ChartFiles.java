@@ -69,12 +69,6 @@ public record ChartFiles(String namespace) implements InitDirectory.Launch {
     return "# Written by cachectl init; holds no secret. All keys: packaging/helm/values.yaml.\n"
         + "trustedNetwork: %s\ndisks: %s\n".formatted(installation.isNetworkTrusted(), disks)
         + (installation.hub().isEmpty() ? "" : "hub: '" + installation.hub() + "'\n")
-        + (bucket == null
-            ? ""
-            : "settings:\n"
-                + (bucket.credentials(Installation.ETC)
-                        + "volumes:\n"
-                        + bucket.settings(bucket.volume(), bucket.url(), Installation.ETC))
-                    .indent(2));
+        + (bucket == null ? "" : "settings:\n" + bucket.sections(Installation.ETC).indent(2));
   }
 }

@@ -101,13 +101,14 @@ public record Installation(
     }
 
     /**
-     * Returns the section {@code credentials}. Its entry lets declared volumes use the same key.
+     * Returns the section {@code credentials}, whose entry lets declared volumes use the same key,
+     * and the section {@code volumes} with this bucket's volume.
      */
-    String credentials(String directory) {
-      return key.isEmpty()
-          ? ""
-          : "credentials:\n  %s: {file: %s}\n"
+    String sections(String directory) {
+      String credentials =
+          "credentials:\n  %s: {file: %s}\n"
               .formatted(quoted(volume), quoted(directory + "/bucket.key"));
+      return (key.isEmpty() ? "" : credentials) + "volumes:\n" + settings(volume, url, directory);
     }
 
     @Override
@@ -184,9 +185,7 @@ public record Installation(
 
   /** Returns the sections {@code credentials} and {@code volumes}. */
   String volumes(String keyDirectory) {
-    return (bucket == null ? "" : bucket.credentials(keyDirectory))
-        + "volumes:\n"
-        + (bucket == null ? "" : bucket.settings(bucket.volume(), bucket.url(), keyDirectory))
+    return (bucket == null ? "volumes:\n" : bucket.sections(keyDirectory))
         + (bucket == null || writable.isEmpty()
             ? ""
             : bucket.settings(WRITABLE_VOLUME, writable, keyDirectory) + "    writable: cached\n")
