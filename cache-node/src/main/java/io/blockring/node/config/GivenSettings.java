@@ -60,14 +60,10 @@ final class GivenSettings {
 
   private static final Map<String, String> SHORT_FLAGS =
       Map.of(
-          "--insecure",
-          "--security.network=open",
-          "--trusted-network",
-          "--security.network=trusted",
-          "--insecure=false",
-          "--security.insecure=false",
-          "--trusted-network=false",
-          "--security.trustedNetwork=false");
+          "--insecure", "--security.network=open",
+          "--trusted-network", "--security.network=trusted",
+          "--insecure=false", "--security.insecure=false",
+          "--trusted-network=false", "--security.trustedNetwork=false");
 
   /** Finds the line number in a problem of a file. */
   private static final Pattern LINE = Pattern.compile("^\\S+:(\\d{1,7}): ");

@@ -237,7 +237,7 @@ public record BlocksHandler(
 
   private KeptPage keep(Action action, Call call)
       throws OperationException, ReadException, InterruptedException {
-    Call.Fields fields = call.fields(Set.of("path", "startAfter"));
+    Call.Fields fields = call.fields("path", "startAfter");
     String path = fields.text("path");
     Tally tally = new Tally();
     if (action == Action.UNPIN && path.equals("/")) {
@@ -302,7 +302,7 @@ public record BlocksHandler(
    * ones. Each key is asked about again before its next read.
    */
   private KeptPage purge(Call call) throws OperationException, ReadException, InterruptedException {
-    Call.Fields fields = call.fields(Set.of("path", "startAfter"));
+    Call.Fields fields = call.fields("path", "startAfter");
     String path = fields.text("path");
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
     Listings.Query query = query(found, fields, call);

@@ -61,7 +61,7 @@ public record DeclaredObjects(ClusterState clusterState, Map<Kind, Declarable> k
   }
 
   private DeclaredChange put(Kind kind, Call call) throws OperationException {
-    Call.Fields fields = call.fields(Set.of("owner", "settings"));
+    Call.Fields fields = call.fields("owner", "settings");
     String name = name(kind, call);
     String owner = owner(fields.text("owner", ""));
     return put(kind, name, owner, fields.settings("settings"), isDryRun(call));

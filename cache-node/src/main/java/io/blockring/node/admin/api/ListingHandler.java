@@ -1,6 +1,7 @@
 package io.blockring.node.admin.api;
 
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
 import io.blockring.node.admin.http.AdminLimits;
@@ -16,7 +17,6 @@ import io.blockring.wire.v1.NamePage;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The endpoints that list names, add their sizes up, and import them. */
 public record ListingHandler(
@@ -54,11 +54,11 @@ public record ListingHandler(
 
   private NamePage volumes(ApiKey asker) {
     NamePage.Builder page = NamePage.newBuilder().setPath("/");
-    namespace.volumes().stream()
-        .filter(volume -> asker.maySee(volume.name()))
-        .forEach(
-            volume ->
-                page.addEntriesBuilder().setPath("/" + volume.name() + "/").setIsPrefix(true));
+    for (VolumeInfo volume : namespace.volumes()) {
+      if (asker.maySee(volume.name())) {
+        page.addEntriesBuilder().setPath("/" + volume.name() + "/").setIsPrefix(true);
+      }
+    }
     return page.build();
   }
 
@@ -146,7 +146,7 @@ public record ListingHandler(
   }
 
   private Reply startImport(Call call) throws OperationException {
-    String path = call.fields(Set.of("path")).text("path");
+    String path = call.fields("path").text("path");
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
     if (!found.key().isEmpty()) {
       throw OperationException.badInput(

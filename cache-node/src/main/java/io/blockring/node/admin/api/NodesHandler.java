@@ -10,6 +10,7 @@ import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.Problems;
+import io.blockring.node.config.security.ApiKey;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DiskStatus;
 import io.blockring.wire.v1.HandoffProgress;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
@@ -88,9 +88,9 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
    */
   private synchronized NodeStatus setWeight(Call call)
       throws OperationException, InterruptedException {
-    Call.Fields fields = call.fields(Set.of("weight", "force", "auto"));
+    Call.Fields fields = call.fields("weight", "force", "auto");
     if (fields.flag("auto", false)) {
-      call.fields(Set.of("auto")); // This refuses a weight beside it.
+      call.fields("auto"); // This refuses a weight beside it.
       return node(edit(call, its -> its.clearWeightIsPinned()));
     }
     int weight = (int) fields.wholeNumber("weight", 0, AdminLimits.MAX_WEIGHT);
@@ -124,14 +124,14 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   }
 
   private NodeStatus setMaintenance(Call call) throws OperationException, InterruptedException {
-    Duration length = call.fields(Set.of("forSeconds")).seconds("forSeconds", 0);
+    Duration length = call.fields("forSeconds").seconds("forSeconds", 0);
     long until = length.isZero() ? 0 : System.currentTimeMillis() + length.toMillis();
     return node(edit(call, its -> its.setMaintenanceUntilEpochMillis(until)));
   }
 
   private synchronized HandoffProgress drain(Call call)
       throws OperationException, InterruptedException {
-    Call.Fields fields = call.fields(Set.of("bytesPerSecond", "force"));
+    Call.Fields fields = call.fields("bytesPerSecond", "force");
     long rate =
         fields.tree().has("bytesPerSecond")
             ? fields.wholeNumber("bytesPerSecond", 0, Long.MAX_VALUE)
@@ -143,7 +143,7 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   }
 
   private HandoffProgress undrain(Call call) throws OperationException, InterruptedException {
-    call.fields(Set.of());
+    call.fields();
     return handoff(edit(call, its -> its.setDraining(false).setDrainRateBytes(0)));
   }
 
@@ -170,18 +170,18 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   }
 
   private NodeStatus isolate(Call call) throws OperationException, InterruptedException {
-    String because = call.fields(Set.of("because")).text("because", "");
+    String because = call.fields("because").text("because", "");
     return node(edit(call, its -> its.setIsolated(true).setIsolatedBecause(because)));
   }
 
   private NodeStatus readmit(Call call) throws OperationException, InterruptedException {
-    call.fields(Set.of());
+    call.fields();
     return node(edit(call, its -> its.setIsolated(false).setIsolatedBecause("")));
   }
 
   private synchronized Map<String, String> remove(Call call)
       throws OperationException, InterruptedException {
-    boolean isForced = call.fields(Set.of("force")).flag("force", false);
+    boolean isForced = call.fields("force").flag("force", false);
     Member member = removable(member(call));
     if (!isForced) {
       ring.requireRoom(members -> members.remove(member.id()));
@@ -191,7 +191,7 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   }
 
   private Map<String, List<String>> startRepair(Call call) throws OperationException {
-    call.fields(Set.of());
+    call.fields();
     return Map.of("nodes", cluster.startRepair());
   }
 
@@ -201,26 +201,23 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
   }
 
   /** A key with paths learns where it can read, but no operator's notes and no inner address. */
-  private List<NodeStatus> nodesFor(Call call) throws InterruptedException {
-    if (!call.asker().isLimited()) {
-      return nodes();
-    }
-    return nodes().stream()
-        .map(
-            node ->
-                node.toBuilder()
-                    .clearIsolatedBecause()
-                    .clearAskedLast()
-                    .clearAdminAddress()
-                    .clearBlockAddress()
-                    .build())
-        .toList();
+  private static NodeStatus shownTo(ApiKey asker, NodeStatus node) {
+    return asker.isLimited()
+        ? node.toBuilder()
+            .clearIsolatedBecause()
+            .clearAskedLast()
+            .clearAdminAddress()
+            .clearBlockAddress()
+            .build()
+        : node;
   }
 
-  private List<NodeStatus> nodes() throws InterruptedException {
+  private List<NodeStatus> nodesFor(Call call) throws InterruptedException {
     Gatherer.Gathered gathered = gatherer.recent();
     Map<String, String> askedLast = askedLast(gathered);
-    return cluster.view().members().stream().map(one -> node(one, askedLast, gathered)).toList();
+    return cluster.view().members().stream()
+        .map(one -> shownTo(call.asker(), node(one, askedLast, gathered)))
+        .toList();
   }
 
   private NodeStatus node(

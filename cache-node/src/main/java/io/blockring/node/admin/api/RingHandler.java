@@ -152,9 +152,8 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
     Map<String, StatsSample> stores = new HashMap<>();
     Map<String, Stats> stats = gatherer.recent().byNode();
     stats.forEach((id, all) -> stores.put(id, ClusterSeries.latest(all)));
-    Map<String, RingMember> before = members(view);
     for (RingMember member : members.values()) {
-      if (!before.containsKey(member.id())) {
+      if (view.member(member.id()).isEmpty()) {
         // Weights are GiB of SSD unless somebody pinned them.
         long budget = (long) member.weight() << 30;
         stores.put(member.id(), StatsSample.newBuilder().setStoreCapacityBytes(budget).build());

@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 
 /** Shows and bypasses volumes, and shows mirrors. */
 public record VolumesHandler(Cluster cluster, VolumeTable volumes, Mirrors mirrors) {
@@ -52,7 +51,7 @@ public record VolumesHandler(Cluster cluster, VolumeTable volumes, Mirrors mirro
   }
 
   private VolumeStatus setBypass(Call call) throws OperationException {
-    Call.Fields fields = call.fields(Set.of("on", "forSeconds"));
+    Call.Fields fields = call.fields("on", "forSeconds");
     Duration length = fields.flag("on") ? fields.seconds("forSeconds", 1) : Duration.ZERO;
     String name = call.variable("volume");
     Volume volume = volumes.byName(name);

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Semaphore;
 
 /** Has every node examine itself, compares their clocks, and merges their findings. */
@@ -38,7 +37,7 @@ public final class DoctorHandler {
   }
 
   private DoctorReport answer(Call call) throws OperationException, InterruptedException {
-    call.fields(Set.of());
+    call.fields();
     if (!runs.tryAcquire()) {
       throw new OperationException(
           OperationException.Kind.BUSY, "this node runs the doctor for another caller");

@@ -7,7 +7,6 @@ import io.blockring.node.serve.http.FailedLogins;
 import io.blockring.node.serve.http.HostNames;
 import io.blockring.node.volumes.OperationException;
 import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.net.HostAndPort;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
@@ -168,9 +167,8 @@ public final class AdminAccess {
     }
     if (route.kind() == RequestKind.OBJECTS && !asker.mayGetBytes()) {
       throw OperationException.forbidden(
-          "key "
-              + asker.name()
-              + " is a monitor and gets no bytes; use a key with the role reader");
+          "key %s is a monitor and gets no bytes; use a key with the role reader"
+              .formatted(asker.name()));
     }
     if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
       throw OperationException.forbidden(
@@ -186,13 +184,10 @@ public final class AdminAccess {
     if (origin == null || isRead) {
       return;
     }
-    HostAndPort here = request.authority();
+    String host = String.valueOf(request.getHeader("host"));
     int scheme = origin.indexOf("://");
-    if (here == null
-        || scheme < 0
-        || !origin
-            .substring(scheme + 3)
-            .equalsIgnoreCase(String.valueOf(request.getHeader("host")))) {
+    boolean isOfHost = scheme >= 0 && origin.substring(scheme + 3).equalsIgnoreCase(host);
+    if (request.authority() == null || !isOfHost) {
       throw OperationException.forbidden("pages of " + origin + " may not change anything here");
     }
   }

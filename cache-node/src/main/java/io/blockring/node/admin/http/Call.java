@@ -14,7 +14,6 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,10 +109,10 @@ public record Call(
    *
    * @param known all that may be there
    */
-  public Fields fields(Set<String> known) throws OperationException {
+  public Fields fields(String... known) throws OperationException {
     JsonNode tree = object("body", body);
     for (var field : tree.properties()) {
-      onlyKnown("field", field.getKey(), known);
+      onlyKnown("field", field.getKey(), List.of(known));
     }
     return new Fields(tree);
   }

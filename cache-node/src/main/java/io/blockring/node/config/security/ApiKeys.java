@@ -65,13 +65,9 @@ public final class ApiKeys {
 
   private static ApiKey key(Map.Entry<String, KeysFileSettings.Key> entry) {
     KeysFileSettings.Key key = entry.getValue();
+    String name = entry.getKey();
     return new ApiKey(
-        entry.getKey(),
-        key.role(),
-        key.accessKeyId(),
-        key.secretAccessKey(),
-        key.token(),
-        key.paths());
+        name, key.role(), key.accessKeyId(), key.secretAccessKey(), key.token(), key.paths());
   }
 
   public boolean isEmpty() {
