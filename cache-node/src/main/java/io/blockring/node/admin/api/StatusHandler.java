@@ -110,33 +110,24 @@ public record StatusHandler(
   private List<Problem> problems(ClusterView view, Gatherer.Gathered gathered) {
     List<Problem> problems = merged(gathered.byNode());
     if (view.ring().isEmpty()) {
-      problems.add(
-          Problems.affectingReaders(
-              "no_owners", clusterName, "no member has weight: every read goes to the bucket"));
+      String message = "no member has weight: every read goes to the bucket";
+      problems.add(Problems.affectingReaders("no_owners", clusterName, message));
     }
     addUnreachableSeeds(view, problems);
     addHeldRepair(view, problems);
     for (Member member : view.members()) {
       addAbsence(member, problems);
       if (member.isIsolated()) {
-        problems.add(
-            Problems.degraded(
-                "node_isolated",
-                member.id(),
-                "nobody reads from it, as an operator asked"
-                    + (member.isolatedBecause().isEmpty() ? "" : ": " + member.isolatedBecause())));
+        String because = member.isolatedBecause().isEmpty() ? "" : ": " + member.isolatedBecause();
+        String message = "nobody reads from it, as an operator asked" + because;
+        problems.add(Problems.degraded("node_isolated", member.id(), message));
       }
     }
-    view.bypasses()
-        .forEach(
-            (volume, until) ->
-                problems.add(
-                    Problems.degraded(
-                        "volume_bypassed",
-                        volume,
-                        "reads go to the bucket only, for "
-                            + Human.millis(until - System.currentTimeMillis())
-                            + " more")));
+    for (Map.Entry<String, Long> bypass : view.bypasses().entrySet()) {
+      String left = Human.millis(bypass.getValue() - System.currentTimeMillis());
+      String message = "reads go to the bucket only, for " + left + " more";
+      problems.add(Problems.degraded("volume_bypassed", bypass.getKey(), message));
+    }
     more.forEach(others -> problems.addAll(others.get()));
     return causes(problems);
   }
@@ -214,14 +205,12 @@ public record StatusHandler(
   private void addHeldRepair(ClusterView view, List<Problem> problems) {
     List<String> held = view.members().stream().filter(Member::isHeld).map(Member::id).toList();
     if (held.size() > 1) { // A single node has a line of its own.
-      problems.add(
-          Problems.degraded(
-              "repair_held",
-              clusterName,
-              "too much weight vanished at once, so no blocks are moved: waiting for "
-                  + Human.firstOf(held, 5)
-                  + ". Check their power and network: they return with their blocks. If they are"
-                  + " lost, run cachectl repair --start, and the bucket sends their blocks again"));
+      String message =
+          "too much weight vanished at once, so no blocks are moved: waiting for "
+              + Human.firstOf(held, 5)
+              + ". Check their power and network: they return with their blocks. If they are"
+              + " lost, run cachectl repair --start, and the bucket sends their blocks again";
+      problems.add(Problems.degraded("repair_held", clusterName, message));
     }
   }
 
@@ -229,31 +218,27 @@ public record StatusHandler(
     String unseen = "unseen for " + Human.millis(cluster.unseenMillis(member.id()));
     switch (member.liveness()) {
       case ALIVE -> {}
-      case AWAY ->
-          problems.add(
-              Problems.degraded(
-                  "node_away", member.id(), unseen + "; its blocks are read from the next owners"));
-      case GONE ->
-          problems.add(
-              Problems.degraded(
-                  "node_gone",
-                  member.id(),
-                  unseen
-                      + (member.isHeld()
-                          ? "; it keeps its slots until cachectl repair --start"
-                          : "; its slots get other owners")));
+      case AWAY -> {
+        String message = unseen + "; its blocks are read from the next owners";
+        problems.add(Problems.degraded("node_away", member.id(), message));
+      }
+      case GONE -> {
+        String slots =
+            member.isHeld()
+                ? "; it keeps its slots until cachectl repair --start"
+                : "; its slots get other owners";
+        problems.add(Problems.degraded("node_gone", member.id(), unseen + slots));
+      }
     }
   }
 
   private void addUnreachableSeeds(ClusterView view, List<Problem> problems) {
     Map<ControlAddress, String> seeds = cluster.unreachableSeeds();
     if (!seeds.isEmpty()) {
-      problems.add(
-          Problems.degraded(
-              "peers_unreachable",
-              view.selfId(),
-              "these addresses of cluster.join do not answer: %s (%s)"
-                  .formatted(Human.firstOf(seeds.keySet(), 10), seeds.values().iterator().next())));
+      String message =
+          "these addresses of cluster.join do not answer: %s (%s)"
+              .formatted(Human.firstOf(seeds.keySet(), 10), seeds.values().iterator().next());
+      problems.add(Problems.degraded("peers_unreachable", view.selfId(), message));
     }
   }
 }

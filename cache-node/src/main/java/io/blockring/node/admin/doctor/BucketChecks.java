@@ -50,9 +50,8 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node, Supplier<Stri
       }
       if (volume.writable()
           || (volume.isMirror() && volume.origin().isGiven() && volume.mirror().replicate())) {
-        findings.add(
-            Diagnosis.BUCKET_WRITE_UNTRIED.of(
-                name, name + " writes to its bucket, and the doctor tries no write"));
+        String message = name + " writes to its bucket, and the doctor tries no write";
+        findings.add(Diagnosis.BUCKET_WRITE_UNTRIED.of(name, message));
       }
     }
     BoundedThreads.map(MAX_CONCURRENT, probes, Supplier::get).forEach(findings::addAll);
@@ -81,9 +80,8 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node, Supplier<Stri
       String step = last.name() + " " + subject;
       findings.add(diagnosis(counters).of(step, "cannot " + step + ": " + last.message()));
     } else if (last.name().equals("list") && !isRegistry) {
-      findings.add(
-          Diagnosis.BUCKET_READ_UNTRIED.of(
-              subject, subject + " has no object to read among its first names"));
+      String message = subject + " has no object to read among its first names";
+      findings.add(Diagnosis.BUCKET_READ_UNTRIED.of(subject, message));
     }
     long bucketMillis = counters.lastListingEpochMillis.get();
     if (bucketMillis > 0) {

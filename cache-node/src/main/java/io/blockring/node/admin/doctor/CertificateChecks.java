@@ -68,9 +68,8 @@ public final class CertificateChecks {
   private static void checkEngine(String setting, TlsIdentity identity, List<Finding> findings) {
     String reason = TlsEngines.whyNotBoringSsl(identity);
     if (reason != null) {
-      findings.add(
-          Diagnosis.TLS_SLOW.of(
-              setting, setting + " uses the JDK's engine, which takes twice the CPU: " + reason));
+      String message = setting + " uses the JDK's engine, which takes twice the CPU: " + reason;
+      findings.add(Diagnosis.TLS_SLOW.of(setting, message));
     }
   }
 
@@ -104,9 +103,8 @@ public final class CertificateChecks {
     String wildcard = host.replaceFirst("^[^.]+", "*");
     if (names.stream()
         .noneMatch(name -> name.equalsIgnoreCase(exact) || name.equalsIgnoreCase(wildcard))) {
-      findings.add(
-          Diagnosis.CERTIFICATE_LACKS_HOST.of(
-              TLS, "%s is for %s, not for the node's address %s".formatted(TLS, names, host)));
+      String message = "%s is for %s, not for the node's address %s".formatted(TLS, names, host);
+      findings.add(Diagnosis.CERTIFICATE_LACKS_HOST.of(TLS, message));
     }
   }
 }

@@ -31,12 +31,10 @@ public final class DiskChecks {
             .add(disk);
       }
       if (disk.isIndexFull()) {
-        findings.add(
-            Diagnosis.INDEX_FULL.of(
-                "store.disks",
-                "the block index, not the budget, makes %s evict: it holds %s of a budget of %s"
-                    .formatted(
-                        disk.path(), Human.bytes(disk.bytes()), Human.bytes(disk.budgetBytes()))));
+        String message =
+            "the block index, not the budget, makes %s evict: it holds %s of a budget of %s"
+                .formatted(disk.path(), Human.bytes(disk.bytes()), Human.bytes(disk.budgetBytes()));
+        findings.add(Diagnosis.INDEX_FULL.of("store.disks", message));
       }
     }
     double fill = (double) store.usedBytes() / Math.max(1, store.capacityBytes());
@@ -48,9 +46,8 @@ public final class DiskChecks {
       checkType(
           "node.stateDir", stateDirectory.toString(), Files.getFileStore(stateDirectory), findings);
     } else {
-      findings.add(
-          Diagnosis.STATE_UNWRITABLE.of(
-              "node.stateDir", stateDirectory + " is full, missing or read-only"));
+      String message = stateDirectory + " is full, missing or read-only";
+      findings.add(Diagnosis.STATE_UNWRITABLE.of("node.stateDir", message));
     }
     return findings;
   }
@@ -58,10 +55,9 @@ public final class DiskChecks {
   private static void checkType(
       String setting, String path, FileStore fileSystem, List<Finding> findings) {
     if (NOT_LOCAL.matcher(fileSystem.type()).matches()) {
-      findings.add(
-          Diagnosis.DISK_NOT_LOCAL.of(
-              setting,
-              "%s (%s) is on %s, not on a local disk".formatted(path, setting, fileSystem.type())));
+      String message =
+          "%s (%s) is on %s, not on a local disk".formatted(path, setting, fileSystem.type());
+      findings.add(Diagnosis.DISK_NOT_LOCAL.of(setting, message));
     }
   }
 
@@ -74,11 +70,10 @@ public final class DiskChecks {
     long room = Math.max(0, stored + freeBytes - first.freeFloorBytes());
     // Disks fill only about evenly, so a tenth may be missing.
     if (!first.isFull() && room < budget / 10 * 9) {
-      findings.add(
-          Diagnosis.DISK_OVERCOMMITTED.of(
-              "store.disks",
-              "the file system of %s has room for %s of blocks, but budgets of %s"
-                  .formatted(first.path(), Human.bytes(room), Human.bytes(budget))));
+      String message =
+          "the file system of %s has room for %s of blocks, but budgets of %s"
+              .formatted(first.path(), Human.bytes(room), Human.bytes(budget));
+      findings.add(Diagnosis.DISK_OVERCOMMITTED.of("store.disks", message));
     }
   }
 }

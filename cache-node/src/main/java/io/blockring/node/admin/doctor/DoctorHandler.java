@@ -55,9 +55,8 @@ public final class DoctorHandler {
     Gatherer.Answers<ClockOffset> answers =
         gatherer.ask(timeout, (node, left) -> examine(node, left, merged));
     for (Unanswered node : answers.unanswered()) {
-      merged.add(
-          node.getNode(),
-          Diagnosis.NODE_SILENT.of("", "the node does not answer: " + node.getReason()));
+      String message = "the node does not answer: " + node.getReason();
+      merged.add(node.getNode(), Diagnosis.NODE_SILENT.of("", message));
     }
     compareClocks(answers.byNode(), merged);
     List<Finding> all = merged.worstFirst();

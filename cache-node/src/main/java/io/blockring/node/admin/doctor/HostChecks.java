@@ -36,27 +36,23 @@ public final class HostChecks {
     long allowedFiles = system.getMaxFileDescriptorCount();
     long neededFiles = settings.openFilesNeeded();
     if (allowedFiles >= 0 && allowedFiles < neededFiles) {
-      findings.add(
-          Diagnosis.OPEN_FILES_LOW.of(
-              "",
-              "the node may open %d files, but may need %d".formatted(allowedFiles, neededFiles)));
+      String message =
+          "the node may open %d files, but may need %d".formatted(allowedFiles, neededFiles);
+      findings.add(Diagnosis.OPEN_FILES_LOW.of("", message));
     }
     long hostBytes = HostShare.current().hostBytes();
     long nodeBytes = memory.totalBytes();
     if (nodeBytes > hostBytes / 4 * 3) {
-      findings.add(
-          Diagnosis.MEMORY_LOW.of(
-              "limits.memory",
-              "the node may take %s of %s, which leaves the page cache less than a quarter"
-                  .formatted(Human.bytes(nodeBytes), Human.bytes(hostBytes))));
+      String message =
+          "the node may take %s of %s, which leaves the page cache less than a quarter"
+              .formatted(Human.bytes(nodeBytes), Human.bytes(hostBytes));
+      findings.add(Diagnosis.MEMORY_LOW.of("limits.memory", message));
     }
     int processors = system.getAvailableProcessors();
-    if (settings.limits().cpu() > processors) {
-      findings.add(
-          Diagnosis.PROCESSORS_LOW.of(
-              "limits.cpu",
-              "limits.cpu is %d, but the node gets only %d"
-                  .formatted(settings.limits().cpu(), processors)));
+    int cpu = settings.limits().cpu();
+    if (cpu > processors) {
+      String message = "limits.cpu is %d, but the node gets only %d".formatted(cpu, processors);
+      findings.add(Diagnosis.PROCESSORS_LOW.of("limits.cpu", message));
     }
     findings.addAll(heldBack(settings, memory, HostShare.current(), wholeHost()));
     return findings;
@@ -125,18 +121,16 @@ public final class HostChecks {
     if (numbers.lookingAt()) {
       int[] version = {Integer.parseInt(numbers.group(1)), Integer.parseInt(numbers.group(2))};
       if (Arrays.compare(version, RELEASE_FOR_MOUNTS) < 0) {
-        findings.add(
-            Diagnosis.KERNEL_OLD.of(
-                "",
-                "on Linux " + release + " a mount has no passthrough, and ends with its daemon"));
+        String message =
+            "on Linux " + release + " a mount has no passthrough, and ends with its daemon";
+        findings.add(Diagnosis.KERNEL_OLD.of("", message));
       }
     }
     if (backlog < HttpPort.BACKLOG) {
-      findings.add(
-          Diagnosis.KERNEL_BACKLOG_LOW.of(
-              "net.core.somaxconn",
-              "net.core.somaxconn is %d, but the ports ask for %d waiting connections"
-                  .formatted(backlog, HttpPort.BACKLOG)));
+      String message =
+          "net.core.somaxconn is %d, but the ports ask for %d waiting connections"
+              .formatted(backlog, HttpPort.BACKLOG);
+      findings.add(Diagnosis.KERNEL_BACKLOG_LOW.of("net.core.somaxconn", message));
     }
     return findings;
   }

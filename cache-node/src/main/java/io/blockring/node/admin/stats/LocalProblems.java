@@ -83,11 +83,9 @@ public final class LocalProblems {
     if (last != null
         && nowNanos - last.atNanos() < RECENT_NANOS
         && !hasOutageEndedSince.test(last.atNanos())) {
-      problems.add(
-          Problems.affectingReaders(
-              "reads_failing",
-              nodeId,
-              "a read failed " + seconds(nowNanos - last.atNanos()) + " s ago: " + last.message()));
+      String message =
+          "a read failed " + seconds(nowNanos - last.atNanos()) + " s ago: " + last.message();
+      problems.add(Problems.affectingReaders("reads_failing", nodeId, message));
     }
     for (String message : spentBudgets.get()) {
       problems.add(Problems.affectingReaders("budget_spent", nodeId, message));
@@ -106,11 +104,8 @@ public final class LocalProblems {
     }
     long nanos = Math.min(avoided.sinceNanos(), nowNanos - peer.sinceNanos);
     if (nanos >= DETECTION_NANOS && nanos - avoided.lastFaultNanos() >= SAME_FAULT_NANOS) {
-      problems.add(
-          Problems.degraded(
-              Problems.NODE_SLOW,
-              peer.id,
-              avoided.because() + "; asked last for " + seconds(nanos) + " s"));
+      String message = avoided.because() + "; asked last for " + seconds(nanos) + " s";
+      problems.add(Problems.degraded(Problems.NODE_SLOW, peer.id, message));
     }
   }
 

@@ -111,17 +111,11 @@ public final class MountReports {
 
     long now = epochMillis.getAsLong();
     Mount mount = new Mount(client, printable(path, VolumePath.MAX_BYTES));
-    Failure failure =
-        io + access == 0 && report.getLastError().isEmpty()
-            ? null
-            : new Failure(
-                mount,
-                now - atMost(report.getLastErrorAgeMicros(), MAX_MICROS) / 1_000,
-                printable(report.getLastError(), MAX_MESSAGE_CHARS));
-    keep(
-        mount,
-        new Span(now - span / 1_000, now, (float) names / span, (float) bytes / span),
-        failure);
+    Span waits = new Span(now - span / 1_000, now, (float) names / span, (float) bytes / span);
+    boolean hasFailed = io + access > 0 || !report.getLastError().isEmpty();
+    long failedMillis = now - atMost(report.getLastErrorAgeMicros(), MAX_MICROS) / 1_000;
+    String error = printable(report.getLastError(), MAX_MESSAGE_CHARS);
+    keep(mount, waits, hasFailed ? new Failure(mount, failedMillis, error) : null);
   }
 
   private synchronized void keep(Mount mount, Span span, @Nullable Failure failure) {
