@@ -7,6 +7,7 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.read.ReadException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -227,16 +228,13 @@ public final class ParallelListing {
   /** Returns the range with the most pages since its last division, if it may be divided. */
   @GuardedBy("this")
   private @Nullable Range divisible() {
-    Range longest = null;
-    if (isDivisible && spareRequests() > 0) {
-      for (Range range : active) {
-        if (range.pages >= range.pagesAtNextDivision
-            && (longest == null || range.pages > longest.pages)) {
-          longest = range;
-        }
-      }
+    if (!isDivisible || spareRequests() <= 0) {
+      return null;
     }
-    return longest;
+    return active.stream()
+        .filter(range -> range.pages >= range.pagesAtNextDivision)
+        .max(Comparator.comparingLong(range -> range.pages))
+        .orElse(null);
   }
 
   /** Divides a range at known places, for the idle workers. Returns whether it knew any. */

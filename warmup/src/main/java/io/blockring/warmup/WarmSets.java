@@ -64,11 +64,8 @@ public final class WarmSets {
     requireAtMost("ttlSeconds", set.getTtlSeconds(), MAX_TTL_SECONDS);
     requireAtMost("bytesPerSecond", set.getBytesPerSecond(), Long.MAX_VALUE);
     requireAtMost("bytes of all fields", set.build().getSerializedSize(), MAX_BYTES);
-    require(
-        PRIORITIES.contains(set.getPriority()),
-        "priority",
-        set.getPriority(),
-        "high, normal or low");
+    String priority = set.getPriority();
+    require(PRIORITIES.contains(priority), "priority", priority, "high, normal or low");
     if (!set.getSchedule().isEmpty()) {
       set.setSchedule(CronSchedule.parse(set.getSchedule()).text());
     }

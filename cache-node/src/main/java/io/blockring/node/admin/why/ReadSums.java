@@ -192,7 +192,7 @@ final class ReadSums {
     if (window.mark(ticks, fromMillis, toMillis)) {
       SampledSave.Builder sum =
           saves.computeIfAbsent(List.of(client, cause), _ -> report.addSavesBuilder());
-      ticks.or(BitSet.valueOf(sum.getTicks().toByteArray()));
+      ticks.or(Window.bits(sum.getTicks()));
       sum.setClient(client).setPath(path).setCause(cause).setTicks(Window.wire(ticks));
     }
   }

@@ -152,7 +152,7 @@ final class Reports {
   /** Adds what is known of the blamed node, and the problems that readers notice. */
   private static void addHealth(String node, Map<String, Stats> byNode, ReadReport.Builder report) {
     SampledReads reads = byNode.getOrDefault(node, Stats.getDefaultInstance()).getReads();
-    int stalled = Window.count(reads.getStalledTicks());
+    int stalled = Window.bits(reads.getStalledTicks()).cardinality();
     if (stalled > 0 && report.getCause() == ReadCause.SLOW_NODE) {
       report.addEvidence(
           "The process of %s stood still for %d ms.".formatted(node, stalled * Window.TICK_MILLIS));

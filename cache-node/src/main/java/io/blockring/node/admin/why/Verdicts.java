@@ -159,9 +159,7 @@ final class Verdicts {
   /** Returns the ticks in which a reader had requests, and the short pauses between them. */
   private BitSet readingTicks(Map<String, SampledReader> atNodes) {
     BitSet active = new BitSet();
-    atNodes
-        .values()
-        .forEach(part -> active.or(BitSet.valueOf(part.getActiveTicks().toByteArray())));
+    atNodes.values().forEach(part -> active.or(Window.bits(part.getActiveTicks())));
     BitSet reading = new BitSet();
     for (int tick = Math.max(0, active.nextSetBit(0)); tick < active.length(); tick++) {
       int pause = active.nextSetBit(tick) - active.previousSetBit(tick);
@@ -313,7 +311,7 @@ final class Verdicts {
       List<SampledWait> before = atPeer == null ? List.of() : atPeer.getWaitsList();
       SampledWait longest =
           before.stream()
-              .max(Comparator.comparingInt(one -> Window.count(one.getTicks())))
+              .max(Comparator.comparingInt(one -> Window.bits(one.getTicks()).cardinality()))
               .orElse(wait);
       boolean isExplained =
           longest.getCause() == ReadCause.SLOW_DISK || longest.getCause() == ReadCause.SLOW_LINK;

@@ -35,8 +35,8 @@ record Window(long untilMillis) {
     return ByteString.copyFrom(ticks.toByteArray());
   }
 
-  static int count(ByteString ticks) {
-    return BitSet.valueOf(ticks.toByteArray()).cardinality();
+  static BitSet bits(ByteString ticks) {
+    return BitSet.valueOf(ticks.toByteArray());
   }
 
   static boolean has(ByteString ticks, int tick) {
