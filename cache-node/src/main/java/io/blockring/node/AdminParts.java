@@ -46,7 +46,7 @@ import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.warm.DeclaredWarmSets;
 import io.blockring.node.write.WriteProgress;
 import io.blockring.store.StoreStatistics;
-import io.blockring.wire.v1.DeclaredObject;
+import io.blockring.wire.v1.DeclaredObject.Kind;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.MountReport;
 import io.blockring.wire.v1.Problem;
@@ -102,14 +102,10 @@ final class AdminParts {
             node.handoff,
             node.warmups::runningHere,
             reads::report);
+    DeclaredWarmSets warmSets = new DeclaredWarmSets(node.warmSets);
     declared =
         new DeclaredObjects(
-            node.clusterState,
-            Map.of(
-                DeclaredObject.Kind.VOLUME,
-                node.declaredVolumes,
-                DeclaredObject.Kind.WARM_SET,
-                new DeclaredWarmSets(node.warmSets)));
+            node.clusterState, Map.of(Kind.VOLUME, node.declaredVolumes, Kind.WARM_SET, warmSets));
     NodeMeters.show(node, mounts, unsaved, declared::drifted);
     node.buffers.pools().forEach(this::watch);
   }

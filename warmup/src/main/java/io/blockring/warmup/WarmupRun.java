@@ -120,11 +120,9 @@ final class WarmupRun {
   }
 
   private Warmup run(Callable<State> work) {
-    State end = State.CANCELLED;
+    State end;
     try {
-      if (begin()) {
-        end = work.call();
-      }
+      end = begin() ? work.call() : State.CANCELLED;
     } catch (InterruptedException e) {
       end = State.CANCELLED; // Only cancel() interrupts the thread of a run.
     } catch (Exception e) {

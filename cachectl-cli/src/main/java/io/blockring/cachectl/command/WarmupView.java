@@ -8,16 +8,13 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.client.units.Human;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Set;
 
 /** Shows the progress and the result of warm-ups. */
 record WarmupView(Invocation invocation) {
 
-  static boolean isRunning(Json warmup) throws CommandFailure {
-    return switch (warmup.text("state")) {
-      case "waiting", "paused", "listing", "fetching", "checking" -> true;
-      default -> false;
-    };
-  }
+  private static final Set<String> RUNNING =
+      Set.of("waiting", "paused", "listing", "fetching", "checking");
 
   /**
    * Shows progress until the warm-up has ended or {@code --timeout} has passed, and then the last
@@ -28,7 +25,7 @@ record WarmupView(Invocation invocation) {
     String name = first.object("set").text("name");
     ProgressLine progress = new ProgressLine(invocation);
     Json answer = first;
-    while (isRunning(answer) && !waiting.isOver()) {
+    while (RUNNING.contains(answer.text("state")) && !waiting.isOver()) {
       progress.show(answer, answer.text("state"), fraction(answer), line(answer));
       answer = waiting.nextOrEnd(client, Request.get("warmups", name));
     }

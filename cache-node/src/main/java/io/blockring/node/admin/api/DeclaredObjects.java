@@ -180,12 +180,9 @@ public record DeclaredObjects(ClusterState clusterState, Map<Kind, Declarable> k
         things.put(name, settings);
       }
     }
-    return change(
-        kind,
-        name,
-        owner.isEmpty() && applied != null ? applied.getOwner() : owner,
-        before == null ? Change.CREATED : isSame ? Change.UNCHANGED : Change.CHANGED,
-        differences);
+    String shownOwner = owner.isEmpty() && applied != null ? applied.getOwner() : owner;
+    Change change = before == null ? Change.CREATED : isSame ? Change.UNCHANGED : Change.CHANGED;
+    return change(kind, name, shownOwner, change, differences);
   }
 
   private static DeclaredChange change(

@@ -70,21 +70,18 @@ public final class HostChecks {
     int processors = settings.limits().processors(seen);
     if (whole.processors() > HostShare.BASE_PROCESSORS && processors <= whole.processors() / 2) {
       boolean isSet = settings.limits().cpu() > 0;
-      findings.add(
-          heldBack(
-              isSet ? "limits.cpu" : processors < seen.processors() ? "limits.memory" : CONTAINER,
-              "threads for %d processors".formatted(processors),
-              whole.processors()));
+      String limit =
+          isSet ? "limits.cpu" : processors < seen.processors() ? "limits.memory" : CONTAINER;
+      String allowed = "threads for %d processors".formatted(processors);
+      findings.add(heldBack(limit, allowed, whole.processors()));
     }
     if (whole.bufferBytes() > HostShare.BASE_BUFFER_BYTES
         && memory.inFlightBytes() <= whole.bufferBytes() / 2) {
       boolean isSet = settings.limits().bytesInFlight().unit() != Amount.Unit.AUTO;
       boolean isSqueezed = memory.inFlightBytes() < seen.bufferBytes();
-      findings.add(
-          heldBack(
-              isSet ? "limits.bytesInFlight" : isSqueezed ? "limits.memory" : CONTAINER,
-              Human.bytes(memory.inFlightBytes()) + " in flight",
-              Human.bytes(whole.bufferBytes())));
+      String limit = isSet ? "limits.bytesInFlight" : isSqueezed ? "limits.memory" : CONTAINER;
+      String allowed = Human.bytes(memory.inFlightBytes()) + " in flight";
+      findings.add(heldBack(limit, allowed, Human.bytes(whole.bufferBytes())));
     }
     return findings;
   }
