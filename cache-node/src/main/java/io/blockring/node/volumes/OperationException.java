@@ -1,8 +1,8 @@
 package io.blockring.node.volumes;
 
+import com.google.common.collect.ImmutableMap;
 import io.blockring.client.read.ReadException;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
@@ -67,10 +67,7 @@ public final class OperationException extends Exception {
   /** Refuses an input, and names it with its value and its limit. */
   public static OperationException badInput(String name, String value, String limit) {
     String shown = value.length() <= 200 ? value : value.substring(0, 200) + "…";
-    Map<String, String> input = new LinkedHashMap<>();
-    input.put("input", name);
-    input.put("value", shown);
-    input.put("limit", limit);
+    Map<String, String> input = ImmutableMap.of("input", name, "value", shown, "limit", limit);
     String message = name + " is '" + shown + "', but must be " + limit;
     return new OperationException(Kind.BAD_INPUT, message, Duration.ZERO, input);
   }

@@ -70,12 +70,7 @@ public record Element(String name, String text, List<Element> children) {
   }
 
   public Element first(String child) {
-    for (Element one : children) {
-      if (one.name.equals(child)) {
-        return one;
-      }
-    }
-    return NONE;
+    return children.stream().filter(one -> one.name.equals(child)).findFirst().orElse(NONE);
   }
 
   /** Returns the text of a child; empty when there is none. */
