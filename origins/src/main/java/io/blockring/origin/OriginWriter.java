@@ -90,13 +90,17 @@ public interface OriginWriter {
   }
 
   /** Returns whether {@link #complete} takes an upload's headers, and not {@link #begin}. */
-  boolean takesHeadersLast();
+  default boolean takesHeadersLast() {
+    return false;
+  }
 
   /** Returns the headers that give another object this one's properties; none for a missing key. */
   Map<String, String> properties(String key) throws OriginException;
 
   /** Returns whether each write gets an ETag of its own, so that no identity needs a write id. */
-  boolean hasUniqueEtags();
+  default boolean hasUniqueEtags() {
+    return false;
+  }
 
   /** Stores an object in one request. If {@code bytes} throws, nothing is stored. */
   Stored put(String key, Map<String, String> headers, @Nullable String expectedEtag, Bytes bytes)

@@ -45,16 +45,6 @@ record S3Writer(S3Origin origin) implements OriginWriter {
       Pattern.compile("(.*" + Pattern.quote(Origin.PROBE_KEY) + "-\\w+-)\\w+");
 
   @Override
-  public boolean hasUniqueEtags() {
-    return false;
-  }
-
-  @Override
-  public boolean takesHeadersLast() {
-    return false;
-  }
-
-  @Override
   public Stored put(String key, Map<String, String> headers, @Nullable String etag, Bytes bytes)
       throws OriginException {
     Answer answer = send("PUT", key, Map.of(), expecting(etag, headers), bytes, () -> {});
