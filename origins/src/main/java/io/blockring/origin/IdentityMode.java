@@ -28,11 +28,8 @@ public enum IdentityMode {
         return mode;
       }
     }
-    throw new IllegalArgumentException(
-        "identity: '%s' is none of %s"
-            .formatted(
-                label,
-                String.join(", ", Arrays.stream(values()).map(IdentityMode::label).toList())));
+    String labels = String.join(", ", Arrays.stream(values()).map(IdentityMode::label).toList());
+    throw new IllegalArgumentException("identity: '%s' is none of %s".formatted(label, labels));
   }
 
   /** Returns the strong identity in a store's answer, or null. What the answer lacks is empty. */

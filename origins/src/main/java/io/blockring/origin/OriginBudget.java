@@ -270,18 +270,11 @@ public final class OriginBudget {
         isReader
             ? Duration.ofMillis(Math.max(1, midnight - epochMillis.getAsLong()))
             : Duration.ofSeconds(1);
-    return OriginException.ofCaller(
-        Kind.THROTTLED,
+    String share = ", and %s may use %d".formatted(grant.trafficClass.label(), unreserved(today));
+    String why =
         "%s: no room for %d more%s before 00:00 UTC"
-            .formatted(
-                describe(),
-                grant.bytes,
-                isReader
-                    ? ""
-                    : ", and %s may use %d"
-                        .formatted(grant.trafficClass.label(), unreserved(today))),
-        retryAfter,
-        null);
+            .formatted(describe(), grant.bytes, isReader ? "" : share);
+    return OriginException.ofCaller(Kind.THROTTLED, why, retryAfter, null);
   }
 
   private OriginException tooSlow(Grant grant, long pause) {

@@ -80,12 +80,8 @@ final class GcsCredentials {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       if (cause instanceof HttpResponseException answer) {
         int status = answer.getStatusCode();
-        String why =
-            "the token service answers "
-                + status
-                + " "
-                + Objects.toString(answer.getContent(), "").replaceAll("\\s+", " ");
-        throw new CredentialsFailure(why, status, e);
+        String text = Objects.toString(answer.getContent(), "").replaceAll("\\s+", " ");
+        throw new CredentialsFailure("the token service answers " + status + " " + text, status, e);
       }
       throw new CredentialsFailure(HostNetwork.whyNoAnswer(e), false, e);
     }

@@ -74,19 +74,14 @@ final class GcsOrigin extends CloudOrigin {
         settings.endpoint().isEmpty() ? HostNetwork.variable("STORAGE_EMULATOR_HOST") : "";
     String file = settings.credentials().text("file");
     this.bucket = settings.location().bucket();
-    this.endpoint =
-        Stream.of(
-                settings.endpoint(),
-                emulator,
-                HostNetwork.variable("CLOUDSDK_API_ENDPOINT_OVERRIDES_STORAGE"),
-                "https://storage.googleapis.com")
+    String override = HostNetwork.variable("CLOUDSDK_API_ENDPOINT_OVERRIDES_STORAGE");
+    String given =
+        Stream.of(settings.endpoint(), emulator, override)
             .filter(one -> !one.isEmpty())
-            .map(
-                one ->
-                    (one.contains("://") ? one : "http://" + one)
-                        .replaceFirst("(/storage/v1)?/?$", ""))
             .findFirst()
-            .orElseThrow();
+            .orElse("https://storage.googleapis.com");
+    this.endpoint =
+        (given.contains("://") ? given : "http://" + given).replaceFirst("(/storage/v1)?/?$", "");
     // Google's libraries send an emulator no credentials either.
     boolean isAnonymous =
         settings.credentials().flag("anonymous") || (!emulator.isEmpty() && file.isEmpty());
@@ -112,12 +107,8 @@ final class GcsOrigin extends CloudOrigin {
     if (etag != null) {
       headers.put("x-goog-if-generation-match", tag(etag));
     }
-    Download<ResponseHead> answer =
-        send(
-            range.isEmpty() ? "HEAD" : "GET",
-            "/" + bucket + "/" + Http.encode(name),
-            headers,
-            null);
+    String path = "/" + bucket + "/" + Http.encode(name);
+    Download<ResponseHead> answer = send(range.isEmpty() ? "HEAD" : "GET", path, headers, null);
     ResponseHead head = answer.head();
     if (head.status() >= 300) {
       throw refusal(name, head, Element.parse(answer.readAll(Element.MAX_BYTES)));

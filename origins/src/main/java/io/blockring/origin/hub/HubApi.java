@@ -153,14 +153,11 @@ record HubApi(HubClient client, AllowList allowed) {
   }
 
   static Document document(Reply reply) throws OriginException {
+    String refusal = "the Hub refuses this request. " + reply.head().header("x-error-message");
     JsonNode json =
         reply.head().status() == 200
             ? reply.as(JsonNode.class)
-            : HubClient.JSON
-                .createObjectNode()
-                .put(
-                    "error",
-                    "the Hub refuses this request. " + reply.head().header("x-error-message"));
+            : HubClient.JSON.createObjectNode().put("error", refusal);
     if (json instanceof ObjectNode description && json.has("siblings")) {
       description.putArray("siblings"); // The tree has the files.
     }
@@ -251,10 +248,8 @@ record HubApi(HubClient client, AllowList allowed) {
       long deadlineNanos)
       throws OriginException {
     String path = file.name().substring(repository.snapshot(commit).length());
-    URI uri =
-        client.uri(
-            "/%s/resolve/%s/%s"
-                .formatted(repository, commit, Http.encode(path).replace("%2F", "/")));
+    String encoded = Http.encode(path).replace("%2F", "/");
+    URI uri = client.uri("/%s/resolve/%s/%s".formatted(repository, commit, encoded));
     return wasRefused || file.size() > Blocks.DEFAULT_BLOCK_BYTES
         ? client.resolve(uri, token, deadlineNanos)
         : new Address(uri, token);

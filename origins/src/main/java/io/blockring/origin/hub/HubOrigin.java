@@ -267,11 +267,8 @@ public final class HubOrigin implements Origin, Registry {
       return new ListPage(List.of(), "");
     }
     String after = Objects.requireNonNullElse(startAfter, "");
-    List<Entry> names =
-        ask(
-                new Question.Listing(isRestricted, prefix, delimiter, after, maxKeys + 1),
-                deadlineNanos)
-            .files();
+    Question listing = new Question.Listing(isRestricted, prefix, delimiter, after, maxKeys + 1);
+    List<Entry> names = ask(listing, deadlineNanos).files();
     List<Entry> page = names.stream().limit(maxKeys).toList();
     return new ListPage(page, names.size() > maxKeys ? page.getLast().name() : "");
   }

@@ -173,22 +173,17 @@ final class Keeper {
             ? anybody
             : verdict(repository, token, deadlineNanos);
     if (own == Access.GRANTED) {
-      readerTokens
-          .asMap()
-          .merge(
-              repository,
-              List.of(token),
-              (earlier, last) ->
-                  Stream.concat(last.stream(), earlier.stream())
-                      .distinct()
-                      .limit(MAX_TOKENS)
-                      .toList());
+      readerTokens.asMap().merge(repository, List.of(token), Keeper::latestFirst);
     }
     if (own != Access.NOT_FOUND) {
       return own;
     }
     // A removed repository stays public in a mirror, unless that may have copied gated ones.
     return !sharesGated && isArchived(repository, anybody, deadlineNanos) ? Access.PUBLIC : anybody;
+  }
+
+  private static List<String> latestFirst(List<String> earlier, List<String> last) {
+    return Stream.concat(last.stream(), earlier.stream()).distinct().limit(MAX_TOKENS).toList();
   }
 
   private Access verdict(Repository repository, String token, long deadlineNanos)

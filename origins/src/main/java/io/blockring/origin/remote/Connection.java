@@ -84,11 +84,8 @@ final class Connection extends SimpleChannelInboundHandler<HttpObject> {
     if (proxy != null && proxy.getUserInfo() != null) {
       String user =
           proxy.getUserInfo().contains(":") ? proxy.getUserInfo() : proxy.getUserInfo() + ":";
-      request
-          .headers()
-          .set(
-              "Proxy-Authorization",
-              "Basic " + Base64.getEncoder().encodeToString(user.getBytes(UTF_8)));
+      String encoded = Base64.getEncoder().encodeToString(user.getBytes(UTF_8));
+      request.headers().set("Proxy-Authorization", "Basic " + encoded);
     }
     Exchange own = new Exchange(channel, timeoutNanos);
     hasBody = content != null && content.length() > 0;

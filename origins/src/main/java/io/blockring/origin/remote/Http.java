@@ -290,12 +290,10 @@ public final class Http implements AutoCloseable {
       String host = uri.getHost() + ":" + Proxies.port(uri);
       try (var answer =
           connection.send(request(HttpMethod.CONNECT, host, host), null, timeout.toNanos())) {
-        if (answer.head().status() != 200) {
+        int status = answer.head().status();
+        if (status != 200) {
           throw new IOException(
-              "the proxy refuses a tunnel to "
-                  + host
-                  + " with the status "
-                  + answer.head().status());
+              "the proxy refuses a tunnel to " + host + " with the status " + status);
         }
         answer.readAll(0);
       }
@@ -306,11 +304,8 @@ public final class Http implements AutoCloseable {
   private void encrypt(Channel channel, URI uri, Function<SSLEngine, SslHandler> boring)
       throws IOException {
     if (uri.getScheme().equals("https")) {
-      SslHandler tls =
-          network
-              .tls()
-              .newHandler(
-                  channel.alloc(), uri.getHost().replaceAll("^\\[|[].]$", ""), Proxies.port(uri));
+      String host = uri.getHost().replaceAll("^\\[|[].]$", "");
+      SslHandler tls = network.tls().newHandler(channel.alloc(), host, Proxies.port(uri));
       if (tls.engine() instanceof ReferenceCounted) {
         tls = boring.apply(tls.engine());
         tls.setWrapDataSize(0); // BoringSSL makes one buffer of whole records from each write.

@@ -44,11 +44,9 @@ public record RangeCheck(
       throw broken("status " + status);
     }
     if (contentLength == null || contentLength > maxBytes) {
+      String sent = contentLength == null ? "no Content-Length" : contentLength + " bytes";
       throw broken(
-          "answered 200 with %s to a range of %s: it ignores Range"
-              .formatted(
-                  contentLength == null ? "no Content-Length" : contentLength + " bytes",
-                  maxBytes));
+          "answered 200 with %s to a range of %s: it ignores Range".formatted(sent, maxBytes));
     }
     return new Expected(metadata.apply(contentLength), contentLength.intValue());
   }

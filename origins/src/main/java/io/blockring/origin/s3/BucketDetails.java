@@ -97,11 +97,9 @@ public record BucketDetails(S3Origin origin) {
       throws OriginException, Rejection {
     String what = question("HEAD", key).what() + " part " + number;
     Map<String, String> query = Map.of("partNumber", "" + number);
-    ResponseHead head =
-        ask(
-            new Question(what, true),
-            deadlineNanos,
-            () -> origin.answers.head(origin.prefix + key, query, Map.of("if-match", etag)));
+    Callable<ResponseHead> send =
+        () -> origin.answers.head(origin.prefix + key, query, Map.of("if-match", etag));
+    ResponseHead head = ask(new Question(what, true), deadlineNanos, send);
     if (!S3Identities.etag(head).equals(etag)) {
       throw new OriginException(
           Kind.CHANGED, what + ": the ETag is " + head.header("etag") + ", not " + etag);
@@ -144,12 +142,10 @@ public record BucketDetails(S3Origin origin) {
       }
     }
     Question question = question("LIST", prefix + "?versions");
-    return ask(
-        question,
-        deadlineNanos,
-        () ->
-            versions(
-                question, origin.answers.list(origin.prefix + prefix, delimiter, maxKeys, more)));
+    String asked = origin.prefix + prefix;
+    Callable<VersionPage> send =
+        () -> versions(question, origin.answers.list(asked, delimiter, maxKeys, more));
+    return ask(question, deadlineNanos, send);
   }
 
   private VersionPage versions(Question question, S3Answers.Page page) throws OriginException {

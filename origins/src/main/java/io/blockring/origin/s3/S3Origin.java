@@ -198,20 +198,14 @@ public final class S3Origin extends BucketOrigin {
       // Older versions of MinIO list nothing after a name that sorts before the prefix.
       more.put("start-after", prefix + start + (query.isStartFolded() ? LAST_CHARACTER : ""));
     }
-    String asked =
-        prefix
-            + (isDirectoryBucket(bucket)
-                ? folder.substring(0, folder.lastIndexOf('/') + 1)
-                : folder);
+    String parent = folder.substring(0, folder.lastIndexOf('/') + 1);
+    String asked = prefix + (isDirectoryBucket(bucket) ? parent : folder);
     S3Answers.Page page = answers.list(asked, delimiter, maxKeys, more);
     List<ListPage.Entry> entries = new ArrayList<>();
     for (Element object : page.root().all("Contents")) {
       String storageClass = object.text("StorageClass");
-      entries.add(
-          entry(
-              relative(page.name(object, "Key"), asked),
-              object,
-              storageClass.equals("STANDARD") ? "" : storageClass));
+      String name = relative(page.name(object, "Key"), asked);
+      entries.add(entry(name, object, storageClass.equals("STANDARD") ? "" : storageClass));
     }
     for (Element folded : page.root().all("CommonPrefixes")) {
       entries.add(new ListPage.Entry(relative(page.name(folded, "Prefix"), asked), true, 0, "", 0));

@@ -167,11 +167,9 @@ record S3Writer(S3Origin origin) implements OriginWriter {
     if (!head.headers().getOrDefault("x-amz-tagging-count", "0").equals("0")) {
       Element tags = send("GET", key, Map.of("tagging", ""), Map.of()).document;
       for (Element tag : tags.first("TagSet").all("Tag")) {
-        String pair =
-            SdkHttpUtils.urlEncode(tag.text("Key"))
-                + "="
-                + SdkHttpUtils.urlEncode(tag.text("Value"));
-        kept.merge("x-amz-tagging", pair, (earlier, next) -> earlier + "&" + next);
+        String name = SdkHttpUtils.urlEncode(tag.text("Key"));
+        String value = SdkHttpUtils.urlEncode(tag.text("Value"));
+        kept.merge("x-amz-tagging", name + "=" + value, (earlier, next) -> earlier + "&" + next);
       }
     }
     return kept;
