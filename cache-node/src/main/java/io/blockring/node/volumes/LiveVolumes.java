@@ -161,11 +161,8 @@ public final class LiveVolumes implements AutoCloseable {
   }
 
   private Problem notOpen(String name, String reason) {
-    return problem(
-        Health.READERS_AFFECTED,
-        "volume_not_open",
-        name,
-        "it is declared, and not open there: " + reason);
+    String message = "it is declared, and not open there: " + reason;
+    return problem(Health.READERS_AFFECTED, "volume_not_open", name, message);
   }
 
   private Problem problem(Health health, String code, String name, String message) {

@@ -169,22 +169,19 @@ public final class Mirrors implements AutoCloseable {
   }
 
   private MirrorStatus status(Mirror mirror) {
+    Volume volume = mirror.volume();
+    boolean answers = volume.health().outage() == null;
     MirrorStatus report =
-        mirror.replicator() == null
-            ? MirrorStatus.getDefaultInstance()
-            : report(mirror.volume().name());
+        mirror.replicator() == null ? MirrorStatus.getDefaultInstance() : report(volume.name());
     return report.toBuilder()
-        .setVolume(mirror.volume().name())
-        .setSource(mirror.volume().settings().source().url())
-        .setOrigin(mirror.volume().settings().origin().url())
+        .setVolume(volume.name())
+        .setSource(volume.settings().source().url())
+        .setOrigin(volume.settings().origin().url())
         .setCopied(report.getCopied()) // Nothing yet is 0, not null.
-        .setRateBytesPerSecond(mirror.volume().settings().mirror().rate().bytes())
+        .setRateBytesPerSecond(volume.settings().mirror().rate().bytes())
         .setOriginState(bucket(localBreaker(mirror)))
-        .setSourceState(
-            mirror.volume().health().outage() == null
-                ? MirrorStatus.Bucket.ANSWERS
-                : MirrorStatus.Bucket.LEFT_ALONE)
-        .setStaleAnswers(mirror.volume().health().staleAnswers())
+        .setSourceState(answers ? MirrorStatus.Bucket.ANSWERS : MirrorStatus.Bucket.LEFT_ALONE)
+        .setStaleAnswers(volume.health().staleAnswers())
         .build();
   }
 
@@ -201,12 +198,8 @@ public final class Mirrors implements AutoCloseable {
       String volume = mirror.volume().name();
       Breaker own = localBreaker(mirror);
       if (own != null && own.isOpen()) {
-        problems.add(
-            Problems.degraded(
-                "own_bucket_down",
-                volume,
-                "its own bucket is left alone, misses come from the source region: "
-                    + own.reason()));
+        String effect = "its own bucket is left alone, misses come from the source region: ";
+        problems.add(Problems.degraded("own_bucket_down", volume, effect + own.reason()));
       }
 
       MirrorStatus report = report(mirror.volume().name());

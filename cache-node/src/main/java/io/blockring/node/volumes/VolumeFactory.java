@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.common.collect.Comparators;
 import io.blockring.client.flow.Breaker;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.TierName;
@@ -105,12 +106,8 @@ public record VolumeFactory(
   private LocalBucket localBucket(String name, VolumeSettings set) {
     Duration timeout = set.localTimeout();
     OriginSettings usual = settingsOf(set.origin(), set);
-    Duration connect = usual.limits().connectTimeout();
-    OriginLimits limits =
-        usual
-            .limits()
-            .withMaxAttempts(1)
-            .withTimeouts(connect.compareTo(timeout) < 0 ? connect : timeout, timeout, timeout);
+    Duration connect = Comparators.min(usual.limits().connectTimeout(), timeout);
+    OriginLimits limits = usual.limits().withMaxAttempts(1).withTimeouts(connect, timeout, timeout);
     var copies =
         Origins.openCopies(
             usual.withLimits(limits),

@@ -37,10 +37,8 @@ public record WarmSetFreshness(StoredWarmSets sets, PathFreshness paths, LongSup
                 ? VolumeSettings.Freshness.FOREVER
                 : Durations.parse(text);
         for (String path : entry.set().getPathsList()) {
-          byPath.merge(
-              path.endsWith("/") ? path.substring(0, path.length() - 1) : path,
-              freshness,
-              Comparators::min);
+          String bare = path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
+          byPath.merge(bare, freshness, Comparators::min);
         }
       }
     }

@@ -223,13 +223,12 @@ public final class Warmups implements AutoCloseable {
   }
 
   private static Problem problem(String set, Warmup end) {
+    long missing = end.getBytes().getTotal() - end.getBytes().getResident();
     String first =
         end.getFirstFailuresList().stream()
             .findFirst()
             .map(failure -> failure.getPath() + ": " + failure.getReason())
-            .orElse(
-                Human.bytes(end.getBytes().getTotal() - end.getBytes().getResident())
-                    + " are missing");
+            .orElse(Human.bytes(missing) + " are missing");
     String more = end.getFailures() < 2 ? "" : "; and " + (end.getFailures() - 1) + " more";
     long seconds = Math.max(0, System.currentTimeMillis() - end.getCheckedEpochMillis()) / 1_000;
     return Problems.degraded(

@@ -221,11 +221,9 @@ public final class Handoff implements AutoCloseable {
     if (store.statistics().copyBlocks() == 0) {
       return;
     }
-    BlockWalk walk =
-        walk(
-            true,
-            (view, slot, count) ->
-                Targets.owners(view.ring(), slot, count).contains(view.selfId()));
+    SlotTest isOwn =
+        (view, slot, count) -> Targets.owners(view.ring(), slot, count).contains(view.selfId());
+    BlockWalk walk = walk(true, isOwn);
     for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
       if (block.isCopy()
           && Targets.isOwnByRing(

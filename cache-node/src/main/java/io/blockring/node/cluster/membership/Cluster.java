@@ -498,15 +498,12 @@ public final class Cluster implements AutoCloseable {
     List<ControlAddress> away = new ArrayList<>();
     ClusterView now = view;
     // The view may lack a member whose record has just come.
-    records
-        .living()
-        .forEach(
-            (id, record) -> {
-              if (!id.equals(nodeId)) {
-                boolean isAlive = now.member(id).map(Member::isAlive).orElse(true);
-                (isAlive ? alive : away).add(MemberRecords.address(record).control());
-              }
-            });
+    for (Map.Entry<String, MemberRecord> one : records.living().entrySet()) {
+      if (!one.getKey().equals(nodeId)) {
+        boolean isAlive = now.member(one.getKey()).map(Member::isAlive).orElse(true);
+        (isAlive ? alive : away).add(MemberRecords.address(one.getValue()).control());
+      }
+    }
     return new StateExchanger.Peers(alive, away, List.copyOf(seeds.get()));
   }
 

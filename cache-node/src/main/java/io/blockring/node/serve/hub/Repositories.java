@@ -213,11 +213,8 @@ public final class Repositories {
       String revision = Objects.requireNonNullElse(url.group("revision"), "main");
       Snapshot snapshot = view.snapshot(revision.replace("%2F", "/"), scope);
       remember(snapshot);
-      return "/%s/%s%s"
-          .formatted(
-              view.volume().name(),
-              snapshot.folder(),
-              Objects.requireNonNullElse(url.group("path"), ""));
+      String path = Objects.requireNonNullElse(url.group("path"), "");
+      return "/" + view.volume().name() + "/" + snapshot.folder() + path;
     } catch (ReadException e) {
       throw OperationException.of(e);
     } catch (HubException e) {

@@ -122,24 +122,16 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
       Map<String, Long> chunks = Map.of("start", 0L, "end", Math.ceilDiv(length, CHUNK_BYTES));
       Map<String, Long> bytes = Map.of("start", 0L, "end", withHeaders(length) - 1);
       terms.add(Map.of("hash", hash, "unpacked_length", length, "range", chunks));
-      xorbs.put(
-          hash,
-          List.of(
-              isFirstVersion
-                  ? Map.of("url", address + index, "range", chunks, "url_range", bytes)
-                  : Map.of(
-                      "url",
-                      address + index,
-                      "ranges",
-                      List.of(Map.of("chunks", chunks, "bytes", bytes)))));
+      String url = address + index;
+      Map<String, Object> fetch =
+          isFirstVersion
+              ? Map.of("url", url, "range", chunks, "url_range", bytes)
+              : Map.of("url", url, "ranges", List.of(Map.of("chunks", chunks, "bytes", bytes)));
+      xorbs.put(hash, List.of(fetch));
     }
-    return Map.of(
-        "offset_into_first_range",
-        range.offset() % XORB_BYTES,
-        "terms",
-        terms,
-        isFirstVersion ? "fetch_info" : "xorbs",
-        xorbs);
+    long skipped = range.offset() % XORB_BYTES;
+    String nameOfXorbs = isFirstVersion ? "fetch_info" : "xorbs";
+    return Map.of("offset_into_first_range", skipped, "terms", terms, nameOfXorbs, xorbs);
   }
 
   private static long withHeaders(long length) {
