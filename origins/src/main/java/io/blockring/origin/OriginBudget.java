@@ -270,10 +270,10 @@ public final class OriginBudget {
         isReader
             ? Duration.ofMillis(Math.max(1, midnight - epochMillis.getAsLong()))
             : Duration.ofSeconds(1);
-    String share = ", and %s may use %d".formatted(grant.trafficClass.label(), unreserved(today));
+    String most = ", and %s may use %d".formatted(grant.trafficClass.label(), unreserved(today));
     String why =
         "%s: no room for %d more%s before 00:00 UTC"
-            .formatted(describe(), grant.bytes, isReader ? "" : share);
+            .formatted(describe(), grant.bytes, isReader ? "" : most);
     return OriginException.ofCaller(Kind.THROTTLED, why, retryAfter, null);
   }
 

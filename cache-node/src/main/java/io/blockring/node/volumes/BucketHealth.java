@@ -191,9 +191,8 @@ public final class BucketHealth {
       boolean isStalled = successes.getAsLong() == successesBefore;
       Cause cause = causeOf(e, isStalled);
       if (cause != null) {
-        now =
-            new Outage(
-                cause, String.valueOf(e.getMessage()), sinceNanos, before != null && isStalled);
+        boolean isTotal = before != null && isStalled;
+        now = new Outage(cause, String.valueOf(e.getMessage()), sinceNanos, isTotal);
       }
     } catch (RuntimeException e) {
       log.error("volume /{}: the probe of the bucket broke", volume, e);

@@ -142,14 +142,10 @@ public final class LiveVolumes implements AutoCloseable {
         open(name, volume);
         return null;
       }
-      return set.equals(volume)
-          ? null
-          : problem(
-              Health.DEGRADED,
-              "volume_shadowed",
-              name,
-              "its own settings have a volume of this name, and differ from what is"
-                  + " declared: take it out of them");
+      String clash =
+          "its own settings have a volume of this name, and differ from what is"
+              + " declared: take it out of them";
+      return set.equals(volume) ? null : problem(Health.DEGRADED, "volume_shadowed", name, clash);
     } catch (SettingsException e) {
       return notOpen(name, String.join("; ", e.problems()));
     } catch (IllegalArgumentException e) {

@@ -191,6 +191,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   private String takeId(String infix, int count, Duration shown) throws OperationException {
     String node = cluster.view().selfId();
     Map<String, WarmSetEntry> taken = Maps.uniqueIndex(all(), WarmSetEntry::id);
+    String refusal = count + " warm-ups that " + node + " took are not over: the limit";
     String free =
         IntStream.range(0, count)
             .mapToObj(number -> node + infix + number)
@@ -198,11 +199,7 @@ public final class StoredWarmSets implements WarmSetRecords {
             .min(
                 Comparator.comparingLong(
                     id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
-            .orElseThrow(
-                () ->
-                    new OperationException(
-                        OperationException.Kind.BUSY,
-                        count + " warm-ups that " + node + " took are not over: the limit"));
+            .orElseThrow(() -> new OperationException(OperationException.Kind.BUSY, refusal));
     clusterState.put(new RecordKey(STATE, free), ByteString.EMPTY);
     return free;
   }

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -215,15 +216,13 @@ final class HubClient implements AutoCloseable {
 
   /** Asks where the bytes of a file are. A range could become part of the address's signature. */
   Address resolve(URI uri, String token, long deadlineNanos) throws OriginException {
-    Head head =
-        api.ask(
-            new OriginCalls.Question(what("GET", uri), false),
-            deadlineNanos,
-            () -> {
-              try (var answer = send(uri, token, "", "", true, deadlineNanos)) {
-                return answer.head();
-              }
-            });
+    Callable<Head> locate =
+        () -> {
+          try (var answer = send(uri, token, "", "", true, deadlineNanos)) {
+            return answer.head();
+          }
+        };
+    Head head = api.ask(new OriginCalls.Question(what("GET", uri), false), deadlineNanos, locate);
     if (!head.isRedirect() && head.status() != 200) {
       throw new OriginException(Kind.DENIED, refusal("GET", head));
     }
@@ -233,14 +232,13 @@ final class HubClient implements AutoCloseable {
 
   /** Returns the answer, whoever has given it. A form that is not empty is sent with POST. */
   Reply document(URI uri, String token, String form, long deadlineNanos) throws OriginException {
-    return api.ask(
-        new OriginCalls.Question(what(method(form), uri), false),
-        deadlineNanos,
+    String what = what(method(form), uri);
+    Callable<Reply> fetch =
         () -> {
           Download<Head> answer = send(uri, token, "", form, false, deadlineNanos);
-          return new Reply(
-              what(method(form), uri), answer.head(), answer.readAll(MAX_DOCUMENT_BYTES));
-        });
+          return new Reply(what, answer.head(), answer.readAll(MAX_DOCUMENT_BYTES));
+        };
+    return api.ask(new OriginCalls.Question(what, false), deadlineNanos, fetch);
   }
 
   /**

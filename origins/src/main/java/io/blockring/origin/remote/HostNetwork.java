@@ -56,15 +56,9 @@ public class HostNetwork {
     this.environment = environment;
     this.origin = origin;
     this.proxies = new Proxies(environment);
-    this.authorities =
-        new Authorities(
-            Stream.concat(
-                    CA_VARIABLES.stream().map(name -> environment.getOrDefault(name, "")),
-                    caFiles.stream())
-                .filter(file -> !file.isEmpty())
-                .distinct()
-                .map(Path::of)
-                .toList());
+    Stream<String> named = CA_VARIABLES.stream().map(name -> environment.getOrDefault(name, ""));
+    Stream<String> files = Stream.concat(named, caFiles.stream()).filter(file -> !file.isEmpty());
+    this.authorities = new Authorities(files.distinct().map(Path::of).toList());
   }
 
   /**

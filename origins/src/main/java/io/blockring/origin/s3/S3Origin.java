@@ -82,9 +82,8 @@ public final class S3Origin extends BucketOrigin {
       throw new IllegalArgumentException(identity + " is not of a bucket");
     }
     if (identity.kind() == Identity.Kind.VERSION_ID && identities.mode() == IdentityMode.ETAG) {
-      throw new OriginException(
-          Kind.CHANGED,
-          what("GET", key) + ": a volume with identity: etag does not read " + identity);
+      String why = what("GET", key) + ": a volume with identity: etag does not read " + identity;
+      throw new OriginException(Kind.CHANGED, why);
     }
     Body body = super.getRange(key, identity, size, offset, length, deadlineNanos);
     return confirmed(body, key, identity, deadlineNanos);
