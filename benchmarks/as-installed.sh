@@ -14,7 +14,7 @@
 #     probe    the bare work of one transfer under TLS: a fill and a save by a program that does nothing else; tls includes it
 #     tls      three servers with TLS: the first read from the warm cluster, through a mount and through the S3 port, after a restart
 #     local    one machine: a mount reads from the node's SSD, beside JuiceFS reading from its own cache
-#     small    three servers with TLS: 16 threads read shuffled warm files of 110 KB and 315 KB through a mount, beside the same
+#     small    three servers with TLS: 16 threads read shuffled warm files of 110 KB and 315 KB through a mount, without local copies, beside the same
 #     bench    three servers with TLS: what `cachectl bench` prints for a writable folder
 #     busy     how often a mount and the Java API blame healthy nodes while all processors are busy, for BUSY_SECONDS (300)
 #     ssd      one GET of an object from the SSD of one machine, beside nginx and the probe

@@ -21,6 +21,7 @@ import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerCounters;
 import io.blockring.client.peer.PeerSettings;
+import io.blockring.client.peer.Rereads;
 import io.blockring.client.peer.WriteClient;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
@@ -37,6 +38,7 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
+import io.blockring.client.read.Tier;
 import io.blockring.client.read.TierName;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.ListRequest;
@@ -45,6 +47,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -63,6 +66,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
   private final ControlClient control;
   private final ClusterWatch cluster;
   private final PeerClient peers;
+  private final Rereads rereads;
   private final ObjectReads reads;
   private final OwnerCalls owners;
   private final MetadataClient names;
@@ -83,6 +87,7 @@ public final class CacheClient implements Namespace, AutoCloseable {
             PeerSettings.defaults(),
             settings.credentials(),
             (peer, fingerprint) -> cluster.refreshNow());
+    this.rereads = new Rereads(peers, cluster);
     int largestBlock =
         volumes().stream()
             .mapToInt(VolumeInfo::blockBytes)
@@ -322,7 +327,11 @@ public final class CacheClient implements Namespace, AutoCloseable {
     int replicas = cluster.replicasOf(range.version().name().volume());
     List<Routes.Member> order =
         peers.inOrder(cluster.candidates(range.placementHash(), replicas), replicas, range);
-    return ReadPath.read(peers.tiers(order, BlockWire.Kind.READ, cluster), range, sink, scope);
+    List<Tier> tiers = new ArrayList<>(peers.tiers(order, BlockWire.Kind.READ, cluster));
+    if (scope.usesLocalCopies() && !order.isEmpty()) {
+      tiers.addFirst(rereads.before(order.getFirst()));
+    }
+    return ReadPath.read(tiers, range, sink, scope);
   }
 
   private static Version version(OpenObject object) throws ReadException {

@@ -167,7 +167,8 @@ final class Ports {
                 _ -> node.cluster.mergeSoon()));
     NodeMeters.blockPort(node.metrics, port.counters());
     int number = listen(port, "block", "ports.blocks", settings.ports().blocks());
-    port.bindLocal(LocalSocket.ofHost(), new PeerAddress(settings.advertisedHost(), number));
+    PeerAddress published = new PeerAddress(settings.advertisedHost(), number);
+    port.bindLocal(LocalSocket.ofHost(), published, node.store.keepsCopies() ? node.nodeId : "");
     return number;
   }
 

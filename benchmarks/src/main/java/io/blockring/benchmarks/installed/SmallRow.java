@@ -1,6 +1,7 @@
 package io.blockring.benchmarks.installed;
 
 import io.blockring.benchmarks.Goal;
+import io.blockring.client.peer.LocalSocket;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -28,6 +29,8 @@ record SmallRow(Bench bench) {
     }
     try (Installation fleet = bench.fleet()) {
       List<Process> nodes = fleet.restart("");
+      // Millions of files get no local copies. So the node says that it keeps none of these either.
+      fleet.first().run("truncate -s0 " + LocalSocket.ofHost().keeperFile());
       Server.Mount mount = fleet.first().mount("");
       Server.Mount juicefs = new OtherMounts(bench.bucket(), fleet).juicefsWith(sizes);
       // Filling a cache is mostly waiting for the bucket, so both sizes fill at once.

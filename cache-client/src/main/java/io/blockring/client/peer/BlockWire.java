@@ -156,6 +156,9 @@ public final class BlockWire {
   public enum Kind {
     /** A client sends it to any owner, which may have another member fill the block. */
     READ("read"),
+
+    /** A mount sends it to its own host's node, which makes a local copy or refuses at once. */
+    COPY("copy"),
     /**
      * A member sends it to the member that should fill the block, which does not pass the fill on.
      */

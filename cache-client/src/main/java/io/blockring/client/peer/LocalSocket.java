@@ -39,10 +39,19 @@ public record LocalSocket(Path folder) {
     return folder.resolve("blocks.address");
   }
 
-  /** Returns the {@link PeerAddress} of this host's node as text. Every fault makes it empty. */
+  /** The file with the node's id. It is empty if the node keeps no local copies. */
+  public Path keeperFile() {
+    return folder.resolve("copies.member");
+  }
+
   String address() {
+    return read(addressFile());
+  }
+
+  /** Returns the text of one of these files. Every fault makes it empty. */
+  String read(Path file) {
     try {
-      return isSafe() ? Files.readString(addressFile()) : "";
+      return isSafe() ? Files.readString(file) : "";
     } catch (IOException e) {
       return "";
     }

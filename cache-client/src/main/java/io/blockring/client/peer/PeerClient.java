@@ -199,6 +199,12 @@ public final class PeerClient implements AutoCloseable {
     return !latencies.isTrickling(addressOf(member)) || isWorthAPeek(member, range);
   }
 
+  /** Whether a member is well, and a request to it would not wait for a connection. */
+  boolean isReady(Routes.Member member) {
+    return !health.isLeftAlone(addressOf(member))
+        && inFlight(member) < settings.connectionsPerPeer();
+  }
+
   /** This process ranks before all others, because asking it needs no network. */
   private int inFlight(Routes.Member member) {
     PeerConnections connections = forReaders.get(addressOf(member));

@@ -14,23 +14,28 @@ import java.util.function.Supplier;
  * @param forWhom the traffic class, which may become more important during the read
  * @param deadlineNanos when the reader gives up, on {@link System#nanoTime}'s clock
  * @param holder whose share of this process's pools the read uses. It does not travel over the wire
+ * @param usesLocalCopies whether a client gets what it reads again from its own host's node
  */
 public record ReadScope(
-    String traceId, Supplier<TrafficClass> forWhom, long deadlineNanos, Permits.Holder holder) {
+    String traceId,
+    Supplier<TrafficClass> forWhom,
+    long deadlineNanos,
+    Permits.Holder holder,
+    boolean usesLocalCopies) {
 
   /** Creates a scope for this process's own work, whose traffic class never changes. */
   public ReadScope(String traceId, TrafficClass trafficClass, long deadlineNanos) {
-    this(traceId, () -> trafficClass, deadlineNanos, Permits.Holder.SELF);
+    this(traceId, () -> trafficClass, deadlineNanos, Permits.Holder.SELF, false);
   }
 
   /** Returns this scope for a caller of a port. */
   public ReadScope heldBy(Permits.Holder caller) {
-    return new ReadScope(traceId, forWhom, deadlineNanos, caller);
+    return new ReadScope(traceId, forWhom, deadlineNanos, caller, usesLocalCopies);
   }
 
   /** Returns this scope with another traffic class. */
   public ReadScope as(TrafficClass other) {
-    return new ReadScope(traceId, () -> other, deadlineNanos, holder);
+    return new ReadScope(traceId, () -> other, deadlineNanos, holder, usesLocalCopies);
   }
 
   /** Returns the scope of what is fetched ahead for this one. Background work keeps its class. */
@@ -40,7 +45,12 @@ public record ReadScope(
 
   /** Returns this scope with another deadline. */
   public ReadScope until(long otherDeadlineNanos) {
-    return new ReadScope(traceId, forWhom, otherDeadlineNanos, holder);
+    return new ReadScope(traceId, forWhom, otherDeadlineNanos, holder, usesLocalCopies);
+  }
+
+  /** Returns this scope for a reader that does or does not use local copies. */
+  public ReadScope usingLocalCopies(boolean uses) {
+    return new ReadScope(traceId, forWhom, deadlineNanos, holder, uses);
   }
 
   /** The traffic class at this moment. */

@@ -75,6 +75,10 @@ public sealed interface FuseRequest {
       return (flags & Libc.O_APPEND) != 0;
     }
 
+    public boolean isDirect() {
+      return (flags & Libc.O_DIRECT) != 0;
+    }
+
     public boolean isForReading() {
       return (flags & Libc.O_ACCMODE) != Libc.O_WRONLY;
     }
@@ -84,7 +88,8 @@ public sealed interface FuseRequest {
     }
   }
 
-  record Read(Header header, long handle, long offset, int size) implements FuseRequest {}
+  record Read(Header header, long handle, long offset, int size, boolean isDirect)
+      implements FuseRequest {}
 
   record Release(Header header, long handle) implements FuseRequest {}
 

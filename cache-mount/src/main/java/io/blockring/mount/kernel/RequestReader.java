@@ -104,7 +104,13 @@ final class RequestReader {
       case GETATTR -> new FuseRequest.GetAttributes(header);
       case GETXATTR -> new FuseRequest.GetXattr(header, name(from(body, 8)), body.getInt(0));
       case OPEN -> new FuseRequest.Open(header, body.getInt(0), false);
-      case READ -> new FuseRequest.Read(header, body.getLong(0), body.getLong(8), body.getInt(16));
+      case READ ->
+          new FuseRequest.Read(
+              header,
+              body.getLong(0),
+              body.getLong(8),
+              body.getInt(16),
+              (body.getInt(32) & Libc.O_DIRECT) != 0);
       case RELEASE -> new FuseRequest.Release(header, body.getLong(0));
       case READLINK -> new FuseRequest.ReadLink(header);
       case OPENDIR -> new FuseRequest.OpenDirectory(header);

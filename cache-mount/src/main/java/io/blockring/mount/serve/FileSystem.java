@@ -385,7 +385,7 @@ public final class FileSystem {
       return;
     }
     try {
-      OpenObject current = current(file, pending.mayBlock);
+      OpenObject current = current(file, scopeOfBytes(asked.isDirect()), pending.mayBlock);
       if (current != null) {
         open(file, current, pending);
       }
@@ -464,14 +464,15 @@ public final class FileSystem {
   }
 
   /** Returns null rather than block, unless it may. */
-  private @Nullable OpenObject current(Inode.File file, boolean mayBlock) throws ErrnoException {
+  private @Nullable OpenObject current(Inode.File file, ReadScope scope, boolean mayBlock)
+      throws ErrnoException {
     VolumeInfo volume = lookups.volume(file.volume());
     if (smallFiles.isSmall(file.stamp().size())) {
       return mayBlock
-          ? smallFiles.open(volume, file, scope())
-          : smallFiles.openCached(volume, file, scope());
+          ? smallFiles.open(volume, file, scope)
+          : smallFiles.openCached(volume, file, scope);
     }
-    return mayBlock ? lookups.open(file, Namespace.Intent.BIND, scope()) : null;
+    return mayBlock ? lookups.open(file, Namespace.Intent.BIND, scope) : null;
   }
 
   private ErrnoException stale(Inode.File file) {
@@ -496,7 +497,7 @@ public final class FileSystem {
       return;
     }
     Version version = Objects.requireNonNull(file.version());
-    ReadScope scope = scope();
+    ReadScope scope = scopeOfBytes(asked.isDirect());
     if (smallFiles.isReadWhole(file, asked)) {
       smallFiles.fetchAfter(file, scope);
       smallFiles.bringIn(file, scope);
@@ -550,6 +551,11 @@ public final class FileSystem {
       return directory;
     }
     throw new ErrnoException(Errno.ENOTDIR, "a file is no directory");
+  }
+
+  /** A file cache keeps its own copies, and {@code O_DIRECT} asks for no caching on this host. */
+  private ReadScope scopeOfBytes(boolean isDirect) {
+    return scope().usingLocalCopies(backing == null && !isDirect);
   }
 
   ReadScope scope() {

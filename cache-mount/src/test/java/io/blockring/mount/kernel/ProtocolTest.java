@@ -34,7 +34,8 @@ class ProtocolTest {
                 new FuseRequest.Header(RequestReader.READ, 4_711, 9, 123, 0, 0),
                 5,
                 1L << 40,
-                131_072));
+                131_072,
+                false));
   }
 
   @Test

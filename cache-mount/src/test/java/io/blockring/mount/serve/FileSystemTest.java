@@ -168,7 +168,7 @@ class FileSystemTest {
     cluster.hang = new CountDownLatch(1);
     List<FuseRequest.Read> reads = new ArrayList<>();
     for (long at : new long[] {2L * count, count}) {
-      reads.add(new FuseRequest.Read(kernel.header(0), handle, at, count));
+      reads.add(new FuseRequest.Read(kernel.header(0), handle, at, count, false));
       kernel.send(reads.getLast());
       awaitFetches(reads.size());
     }
@@ -244,7 +244,7 @@ class FileSystemTest {
     int stuck = 48;
     FuseRequest waiting =
         new FuseRequest.Read(
-            kernel.header(0), handle, (long) stuck * FakeCluster.BLOCK, FakeCluster.BLOCK);
+            kernel.header(0), handle, (long) stuck * FakeCluster.BLOCK, FakeCluster.BLOCK, false);
     kernel.send(waiting);
 
     ReadScope timeout = ReadScope.forReader(60_000);
@@ -270,7 +270,7 @@ class FileSystemTest {
     List<FuseRequest.Read> cold = new ArrayList<>();
     for (long i = 1; i <= 48; i++) {
       long at = i * 200 * FakeCluster.BLOCK - (i <= 12 ? 0 : 50);
-      cold.add(new FuseRequest.Read(kernel.header(0), handle, at, count));
+      cold.add(new FuseRequest.Read(kernel.header(0), handle, at, count, false));
       kernel.send(cold.getLast());
       awaitFetches((int) Math.min(i, 12 + 16));
     }
@@ -278,7 +278,7 @@ class FileSystemTest {
     stream(0, 3);
     long cached = openFile("f");
     cluster.lostHints.set(2);
-    var late = new FuseRequest.Read(kernel.header(0), cached, FakeCluster.BLOCK + 5, 100);
+    var late = new FuseRequest.Read(kernel.header(0), cached, FakeCluster.BLOCK + 5, 100, false);
     kernel.send(late);
     assertBytes(kernel.await(late).bytes(), "1", late.offset(), 100);
 
@@ -368,7 +368,7 @@ class FileSystemTest {
     cluster.put("f", 2_000_000, "1");
     long handle = openFile("f");
     cluster.hang = new CountDownLatch(1);
-    FuseRequest first = new FuseRequest.Read(kernel.header(0), handle, 0, 100);
+    FuseRequest first = new FuseRequest.Read(kernel.header(0), handle, 0, 100, false);
     kernel.send(first);
     kernel.send(new FuseRequest.Interrupt(kernel.header(0), first.header().unique()));
     cluster.hang.countDown();
@@ -376,7 +376,7 @@ class FileSystemTest {
 
     cluster.hang = new CountDownLatch(1);
     isDying.set(true);
-    FuseRequest second = new FuseRequest.Read(kernel.header(0), handle, 0, 100);
+    FuseRequest second = new FuseRequest.Read(kernel.header(0), handle, 0, 100, false);
     kernel.send(second);
     kernel.send(new FuseRequest.Interrupt(kernel.header(0), second.header().unique()));
     assertThat(kernel.await(second).errno()).isEqualTo(Errno.EINTR);
@@ -481,7 +481,7 @@ class FileSystemTest {
     long handle = openFile("cold");
     cluster.hang = new CountDownLatch(1);
     for (int i = 0; i < 900; i++) {
-      kernel.send(new FuseRequest.Read(kernel.header(0, 1001), handle, 0, 10));
+      kernel.send(new FuseRequest.Read(kernel.header(0, 1001), handle, 0, 10, false));
     }
     assertThat(kernel.ask(new FuseRequest.Lookup(kernel.header(ROOT, 1002), "other")).inode())
         .isPositive();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class MountWaitsTest {
   private static final FuseRequest.Header HEADER = new FuseRequest.Header(0, 0, 1, 0, 0, 0);
   private static final FuseRequest LOOKUP = new FuseRequest.Lookup(HEADER, "a");
-  private static final FuseRequest READ = new FuseRequest.Read(HEADER, 0, 0, 1);
+  private static final FuseRequest READ = new FuseRequest.Read(HEADER, 0, 0, 1, false);
 
   private long micros;
   private final MountWaits waits = new MountWaits(() -> micros * 1_000);

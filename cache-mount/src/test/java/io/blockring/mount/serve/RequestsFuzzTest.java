@@ -289,7 +289,7 @@ class RequestsFuzzTest {
       FuseRequest.Header file = header(handle.inode);
       long number = handle.number;
       return switch (odd.below(8)) {
-        case 0 -> new FuseRequest.Read(file, number, offset(), odd.below(10_000));
+        case 0 -> new FuseRequest.Read(file, number, offset(), odd.below(10_000), false);
         case 1 -> new FuseRequest.Allocate(file, offset());
         case 2 -> new FuseRequest.Flush(file, number, odd.below(3));
         case 3 -> new FuseRequest.Sync(file, number);

@@ -187,7 +187,7 @@ final class ScriptedKernel implements KernelChannel {
   }
 
   Answer read(long handle, long offset, int size) throws InterruptedException {
-    return ask(new FuseRequest.Read(header(0), handle, offset, size));
+    return ask(new FuseRequest.Read(header(0), handle, offset, size, false));
   }
 
   @Override

@@ -57,7 +57,7 @@ public interface ServedBlocks extends ReadAhead.Owners {
    * gets.
    *
    * @param wanted the part of the block that is read first
-   * @param kind {@code READ} or {@code FILL}
+   * @param kind any but {@code PEEK}
    * @return null when this node refuses to fill: another member should be asked
    */
   @Nullable Filling fill(BlockRange wanted, ReadScope scope, BlockWire.Kind kind);

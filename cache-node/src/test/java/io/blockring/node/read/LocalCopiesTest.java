@@ -9,6 +9,7 @@ import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.names.VolumeInfo;
+import io.blockring.client.peer.BlockWire;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
 import io.blockring.client.read.Answer;
@@ -45,6 +46,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
@@ -198,12 +200,7 @@ class LocalCopiesTest {
 
   @Test
   void a_reader_does_not_wait_for_a_buffer_and_the_copy_follows() throws Exception {
-    List<ByteBudget.Loan> loans = new ArrayList<>();
-    for (var loan = budget.borrowIfQuiet(Permits.Holder.SELF);
-        loan != null;
-        loan = budget.borrowIfQuiet(Permits.Holder.SELF)) {
-      loans.add(loan);
-    }
+    List<ByteBudget.Loan> loans = borrowAll();
     assertThat(read(block)).isEqualTo(TierName.PEER);
     loans.forEach(ByteBudget.Loan::close);
     expectCopy();
@@ -252,6 +249,23 @@ class LocalCopiesTest {
   }
 
   @Test
+  void a_mount_gets_its_copy_at_once_or_not_at_all() throws Exception {
+    NodeBlocks blocks =
+        new NodeBlocks(
+            store, budget, fills, volumes, new ReadCounters(_ -> _ -> {}), (_, _) -> null);
+    ReadScope scope = ReadScope.forReader(60_000);
+    List<ByteBudget.Loan> loans = borrowAll();
+    assertThat(blocks.fill(block, scope, BlockWire.Kind.COPY)).isNull();
+    loans.forEach(ByteBudget.Loan::close);
+    volumes.bypass(Map.of(VOLUME.name(), Long.MAX_VALUE));
+    assertThat(blocks.fill(block, scope, BlockWire.Kind.COPY)).isNull();
+    volumes.bypass(Map.of());
+
+    Objects.requireNonNull(blocks.fill(block.after(4_096), scope, BlockWire.Kind.COPY)).close();
+    expectCopy();
+  }
+
+  @Test
   void background_reads_leave_no_copy() throws Exception {
     read(block, TrafficClass.MIRROR);
     awaitIdle();
@@ -266,6 +280,16 @@ class LocalCopiesTest {
     awaitIdle();
     assertThat(store.contains(block.key())).isTrue();
     assertThat(store.isCopy(block.key())).isFalse();
+  }
+
+  private List<ByteBudget.Loan> borrowAll() {
+    List<ByteBudget.Loan> loans = new ArrayList<>();
+    for (var loan = budget.borrowIfQuiet(Permits.Holder.SELF);
+        loan != null;
+        loan = budget.borrowIfQuiet(Permits.Holder.SELF)) {
+      loans.add(loan);
+    }
+    return loans;
   }
 
   private void expectCopy() throws Exception {

@@ -118,6 +118,11 @@ public final class Fills {
     return follow(wanted, scope, kind);
   }
 
+  /** Like {@link #fill}, but returns null unless a buffer and room on disk are free now. */
+  public @Nullable Filling fillIfRoom(BlockRange wanted, ReadScope scope) {
+    return followIfRoom(BlockRange.whole(wanted.version(), wanted.blockIndex()), scope);
+  }
+
   /** Fills a block without a reader. The future completes when the store has it or refused it. */
   public CompletableFuture<FillEnd> bringIn(Version version, int blockIndex, ReadScope scope) {
     try (Fill.View view = follow(BlockRange.whole(version, blockIndex), scope, Kind.READ)) {
@@ -453,7 +458,8 @@ public final class Fills {
             begunFor.traceId(),
             fill::trafficClass,
             System.nanoTime() + limits.deadline().toNanos(),
-            begunFor.holder());
+            begunFor.holder(),
+            false);
     Answer answer = new Answer.Failed("the thread that filled the block broke");
     try {
       // A local copy and a prefetch come with their buffer and their room.

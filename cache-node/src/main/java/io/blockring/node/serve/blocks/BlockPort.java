@@ -71,8 +71,9 @@ public final class BlockPort extends HttpPort {
    * others.
    *
    * @param published the address under which readers know the port
+   * @param keeper the text of {@link LocalSocket#keeperFile}
    */
-  public void bindLocal(LocalSocket local, PeerAddress published) {
+  public void bindLocal(LocalSocket local, PeerAddress published, String keeper) {
     if (admission instanceof PeerAdmission.Everyone
         || !settings.isEpoll()
         || !local.isSafe()
@@ -86,9 +87,10 @@ public final class BlockPort extends HttpPort {
             local.socket(),
             new InetSocketAddress(InetAddress.getByName(published.host()), published.port()));
         Files.setPosixFilePermissions(local.socket(), PosixFilePermissions.fromString("rw-rw-rw-"));
+        var readable = PosixFilePermissions.fromString("rw-r--r--");
+        Files.setPosixFilePermissions(Files.writeString(local.keeperFile(), keeper), readable);
         Files.setPosixFilePermissions(
-            Files.writeString(local.addressFile(), published.toString()),
-            PosixFilePermissions.fromString("rw-r--r--"));
+            Files.writeString(local.addressFile(), published.toString()), readable);
         LOG.info("readers on this host get blocks without encryption from {}", local.socket());
       }
     } catch (IOException e) {

@@ -96,7 +96,7 @@ final class BlockRequest {
 
   /** Whether the role reader may send this request. All other requests need the role member. */
   boolean isForReaders() {
-    return (kind == Kind.READ || kind == Kind.PEEK) && member == null && !named.isHeld();
+    return kind != Kind.FILL && member == null && !named.isHeld();
   }
 
   /** Returns the version and the range that the request asks for. */
@@ -235,7 +235,7 @@ final class BlockRequest {
       }
     }
     throw new MalformedHeadException(
-        BlockWire.KIND + " '" + label + "' is neither read, fill nor peek");
+        BlockWire.KIND + " '" + label + "' is none of read, copy, fill and peek");
   }
 
   private static boolean isVerified(HttpHead head) throws MalformedHeadException {

@@ -229,7 +229,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
   @Override
   public ReadScope newScope() {
     long deadlineNanos = System.nanoTime() + port.settings.requestDeadline().toNanos();
-    return new ReadScope(traceId, () -> TrafficClass.READ, deadlineNanos, holder());
+    return new ReadScope(traceId, () -> TrafficClass.READ, deadlineNanos, holder(), false);
   }
 
   public final boolean isHead() {

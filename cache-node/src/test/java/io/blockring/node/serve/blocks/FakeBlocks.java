@@ -113,11 +113,13 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
   }
 
   @Override
-  public Filling fill(BlockRange wanted, ReadScope scope, BlockWire.Kind kind) {
+  public @Nullable Filling fill(BlockRange wanted, ReadScope scope, BlockWire.Kind kind) {
     kinds.add(kind);
     scopes.add(scope);
     Function<BlockKey, FakeFilling> made = fills;
-    if (made == null) {
+    if (made == null && kind == BlockWire.Kind.COPY) {
+      return null;
+    } else if (made == null) {
       throw new IllegalStateException("no fill was expected of " + wanted);
     }
     return running.computeIfAbsent(wanted.key(), made).opened();

@@ -180,7 +180,7 @@ class LocalSocketTest {
   private PortFixture node(String name) throws IOException {
     Path disk = Files.createDirectory(folder.resolve(name));
     PortFixture started = new PortFixture(disk, same -> same, true, PeerAdmission.of(member));
-    started.port.bindLocal(local, started.address());
+    started.port.bindLocal(local, started.address(), "");
     started.blocks.store(FILE, 0);
     return started;
   }

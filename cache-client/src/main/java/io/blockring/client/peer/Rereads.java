@@ -1,0 +1,80 @@
+package io.blockring.client.peer;
+
+import com.google.common.base.Suppliers;
+import io.blockring.client.names.BlockRange;
+import io.blockring.client.names.Digest;
+import io.blockring.client.peer.BlockWire.Kind;
+import io.blockring.client.read.Answer;
+import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadScope;
+import io.blockring.client.read.Routes;
+import io.blockring.client.read.Tier;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+
+/**
+ * Gets the blocks that a process reads again from the node of its own host. The first read of a
+ * block goes to its owner, the second has that node make a local copy, and the later ones peek at
+ * the copy. Safe for many threads: a race only sends a read the other way. See ADR 0079.
+ */
+public final class Rereads {
+  /** The table has a mark for each of so many blocks, and takes 2 MiB. */
+  private static final int BLOCKS = 1 << 20;
+
+  /** A mark has 15 bits of its block's hash. This bit says that the node has had the block. */
+  private static final int COPIED = 1;
+
+  /** One read in so many renews a lost copy. More would churn a disk that cannot keep them all. */
+  private static final int READS_PER_RENEWAL = 32;
+
+  private final PeerClient peers;
+  private final Routes routes;
+  private final Supplier<String> keeper;
+  private final Supplier<short[]> marks = Suppliers.memoize(() -> new short[BLOCKS]);
+
+  public Rereads(PeerClient peers, Routes routes) {
+    this.peers = peers;
+    this.routes = routes;
+    LocalSocket local = peers.localSocket;
+    this.keeper =
+        local == null
+            ? () -> ""
+            : Suppliers.memoizeWithExpiration(
+                () -> local.read(local.keeperFile()), Duration.ofSeconds(2));
+  }
+
+  /** Returns the tier that comes before a block's owner. It notes each read, also a miss. */
+  public Tier before(Routes.Member owner) {
+    return new Tier("local copy", (range, sink, scope) -> read(owner, range, sink, scope));
+  }
+
+  private Answer read(Routes.Member owner, BlockRange range, ByteSink sink, ReadScope scope)
+      throws IOException {
+    Routes.Member own = routes.member(keeper.get()).orElse(owner);
+    if (own.equals(owner) || !peers.isReady(own)) {
+      return new Answer.Absent("not asked");
+    }
+    long hash = Digest.mix(range.key().version().low() + range.blockIndex());
+    int index = (int) hash & (BLOCKS - 1);
+    int seen = (int) (hash >> 48) & ~COPIED;
+    int mark = marks.get()[index];
+    boolean isMost = range.length() >= range.blockLength() / 2;
+    boolean isKnown = (mark & ~COPIED) == seen;
+    if (!isKnown || (mark == seen && !isMost)) {
+      marks.get()[index] = (short) (isMost ? seen : mark);
+      return new Answer.Absent("not read before");
+    }
+    boolean copies =
+        mark == seen || (isMost && ThreadLocalRandom.current().nextInt(READS_PER_RENEWAL) == 0);
+    // If the node is late, the owner is asked beside it.
+    var tiers = peers.tiers(List.of(own, owner), copies ? Kind.COPY : Kind.PEEK, routes);
+    Answer answer = tiers.getFirst().source().read(range, sink, scope);
+    if (answer instanceof Answer.Complete) {
+      marks.get()[index] = (short) (seen | COPIED);
+    }
+    return answer instanceof Answer.Busy busy ? new Answer.Failed(busy.reason()) : answer;
+  }
+}
