@@ -130,7 +130,14 @@ record DlioRows(Bench bench) {
                 bytes,
                 round -> place.runs.add(dlio.run(epoch + round))));
       }
-      List<Rounds> costs = bench.measure(1, sides, () -> letCompilersWork(server, compiled, bytes));
+      List<Rounds> costs =
+          bench.measure(
+              1,
+              sides,
+              () -> {
+                printSecondEpoch(sides.getFirst(), ours.getFirst());
+                letCompilersWork(server, compiled, bytes);
+              });
       List<Side> close = new ArrayList<>(sides.subList(0, ours.size()));
       close.add(sides.get(places.stream().map(Place::name).toList().indexOf(closestPeer)));
       for (int more = 0; bench.profiler() == null && more < MORE_EPOCHS; more++) {
@@ -169,6 +176,19 @@ record DlioRows(Bench bench) {
       }
       goals("a later epoch of " + name + " samples", SECONDS, ours, peers);
     }
+  }
+
+  /** This epoch makes the local copies that the later ones read, so it has figures of its own. */
+  private static void printSecondEpoch(Side side, Place place)
+      throws IOException, InterruptedException {
+    Cost cost = Cost.of(side, () -> side.work().run(0));
+    System.out.printf(
+        Locale.ROOT,
+        "%s, the second epoch: %.2f s, %.2f CPU-s/GB; for each GB the disk wrote %.2f%n",
+        side.name(),
+        place.runs.removeLast().after(SECONDS).getFirst(),
+        cost.cpuSecondsPerGigabyte(),
+        cost.perByte(Counts.Kind.DISK_WRITTEN));
   }
 
   /** A real first epoch is long enough for the compilers, and this one is not. */
