@@ -59,8 +59,14 @@ public interface BlockStore extends AutoCloseable {
   /** Forgets a block. Readers that hold a lease finish; space is reused after them. */
   void drop(BlockKey key, DropReason reason);
 
-  /** Like {@link #reserve}, for a local copy of a block that another member keeps. */
-  @Nullable Reservation reserveCopy(BlockKey key, VolumeId volume, long placementHash, int length);
+  /**
+   * Like {@link #reserve}, for a local copy of a block that another member keeps.
+   *
+   * @param isSpare whether it takes only room that is free or has an unused copy, and gives that up
+   *     before an owned block is evicted
+   */
+  @Nullable Reservation reserveCopy(
+      BlockKey key, VolumeId volume, long placementHash, int length, boolean isSpare);
 
   /** False when local copies have no share of the disks. */
   boolean keepsCopies();

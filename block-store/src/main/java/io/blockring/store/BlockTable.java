@@ -344,15 +344,17 @@ final class BlockTable {
    * Takes room for a block, evicting others. The room is invisible until {@link #publish}, or is
    * given back by {@link #abandon}.
    *
+   * @param isSpare see {@link BlockStore#reserveCopy}
    * @param storedBytes less than the length for a compressed block, which must fit into a region
    * @return null when no room can be taken now
    */
-  synchronized @Nullable Place take(int share, boolean isCopy, int length, int storedBytes) {
+  synchronized @Nullable Place take(
+      int share, boolean isCopy, boolean isSpare, int length, int storedBytes) {
     countUses();
     if (storedBytes < length || Place.isSmall(length)) {
-      return takeInRegion(share, isCopy, length, storedBytes);
+      return takeInRegion(share, isCopy, isSpare, length, storedBytes);
     }
-    if (!makeRoom(share, isCopy, ExtentFiles.room(length), true)) {
+    if (!makeRoom(share, isCopy, isSpare, ExtentFiles.room(length), true)) {
       return null;
     }
     int extent = extents.take(length == EXTENT_BYTES);
@@ -395,6 +397,11 @@ final class BlockTable {
     }
   }
 
+  /** Lets a published copy, or its whole region, go before every owned block. */
+  synchronized void setSpare(Place place) {
+    eviction.setSpare(place.extent());
+  }
+
   private void enter(int extent, int share, boolean isCopy) {
     eviction.add(extent, share, isCopy, extents.room(extent));
     eviction.setMark(extent, tenants.markNow(share));
@@ -426,6 +433,7 @@ final class BlockTable {
    * @return the extent to go on with; 0 after the last
    */
   synchronized int expire(int firstExtent, int most) {
+    eviction.age(tenants.nowSeconds());
     if (!tenants.hasTtl()) {
       return 0;
     }
@@ -708,7 +716,8 @@ final class BlockTable {
   }
 
   @GuardedBy("this")
-  private @Nullable Place takeInRegion(int share, boolean isCopy, int length, int storedBytes) {
+  private @Nullable Place takeInRegion(
+      int share, boolean isCopy, boolean isSpare, int length, int storedBytes) {
     int recordBytes = Place.recordBytes(length, storedBytes);
     int index = regionIndex(share, isCopy);
     int extent = openRegions[index];
@@ -722,7 +731,7 @@ final class BlockTable {
     }
     int offset = isNew ? 0 : extents.length(extent);
     int room = ExtentFiles.wholePages(offset + recordBytes) - ExtentFiles.wholePages(offset);
-    if (!makeRoom(share, isCopy, room, isNew)) {
+    if (!makeRoom(share, isCopy, isSpare, room, isNew)) {
       return null;
     }
     if (isNew) {
@@ -746,7 +755,7 @@ final class BlockTable {
   }
 
   @GuardedBy("this")
-  private boolean makeRoom(int share, boolean isCopy, int room, boolean needsExtent) {
+  boolean makeRoom(int share, boolean isCopy, boolean isSpare, int room, boolean needsExtent) {
     long before = extents.usedBytes();
     for (int evicted = 0; evicted < MAX_EVICTED; evicted++) {
       // A store above its limit only stops growing here. Upkeep shrinks it.
@@ -758,11 +767,15 @@ final class BlockTable {
       boolean mustGive =
           eviction.exceedsCeiling(share, room) && before - extents.usedBytes() < 2L * room;
       if (!isFull && !mustGive) {
-        eviction.admitted(room);
+        eviction.admitted(isSpare ? 0 : room); // An epoch must not age its own first copies.
         return true;
       }
-      if (!evict(eviction.victim(share, isCopy, room, this::mayGo))) {
-        if (share != Tenants.PINNED) {
+      int victim =
+          isSpare
+              ? eviction.idleCopy(share, room, this::mayGo)
+              : eviction.victim(share, isCopy, room, this::mayGo);
+      if (!evict(victim)) {
+        if (share != Tenants.PINNED && !isSpare) {
           // The open regions may be all that this share could evict.
           seal(regionIndex(share, false));
           seal(regionIndex(share, true));
@@ -928,6 +941,7 @@ final class BlockTable {
         extents.setLength(extent, place.length());
       }
       eviction.add(extent, share, record.isCopy(), extents.room(extent));
+      eviction.setSpare(extent); // The index does not say who has asked for a copy.
       eviction.setMark(extent, tenants.markOf(share, record.filledSeconds()));
     }
     insert(fingerprint, place, record.slot(), record.isCopy());

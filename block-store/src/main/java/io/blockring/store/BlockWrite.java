@@ -33,6 +33,9 @@ final class BlockWrite implements BlockStore.Reservation {
   /** Where a block that is rewritten stays until then. Set it before the commit. */
   @Nullable Place former;
 
+  /** See {@link BlockStore#reserveCopy}. Set it before the reservation. */
+  boolean isSpare;
+
   private boolean isTemporary;
 
   BlockWrite(
@@ -64,8 +67,11 @@ final class BlockWrite implements BlockStore.Reservation {
       boolean isTaken =
           !disk.table.isClosed()
               && !isBusy
-              && (compression != Compression.NONE || take(length) != null);
-      return isTaken || refuse(false);
+              && (compression == Compression.NONE
+                  ? take(length) != null
+                  : !isSpare || disk.table.makeRoom(share, true, true, length, true));
+      // A full disk refuses spare copies all the time, and that is no loss.
+      return isTaken || (!isSpare && refuse(false));
     }
   }
 
@@ -108,7 +114,7 @@ final class BlockWrite implements BlockStore.Reservation {
 
   private @Nullable Place take(int storedBytes) {
     synchronized (disk.table) {
-      room = disk.table.take(share, isCopy, length, storedBytes);
+      room = disk.table.take(share, isCopy, isSpare, length, storedBytes);
       if (room != null && room.offset() == 0) {
         disk.undetached.put(room.extent(), new Object());
       }
@@ -187,6 +193,9 @@ final class BlockWrite implements BlockStore.Reservation {
         return former == null;
       }
       table.publish(fingerprint, place, IndexRecord.slotOf(home.placementHash()), share, isCopy);
+      if (isSpare) {
+        table.setSpare(place);
+      }
       if (!isTemporary) {
         disk.commits.written(fingerprint, place, length);
       }

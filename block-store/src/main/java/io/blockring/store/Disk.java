@@ -197,11 +197,17 @@ final class Disk implements AutoCloseable {
   }
 
   BlockStore.@Nullable Reservation reserve(
-      BlockKey key, VolumeId volume, long placementHash, int length, boolean isCopy) {
+      BlockKey key,
+      VolumeId volume,
+      long placementHash,
+      int length,
+      boolean isCopy,
+      boolean isSpare) {
     BlockHome home = BlockHome.of(volume, placementHash);
     Compression compression = tenants.compression(volume);
     var write =
         new BlockWrite(this, key, home, length, compression, tenants.shareOf(volume), isCopy);
+    write.isSpare = isSpare;
     return write.reserve() ? write : null;
   }
 

@@ -158,13 +158,13 @@ public final class SsdBlockStore implements BlockStore {
   @Override
   public @Nullable Reservation reserve(
       BlockKey key, VolumeId volume, long placementHash, int length) {
-    return reserve(key, volume, placementHash, length, false);
+    return reserve(key, volume, placementHash, length, false, false);
   }
 
   @Override
   public @Nullable Reservation reserveCopy(
-      BlockKey key, VolumeId volume, long placementHash, int length) {
-    return keepsCopies ? reserve(key, volume, placementHash, length, true) : null;
+      BlockKey key, VolumeId volume, long placementHash, int length, boolean isSpare) {
+    return keepsCopies ? reserve(key, volume, placementHash, length, true, isSpare) : null;
   }
 
   @Override
@@ -180,7 +180,12 @@ public final class SsdBlockStore implements BlockStore {
   }
 
   private @Nullable Reservation reserve(
-      BlockKey key, VolumeId volume, long placementHash, int length, boolean isCopy) {
+      BlockKey key,
+      VolumeId volume,
+      long placementHash,
+      int length,
+      boolean isCopy,
+      boolean isSpare) {
     if (length <= 0 || length > EXTENT_BYTES) {
       throw new IllegalArgumentException(
           "block " + key + " has " + length + " bytes, must have 1 to " + EXTENT_BYTES);
@@ -189,7 +194,7 @@ public final class SsdBlockStore implements BlockStore {
       return null;
     }
     return diskFor(FingerprintMap.of(key))
-        .map(disk -> disk.reserve(key, volume, placementHash, length, isCopy))
+        .map(disk -> disk.reserve(key, volume, placementHash, length, isCopy, isSpare))
         .orElse(null);
   }
 

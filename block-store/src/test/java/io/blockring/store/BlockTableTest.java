@@ -50,7 +50,7 @@ class BlockTableTest {
       table.release(found);
       return true;
     }
-    Place taken = table.take(Tenants.OTHERS, false, length, length);
+    Place taken = table.take(Tenants.OTHERS, false, false, length, length);
     if (taken != null) {
       table.publish(fingerprint, taken, 0, Tenants.OTHERS, false);
     }
@@ -126,7 +126,7 @@ class BlockTableTest {
         assertThat(table.remove(fingerprint, place)).isTrue();
       } else if (place == null) {
         int length = 1 + random.nextInt(random.nextInt(8) == 0 ? EXTENT_BYTES : 50_000);
-        Place taken = table.take(Tenants.OTHERS, false, length, length);
+        Place taken = table.take(Tenants.OTHERS, false, false, length, length);
         if (taken != null && random.nextInt(10) == 0) {
           table.abandon(taken, false);
         } else if (taken != null) {
@@ -308,7 +308,7 @@ class BlockTableTest {
     for (long number = 1; number < 200_000; number++) {
       // Every second block lies in a region, and leaves no room there for another.
       int storedBytes = number % 2 == 0 ? EXTENT_BYTES : EXTENT_BYTES / 4 * 3;
-      Place place = table.take(Tenants.OTHERS, false, EXTENT_BYTES, storedBytes);
+      Place place = table.take(Tenants.OTHERS, false, false, EXTENT_BYTES, storedBytes);
       if (place != null) {
         writes.set(place.extent(), number);
         table.publish(Digest.mix(number), place, 0, Tenants.OTHERS, false);

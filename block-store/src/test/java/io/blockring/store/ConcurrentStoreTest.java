@@ -94,7 +94,9 @@ class ConcurrentStoreTest {
       assertThat(second.commit(TestBlocks.bytes(other, 1000))).isCompletedWithValue(false);
       StoreStatistics statistics = disk.statistics();
       long refusedBlocks = disk.counters.refusedBlocks.sum();
-      assertThat(disk.reserve(other, TestBlocks.VOLUME, 0, 1000, true)).as("a copy").isNull();
+      assertThat(disk.reserve(other, TestBlocks.VOLUME, 0, 1000, true, false))
+          .as("a copy")
+          .isNull();
       mayGoOn.countDown();
 
       assertThat(refusedBlocks).isEqualTo(1);
@@ -121,7 +123,7 @@ class ConcurrentStoreTest {
       List<Future<Boolean>> writes = new ArrayList<>();
       for (BlockKey key : keys) {
         Reservation room =
-            Objects.requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, length, true));
+            Objects.requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, length, true, false));
         writes.add(room.commit(TestBlocks.bytes(key, length), new CellChecksums(length), true));
       }
       mayGoOn.countDown();
@@ -192,7 +194,7 @@ class ConcurrentStoreTest {
   }
 
   private static Reservation reserve(Disk disk, BlockKey key, int length) {
-    return Objects.requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, length, false));
+    return Objects.requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, length, false, false));
   }
 
   private StoreSettings flushingEvery(Duration interval) {

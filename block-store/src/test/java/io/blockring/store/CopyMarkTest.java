@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +25,7 @@ class CopyMarkTest {
 
   private static void putCopy(BlockStore store, BlockKey key, int length) {
     Reservation room =
-        Objects.requireNonNull(store.reserveCopy(key, TestBlocks.volume(key), 0, length));
+        Objects.requireNonNull(store.reserveCopy(key, TestBlocks.volume(key), 0, length, false));
     assertThat(TestBlocks.commit(room, TestBlocks.bytes(key, length))).isTrue();
   }
 
@@ -79,10 +80,43 @@ class CopyMarkTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_spare_copy_in_use_goes_before_any_owned_block(boolean restarts) throws IOException {
+    int length = TestBlocks.EXTENT_BYTES;
+    BlockKey copy = TestBlocks.key(0);
+    SsdBlockStore store = open(0.5);
+    try {
+      Reservation room = Objects.requireNonNull(reserveSpare(store, copy));
+      assertThat(TestBlocks.commit(room, TestBlocks.bytes(copy, length))).isTrue();
+      if (restarts) {
+        store.close();
+        store = open(0.5);
+      }
+      int owned = 0;
+      while (store.counters().evictedBlocks.sum() == 0) {
+        assertThat(TestBlocks.read(store, copy)).isNotNull();
+        assertThat(TestBlocks.put(store, TestBlocks.key(++owned), length)).isTrue();
+      }
+      assertThat(store.contains(copy)).isFalse();
+
+      assertThat(reserveSpare(store, copy)).isNull();
+      assertThat(reserveSpare(store, TestBlocks.packedKey(0))).isNull();
+      assertThat(store.statistics().blocks()).isEqualTo(owned);
+      assertThat(store.counters().refusedBlocks.sum()).isZero();
+    } finally {
+      store.close();
+    }
+  }
+
+  private static @Nullable Reservation reserveSpare(BlockStore store, BlockKey key) {
+    return store.reserveCopy(key, TestBlocks.volume(key), 0, TestBlocks.EXTENT_BYTES, true);
+  }
+
   @Test
   void a_share_of_nothing_admits_no_copies() throws IOException {
     try (SsdBlockStore store = open(0)) {
-      assertThat(store.reserveCopy(TestBlocks.key(1), TestBlocks.VOLUME, 0, 100)).isNull();
+      assertThat(store.reserveCopy(TestBlocks.key(1), TestBlocks.VOLUME, 0, 100, false)).isNull();
     }
   }
 }

@@ -65,7 +65,7 @@ class DiskBayTest {
     try (DiskBay bay = bay()) {
       Disk first = bay.open();
       TestBlocks.commit(
-          requireNonNull(first.reserve(key(1), VOLUME, 0, 100, false)), bytes(key(1), 100));
+          requireNonNull(first.reserve(key(1), VOLUME, 0, 100, false, false)), bytes(key(1), 100));
       first.upkeep.tend();
       bay.attend();
       assertThat(seen(bay).isHealthy()).isTrue();
@@ -76,7 +76,7 @@ class DiskBayTest {
       assertThat(seen(bay).isHealthy()).isFalse();
       assertThat(changes).hasValue(2);
       assertThat(first.lease(key(1), FingerprintMap.of(key(1)))).isNull();
-      assertThat(first.reserve(key(2), VOLUME, 0, 100, false)).isNull();
+      assertThat(first.reserve(key(2), VOLUME, 0, 100, false, false)).isNull();
       assertThat(first.table.leases()).isOne();
       BlockWalk walk = new BlockWalk(List.of(first), true, (_, _, _) -> true);
       assertThat(walk.next()).isNull();
@@ -172,7 +172,8 @@ class DiskBayTest {
         assertThat(seen(bay).isHealthy()).isTrue();
         assertThat(
                 TestBlocks.commit(
-                    requireNonNull(disk.reserve(key(i), VOLUME, 0, 9, false)), bytes(key(i), 9)))
+                    requireNonNull(disk.reserve(key(i), VOLUME, 0, 9, false, false)),
+                    bytes(key(i), 9)))
             .isFalse();
       }
       assertThat(seen(bay).state()).isEqualTo(DiskState.READ_ONLY);

@@ -69,7 +69,7 @@ class SlowDiskTest {
             now::get);
     Reservation reservation =
         Objects.requireNonNull(
-            disk().reserve(KEY, TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES, false));
+            disk().reserve(KEY, TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES, false, false));
     try (reservation) {
       ByteBuffer bytes = TestBlocks.bytes(KEY, TestBlocks.EXTENT_BYTES);
       assertThat(reservation.commit(bytes).get(60, TimeUnit.SECONDS)).isTrue();
@@ -359,7 +359,7 @@ class SlowDiskTest {
     }
     await(isHeldUp);
     return IntStream.range(10, 10 + count)
-        .mapToObj(i -> disk().reserve(TestBlocks.key(i), TestBlocks.VOLUME, 0, 1, false))
+        .mapToObj(i -> disk().reserve(TestBlocks.key(i), TestBlocks.VOLUME, 0, 1, false, false))
         .map(room -> room.commitTemporary(ByteBuffer.allocateDirect(1), new CellChecksums(1)))
         .toList();
   }

@@ -402,13 +402,13 @@ class SsdBlockStoreTest {
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       synchronized (store.disks.getFirst().upkeep) {
         put(store, key(1), 100);
-        Reservation copy = store.reserveCopy(key(2), VOLUME, 0, 100);
+        Reservation copy = store.reserveCopy(key(2), VOLUME, 0, 100, false);
         Reservation owned = TestBlocks.reserve(store, key(2), 100);
         TestBlocks.commit(requireNonNull(copy), TestBlocks.bytes(key(2), 100));
         TestBlocks.commit(owned, TestBlocks.bytes(key(2), 100));
         assertThat(store.isCopy(key(2))).as("its owner's fill came second").isFalse();
         assertThat(store.statistics().activeLeases()).isZero();
-        assertThat(store.reserveCopy(key(3), VOLUME, 0, 1)).isNull();
+        assertThat(store.reserveCopy(key(3), VOLUME, 0, 1, false)).isNull();
         assertThat(store.isBehind()).isFalse();
         assertThat(put(store, key(3), 1)).isTrue();
         assertThat(store.isBehind()).isTrue();

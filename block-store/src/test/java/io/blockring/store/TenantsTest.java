@@ -48,7 +48,19 @@ class TenantsTest {
               .count();
     }
 
+    /** Like {@link #hits}, for a mount, whose misses become spare copies. */
+    int spareHits(int first, int count) {
+      return (int)
+          IntStream.range(first, first + count)
+              .filter(i -> isHit(OWN, true, true, i, EXTENT_BYTES))
+              .count();
+    }
+
     boolean isHit(VolumeId volume, boolean isCopy, long number, int length) {
+      return isHit(volume, isCopy, false, number, length);
+    }
+
+    boolean isHit(VolumeId volume, boolean isCopy, boolean isSpare, long number, int length) {
       long fingerprint = Digest.mix(number);
       Place found = table.lease(fingerprint);
       if (found != null) {
@@ -56,10 +68,13 @@ class TenantsTest {
         return true;
       }
       int share = tenants.shareOf(volume);
-      Place taken = table.take(share, isCopy, length, length);
+      Place taken = table.take(share, isCopy, isSpare, length, length);
       if (taken != null) {
         table.publish(fingerprint, taken, 0, share, isCopy);
         table.commit(fingerprint, taken);
+        if (isSpare) {
+          table.setSpare(taken);
+        }
       }
       return false;
     }
@@ -312,7 +327,8 @@ class TenantsTest {
     expire(disk);
     assertThat(disk.table.find(Digest.mix(1))).isNull();
     Place other =
-        Objects.requireNonNull(disk.table.take(Tenants.OTHERS, false, EXTENT_BYTES, EXTENT_BYTES));
+        Objects.requireNonNull(
+            disk.table.take(Tenants.OTHERS, false, false, EXTENT_BYTES, EXTENT_BYTES));
     assertThat(other.extent()).isNotEqualTo(leased.extent());
     disk.table.release(leased);
     assertThat(disk.table.leases()).isZero();
@@ -373,6 +389,48 @@ class TenantsTest {
     disk.table.setCopy(Digest.mix(901), false);
     disk.hits(OWN, false, FOREIGN, 98);
     assertThat(disk.hits(OWN, false, 0, 902)).isEqualTo(902);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 900})
+  void a_loop_over_more_spare_copies_than_fit_keeps_the_first_and_evicts_nothing(int owned) {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, owned);
+    disk.spareHits(FOREIGN, 3 * EXTENTS);
+    for (int epoch = 0; epoch < 4; epoch++) {
+      assertThat(disk.spareHits(FOREIGN, 3 * EXTENTS)).isEqualTo(EXTENTS - owned);
+      seconds.addAndGet(Duration.ofMinutes(50).toSeconds());
+      expire(disk);
+    }
+    assertThat(disk.counters.evictedBlocks.sum()).isZero();
+  }
+
+  @Test
+  void spare_copies_replace_those_that_were_unused_for_two_hours() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, 800);
+    expire(disk);
+    disk.spareHits(FOREIGN, 200);
+    for (int hour = 0; hour < 2; hour++) {
+      disk.spareHits(2 * FOREIGN, 200);
+      assertThat(disk.spareHits(2 * FOREIGN, 200)).isZero();
+      seconds.addAndGet(Duration.ofHours(1).toSeconds());
+      expire(disk);
+      assertThat(disk.spareHits(FOREIGN, 50)).isEqualTo(50);
+    }
+    disk.spareHits(2 * FOREIGN, 200);
+    assertThat(disk.spareHits(2 * FOREIGN, 200)).isEqualTo(150);
+    assertThat(disk.hits(OWN, false, 0, 800)).isEqualTo(800);
+  }
+
+  @Test
+  void spare_copies_keep_to_a_ceiling_without_evicting() {
+    Disk disk = disk(Map.of(OWN, keeping(0, 0.2)));
+    disk.hits(OWN, false, 0, 190);
+    disk.spareHits(FOREIGN, EXTENTS);
+    assertThat(disk.table.copyBlocks).isEqualTo(10);
+    disk.hits(OWN, false, 190, 10);
+    assertThat(disk.hits(OWN, false, 0, 200)).isEqualTo(200);
   }
 
   @Test

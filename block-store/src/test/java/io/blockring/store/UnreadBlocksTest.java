@@ -121,7 +121,7 @@ class UnreadBlocksTest {
   }
 
   private void fill(int block) {
-    Place place = table.take(Tenants.OTHERS, false, BLOCK, storedBytes);
+    Place place = table.take(Tenants.OTHERS, false, false, BLOCK, storedBytes);
     if (place != null) {
       table.publish(Digest.mix(block), place, 0, Tenants.OTHERS, false);
     }

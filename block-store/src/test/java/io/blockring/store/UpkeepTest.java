@@ -67,7 +67,7 @@ class UpkeepTest {
 
   private void put(int number) throws IOException {
     long fingerprint = Digest.mix(number);
-    Place place = disk.table.take(Tenants.OTHERS, false, LENGTH, LENGTH);
+    Place place = disk.table.take(Tenants.OTHERS, false, false, LENGTH, LENGTH);
     if (place == null) {
       throw new AssertionError("no room for block " + number);
     }
@@ -335,7 +335,7 @@ class UpkeepTest {
     disk.drop(Digest.mix(1), DropReason.ASKED);
     BlockKey key = TestBlocks.key(1);
     TestBlocks.commit(
-        requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, LENGTH, false)),
+        requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, LENGTH, false, false)),
         ByteBuffer.allocateDirect(LENGTH));
     restart();
     assertThat(disk.table.blocks()).isOne();

@@ -130,7 +130,7 @@ final class NodeMeters {
     FillCounters fills = node.fillCounters;
     page.counters(
         "fills",
-        "Blocks brought in by this node as owner: completed, failed, changed (the bucket has another version), shed (too much in flight).",
+        "Blocks brought in by this node, as owner or as a local copy: completed, failed, changed (the bucket has another version), shed (too much in flight).",
         "outcome",
         Map.of(
             "completed", fills.completed::sum,

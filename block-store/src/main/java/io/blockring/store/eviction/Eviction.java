@@ -24,6 +24,7 @@ public final class Eviction {
 
   public static final int MAX_USES = UseCounts.MAX_COUNT;
 
+  private static final int MAX_PERIOD_SECONDS = 3_600;
   private static final int MAX_RECENT = 64;
   private static final int ENTRIES_PER_RECENT = 16;
 
@@ -72,6 +73,10 @@ public final class Eviction {
 
   private BitSet usedBefore = new BitSet();
   private long periodBytes;
+  private long periodStartSeconds;
+
+  /** The copies that have no claim to the copies' share. */
+  private final BitSet spare = new BitSet();
 
   /**
    * Creates an eviction without entries: call {@link #growTo} before one is added.
@@ -127,6 +132,7 @@ public final class Eviction {
     links.setShare(entry, share);
     copies.set(entry, isCopy);
     usedNow.set(entry, isCopy);
+    spare.clear(entry);
     list(entry).add(entry);
     charge(entry, bytes);
   }
@@ -176,10 +182,33 @@ public final class Eviction {
   public void admitted(long bytes) {
     periodBytes += bytes;
     if (periodBytes > evictableBytes * Math.max(copyFraction, 1 - copyFraction) / 2) {
-      periodBytes = 0;
-      usedBefore = usedNow;
-      usedNow = new BitSet();
+      endPeriod();
     }
+  }
+
+  /** Ends a period each hour, so that copies also age on a disk that takes no blocks. */
+  public void age(long nowSeconds) {
+    if (nowSeconds - periodStartSeconds >= MAX_PERIOD_SECONDS) {
+      periodStartSeconds = nowSeconds;
+      endPeriod();
+    }
+  }
+
+  private void endPeriod() {
+    periodBytes = 0;
+    usedBefore = usedNow;
+    usedNow = new BitSet();
+  }
+
+  /** Makes a copy go before every owned entry, however often it is used. */
+  public void setSpare(int entry) {
+    spare.set(entry);
+  }
+
+  /** Like {@link #victim}, for a spare copy. That replaces only a copy that nobody uses. */
+  public int idleCopy(int share, long bytes, IntPredicate mayGo) {
+    int copy = oldestCopy(one -> one == share || !exceedsCeiling(share, bytes), mayGo);
+    return copy != NONE && idlePeriods(copy) == 2 ? copy : NONE;
   }
 
   /** Makes a copy the first to go, until it is used. */
@@ -288,7 +317,7 @@ public final class Eviction {
     }
     boolean isAbove = copyBytes + newCopyBytes > copyFraction * evictableBytes;
     int victim = oldestCopy(one -> true, mayGo);
-    if (victim != NONE && !isAbove && idlePeriods(victim) < 2) {
+    if (victim != NONE && !isAbove && !goesFirst(victim)) {
       victim = NONE;
     }
     int lowest = shares.stream().mapToInt(Share::rank).min().orElseThrow();
@@ -316,7 +345,7 @@ public final class Eviction {
   private int victimAmong(
       IntPredicate isAsked, IntPredicate givesOwned, boolean areCopiesFirst, IntPredicate mayGo) {
     int copy = oldestCopy(isAsked, mayGo);
-    if (copy != NONE && (areCopiesFirst || idlePeriods(copy) == 2)) {
+    if (copy != NONE && (areCopiesFirst || goesFirst(copy))) {
       return copy;
     }
     int owned = leastUsedOwned(isAsked.and(givesOwned), mayGo);
@@ -338,6 +367,10 @@ public final class Eviction {
     return idlePeriods(copy) == idlePeriods(other)
         ? orders[share(copy)].copyBytes > orders[share(other)].copyBytes
         : idlePeriods(copy) > idlePeriods(other);
+  }
+
+  private boolean goesFirst(int copy) {
+    return spare.get(copy) || idlePeriods(copy) == 2;
   }
 
   private int idlePeriods(int copy) {

@@ -102,7 +102,7 @@ public final class NodeBlocks implements ServedBlocks {
   public @Nullable Filling fill(BlockRange wanted, ReadScope scope, Kind kind) {
     if (kind == Kind.COPY) {
       boolean mayCopy = store.keepsCopies() && !volumes.isBypassed(wanted.version());
-      return mayCopy ? fills.fillIfRoom(wanted, scope) : null;
+      return mayCopy ? fills.copyIfRoom(wanted, scope) : null;
     }
     // If the store takes no blocks, each read would cost a fill. The next candidate fills instead.
     return kind == Kind.FILL && !store.isWritable() ? null : fills.fill(wanted, scope, kind);

@@ -221,6 +221,32 @@ class LocalCopiesTest {
   }
 
   @Test
+  void a_full_disk_refuses_the_copy_of_a_mount() throws Exception {
+    ByteBuffer bytes = ByteBuffer.allocateDirect(BLOCK);
+    for (int written = 0;
+        store.statistics().usedBytes() + 2 * BLOCK < store.statistics().capacityBytes();
+        written++) {
+      Eventually.within(Duration.ofMinutes(1), () -> !store.isBehind(), store::statistics);
+      BlockKey other = new BlockKey(block.key().version(), written + 1);
+      try (var room = Objects.requireNonNull(store.reserve(other, VOLUME.id(), 0, BLOCK))) {
+        assertThat(room.commit(bytes.clear()).get()).isTrue();
+      }
+    }
+    long owned = store.statistics().blocks();
+    NodeBlocks blocks = blocks();
+    for (int key = 0; key < 4; key++) {
+      bucket.put("k" + key, "1", CONTENT);
+      var version = bucket.version(new ObjectName(VOLUME.id(), "k" + key), BLOCK);
+      ReadScope scope = ReadScope.forReader(60_000);
+      try (var copy = blocks.fill(BlockRange.whole(version, 0), scope, BlockWire.Kind.COPY)) {
+        assertThat(copy == null || key < 2).as("copy %d is refused", key).isTrue();
+      }
+      awaitIdle();
+    }
+    assertThat(store.statistics().blocks() - store.statistics().copyBlocks()).isEqualTo(owned);
+  }
+
+  @Test
   void making_a_copy_never_asks_the_bucket() throws Exception {
     ownersStore.drop(block.key(), BlockStore.DropReason.ASKED);
     copies.onRead(block);
@@ -250,9 +276,7 @@ class LocalCopiesTest {
 
   @Test
   void a_mount_gets_its_copy_at_once_or_not_at_all() throws Exception {
-    NodeBlocks blocks =
-        new NodeBlocks(
-            store, budget, fills, volumes, new ReadCounters(_ -> _ -> {}), (_, _) -> null);
+    NodeBlocks blocks = blocks();
     ReadScope scope = ReadScope.forReader(60_000);
     List<ByteBudget.Loan> loans = borrowAll();
     assertThat(blocks.fill(block, scope, BlockWire.Kind.COPY)).isNull();
@@ -280,6 +304,11 @@ class LocalCopiesTest {
     awaitIdle();
     assertThat(store.contains(block.key())).isTrue();
     assertThat(store.isCopy(block.key())).isFalse();
+  }
+
+  private NodeBlocks blocks() {
+    return new NodeBlocks(
+        store, budget, fills, volumes, new ReadCounters(_ -> _ -> {}), (_, _) -> null);
   }
 
   private List<ByteBudget.Loan> borrowAll() {

@@ -68,7 +68,9 @@ public record BlockCopier(BlockStore store, ByteBudget buffers) {
   /** Makes a local copy of another member's block, if a buffer and room are free right now. */
   public Result copyIfQuiet(Block block, Source source) throws InterruptedException {
     Room room =
-        () -> store.reserveCopy(block.key(), block.volume(), block.placementHash(), block.length());
+        () ->
+            store.reserveCopy(
+                block.key(), block.volume(), block.placementHash(), block.length(), false);
     try (ByteBudget.Loan loan = buffers.borrowIfQuiet(Permits.Holder.SELF)) {
       return copy(block, source, loan, room, 1);
     }

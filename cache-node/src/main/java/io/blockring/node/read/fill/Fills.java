@@ -118,9 +118,9 @@ public final class Fills {
     return follow(wanted, scope, kind);
   }
 
-  /** Like {@link #fill}, but returns null unless a buffer and room on disk are free now. */
-  public @Nullable Filling fillIfRoom(BlockRange wanted, ReadScope scope) {
-    return followIfRoom(BlockRange.whole(wanted.version(), wanted.blockIndex()), scope);
+  /** Like {@link #fill}, for a spare copy. Returns null unless a buffer and room are free now. */
+  public @Nullable Filling copyIfRoom(BlockRange wanted, ReadScope scope) {
+    return followIfRoom(BlockRange.whole(wanted.version(), wanted.blockIndex()), true, scope);
   }
 
   /** Fills a block without a reader. The future completes when the store has it or refused it. */
@@ -160,7 +160,7 @@ public final class Fills {
    * @return {@link Answer.Absent} when there is no buffer or no room, or the reader lagged
    */
   public Answer copy(BlockRange block, ByteSink sink, ReadScope scope) throws IOException {
-    try (Fill.View own = followIfRoom(block, scope)) {
+    try (Fill.View own = followIfRoom(block, false, scope)) {
       return own == null ? new Answer.Absent("no room now") : send(own, block, sink, scope);
     }
   }
@@ -175,7 +175,8 @@ public final class Fills {
     if (!budget.isQuiet()) {
       return null; // A slow reader would keep the buffers of blocks that the store refuses.
     }
-    Fill.View view = followIfRoom(BlockRange.whole(range.version(), range.blockIndex()), scope);
+    Fill.View view =
+        followIfRoom(BlockRange.whole(range.version(), range.blockIndex()), false, scope);
     if (view == null) {
       return null;
     }
@@ -238,7 +239,7 @@ public final class Fills {
     unread.put(block.key(), TierName.ORIGIN); // Whoever joins the fill removes this.
     Fill fill = null;
     try {
-      fill = claimIfRoom(block, scope);
+      fill = claimIfRoom(block, false, scope);
     } finally {
       if (fill == null) {
         endHint(block.key(), turn, null);
@@ -277,9 +278,9 @@ public final class Fills {
   }
 
   /** Joins a fill, or starts one if there is a spare buffer and the store takes the block. */
-  private Fill.@Nullable View followIfRoom(BlockRange block, ReadScope scope) {
+  private Fill.@Nullable View followIfRoom(BlockRange block, boolean isSpare, ReadScope scope) {
     Fill.View joined = join(block.key(), Kind.READ, scope);
-    Fill fill = joined == null ? claimIfRoom(block, scope) : null;
+    Fill fill = joined == null ? claimIfRoom(block, isSpare, scope) : null;
     if (fill == null) {
       return joined != null ? joined : join(block.key(), Kind.READ, scope);
     }
@@ -289,7 +290,7 @@ public final class Fills {
   }
 
   /** Returns a fill that the caller must run; null without room, or if the block has a fill. */
-  private @Nullable Fill claimIfRoom(BlockRange block, ReadScope scope) {
+  private @Nullable Fill claimIfRoom(BlockRange block, boolean isSpare, ReadScope scope) {
     List<Tier> fillers = tiers.fillers(block);
     // Replicas and handoffs need spare buffers too, and cannot do without.
     boolean mayStart =
@@ -299,7 +300,7 @@ public final class Fills {
       return null;
     }
     Fill fill = new Fill(block, 0, scope.trafficClass(), fillers, limits.lag(), budget);
-    BlockStore.Reservation room = reserve(fill);
+    BlockStore.Reservation room = reserve(fill, isSpare);
     fill.begin(loan, room);
     if (room == null || mapOf(fill).putIfAbsent(block.key(), fill) != null) {
       try (room) {
@@ -512,17 +513,17 @@ public final class Fills {
             ? budget.borrow(scope.holder(), wait)
             : budget.borrowSpare(scope.holder(), wait);
     if (loan != null) {
-      fill.begin(loan, reserve(fill));
+      fill.begin(loan, reserve(fill, false));
     }
     return loan != null;
   }
 
   /** Reserves room before the first byte is requested, so that no fill waits for room later. */
-  private BlockStore.@Nullable Reservation reserve(Fill fill) {
+  private BlockStore.@Nullable Reservation reserve(Fill fill, boolean isSpare) {
     BlockRange block = fill.block;
     VolumeId volume = block.version().name().volume();
     return !fill.fillers.isEmpty() && store.keepsCopies() && !tiers.isOwner(block)
-        ? store.reserveCopy(block.key(), volume, block.placementHash(), block.length())
+        ? store.reserveCopy(block.key(), volume, block.placementHash(), block.length(), isSpare)
         : store.reserve(block.key(), volume, block.placementHash(), block.length());
   }
 

@@ -62,7 +62,7 @@ public final class FakeStore implements BlockStore {
 
   @Override
   public @Nullable Reservation reserveCopy(
-      BlockKey key, VolumeId volume, long placementHash, int length) {
+      BlockKey key, VolumeId volume, long placementHash, int length, boolean isSpare) {
     return reserve(key, true);
   }
 

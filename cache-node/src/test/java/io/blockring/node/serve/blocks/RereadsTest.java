@@ -88,18 +88,36 @@ class RereadsTest {
   }
 
   @Test
-  void a_lost_copy_is_renewed_seldom_and_never_for_a_small_range() throws IOException {
+  void a_lost_copy_is_asked_for_again_at_once_but_not_for_a_small_range() throws IOException {
     copy();
     node.blocks.resident.clear();
 
-    for (int read = 0; read < 800; read++) {
-      assertThat(isServed(PAGE)).isFalse();
-    }
+    assertThat(isServed(PAGE)).isFalse();
+    assertThat(isServed(PAGE)).isFalse();
     assertThat(node.blocks.kinds).isEmpty();
+    assertThat(peers.counters().absent.sum()).as("peeks").isOne();
+    assertThat(isServed(BLOCK)).isFalse();
+    assertThat(node.blocks.kinds).containsExactly(Kind.COPY);
+  }
+
+  @Test
+  void a_full_node_is_seldom_asked_for_more_until_it_takes_a_block() throws IOException {
+    copy();
+    BlockRange refused = BlockRange.whole(FILE, 1);
     for (int read = 0; read < 800; read++) {
-      assertThat(isServed(BLOCK)).isFalse();
+      assertThat(isServed(refused)).isFalse();
+      assertThat(isServed(new BlockRange(FILE, 0, 0, 4_096))).isTrue();
     }
-    assertThat(node.blocks.kinds).hasSizeBetween(1, 80).containsOnly(Kind.COPY);
+    assertThat(node.blocks.kinds).hasSizeBetween(17, 100);
+
+    node.blocks.store(FILE, 1);
+    for (int read = 0; read < 800; read++) {
+      isServed(refused);
+    }
+    node.blocks.kinds.clear();
+    isServed(BlockRange.whole(FILE, 2));
+    isServed(BlockRange.whole(FILE, 2));
+    assertThat(node.blocks.kinds).containsExactly(Kind.COPY);
   }
 
   @Test
