@@ -399,7 +399,9 @@ final class BlockTable {
 
   /** Lets a published copy, or its whole region, go before every owned block. */
   synchronized void setSpare(Place place) {
-    eviction.setSpare(place.extent());
+    if (isFilled(place.extent())) {
+      eviction.setSpare(place.extent());
+    }
   }
 
   private void enter(int extent, int share, boolean isCopy) {

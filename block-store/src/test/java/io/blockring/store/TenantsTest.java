@@ -424,6 +424,17 @@ class TenantsTest {
   }
 
   @Test
+  void older_copies_with_a_share_do_not_shield_spare_ones() {
+    Disk disk = disk(Map.of());
+    disk.hits(OWN, false, 0, 800);
+    disk.hits(OWN, true, FOREIGN, 100);
+    disk.spareHits(2 * FOREIGN, 100);
+    disk.hits(OWN, false, 800, 100);
+    assertThat(disk.hits(OWN, false, 0, 900)).isEqualTo(900);
+    assertThat(disk.hits(OWN, true, FOREIGN, 100)).isEqualTo(100);
+  }
+
+  @Test
   void spare_copies_keep_to_a_ceiling_without_evicting() {
     Disk disk = disk(Map.of(OWN, keeping(0, 0.2)));
     disk.hits(OWN, false, 0, 190);

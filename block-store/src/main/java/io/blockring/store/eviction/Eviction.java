@@ -24,6 +24,10 @@ public final class Eviction {
 
   public static final int MAX_USES = UseCounts.MAX_COUNT;
 
+  /** The ages of copies that go before owned entries. */
+  private static final int SPARE = 2;
+
+  private static final int UNUSED = 3;
   private static final int MAX_PERIOD_SECONDS = 3_600;
   private static final int MAX_RECENT = 64;
   private static final int ENTRIES_PER_RECENT = 16;
@@ -43,6 +47,7 @@ public final class Eviction {
   private final class Order {
     final SegmentedOrder owned = new SegmentedOrder(links, fingerprints, counts);
     final SegmentedOrder copies = new SegmentedOrder(links, fingerprints, counts);
+    final SegmentedOrder spares = new SegmentedOrder(links, fingerprints, counts);
     @Nullable PolicyChoice choice;
     long bytes;
     long copyBytes;
@@ -202,13 +207,17 @@ public final class Eviction {
 
   /** Makes a copy go before every owned entry, however often it is used. */
   public void setSpare(int entry) {
-    spare.set(entry);
+    if (isCopy(entry)) {
+      list(entry).remove(entry);
+      spare.set(entry);
+      list(entry).add(entry);
+    }
   }
 
   /** Like {@link #victim}, for a spare copy. That replaces only a copy that nobody uses. */
   public int idleCopy(int share, long bytes, IntPredicate mayGo) {
     int copy = oldestCopy(one -> one == share || !exceedsCeiling(share, bytes), mayGo);
-    return copy != NONE && idlePeriods(copy) == 2 ? copy : NONE;
+    return copy != NONE && age(copy) == UNUSED ? copy : NONE;
   }
 
   /** Makes a copy the first to go, until it is used. */
@@ -225,8 +234,8 @@ public final class Eviction {
     Order order = orders[share(entry)];
     if (isCopy(entry)) {
       usedNow.set(entry);
-      order.copies.remove(entry);
-      order.copies.add(entry);
+      list(entry).remove(entry);
+      list(entry).add(entry);
       return;
     }
     long fingerprint = fingerprints.applyAsLong(entry);
@@ -317,7 +326,7 @@ public final class Eviction {
     }
     boolean isAbove = copyBytes + newCopyBytes > copyFraction * evictableBytes;
     int victim = oldestCopy(one -> true, mayGo);
-    if (victim != NONE && !isAbove && !goesFirst(victim)) {
+    if (victim != NONE && !isAbove && age(victim) < SPARE) {
       victim = NONE;
     }
     int lowest = shares.stream().mapToInt(Share::rank).min().orElseThrow();
@@ -345,7 +354,7 @@ public final class Eviction {
   private int victimAmong(
       IntPredicate isAsked, IntPredicate givesOwned, boolean areCopiesFirst, IntPredicate mayGo) {
     int copy = oldestCopy(isAsked, mayGo);
-    if (copy != NONE && (areCopiesFirst || goesFirst(copy))) {
+    if (copy != NONE && (areCopiesFirst || age(copy) >= SPARE)) {
       return copy;
     }
     int owned = leastUsedOwned(isAsked.and(givesOwned), mayGo);
@@ -355,29 +364,28 @@ public final class Eviction {
   private int oldestCopy(IntPredicate isAsked, IntPredicate mayGo) {
     int oldest = NONE;
     for (int share = 0; share < shares.size(); share++) {
-      int copy = isAsked.test(share) ? orders[share].copies.victim(mayGo) : NONE;
-      if (copy != NONE && (oldest == NONE || isOlder(copy, oldest))) {
-        oldest = copy;
+      for (SegmentedOrder list : List.of(orders[share].copies, orders[share].spares)) {
+        int copy = isAsked.test(share) ? list.victim(mayGo) : NONE;
+        if (copy != NONE && (oldest == NONE || isOlder(copy, oldest))) {
+          oldest = copy;
+        }
       }
     }
     return oldest;
   }
 
   private boolean isOlder(int copy, int other) {
-    return idlePeriods(copy) == idlePeriods(other)
+    return age(copy) == age(other)
         ? orders[share(copy)].copyBytes > orders[share(other)].copyBytes
-        : idlePeriods(copy) > idlePeriods(other);
+        : age(copy) > age(other);
   }
 
-  private boolean goesFirst(int copy) {
-    return spare.get(copy) || idlePeriods(copy) == 2;
-  }
-
-  private int idlePeriods(int copy) {
-    if (usedNow.get(copy)) {
-      return 0;
+  /** Unused copies go first, then spare ones, and then the others by their last use. */
+  private int age(int copy) {
+    if (usedNow.get(copy) || usedBefore.get(copy)) {
+      return spare.get(copy) ? SPARE : usedNow.get(copy) ? 0 : 1;
     }
-    return usedBefore.get(copy) ? 1 : 2;
+    return UNUSED;
   }
 
   private int leastUsedOwned(IntPredicate isAsked, IntPredicate mayGo) {
@@ -403,6 +411,7 @@ public final class Eviction {
   }
 
   private SegmentedOrder list(int entry) {
-    return isCopy(entry) ? orders[share(entry)].copies : orders[share(entry)].owned;
+    Order order = orders[share(entry)];
+    return !isCopy(entry) ? order.owned : spare.get(entry) ? order.spares : order.copies;
   }
 }
