@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,7 +76,7 @@ class MountRereadsIT {
   }
 
   /** Reads an epoch. Returns null if the node has sent next to nothing for it. */
-  private static String bytesFrom(LocalNode node, MountedDirectory mount)
+  private static @Nullable String bytesFrom(LocalNode node, MountedDirectory mount)
       throws InterruptedException {
     try {
       double before = Stage.metric(node, SENT);
