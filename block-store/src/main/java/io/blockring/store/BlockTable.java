@@ -435,7 +435,7 @@ final class BlockTable {
    * @return the extent to go on with; 0 after the last
    */
   synchronized int expire(int firstExtent, int most) {
-    eviction.age(tenants.nowSeconds());
+    eviction.endPeriodIfDue(tenants.nowSeconds());
     if (!tenants.hasTtl()) {
       return 0;
     }

@@ -192,7 +192,7 @@ public final class Eviction {
   }
 
   /** Ends a period each hour, so that copies also age on a disk that takes no blocks. */
-  public void age(long nowSeconds) {
+  public void endPeriodIfDue(long nowSeconds) {
     if (nowSeconds - periodStartSeconds >= MAX_PERIOD_SECONDS) {
       periodStartSeconds = nowSeconds;
       endPeriod();
