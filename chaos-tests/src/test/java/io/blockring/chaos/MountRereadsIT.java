@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.client.peer.LocalSocket;
 import io.blockring.demo.Await;
+import io.blockring.demo.ClusterPlan;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.SampleFile;
 import java.io.IOException;
@@ -13,6 +14,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,15 +44,15 @@ class MountRereadsIT {
     TokenAuthority tokens = new TokenAuthority(home.resolve("tokens"));
     tokens.init();
     Path token = tokens.issueMember("node");
-    try (Stage stage =
-            Stage.open(
-                home,
-                FILES,
-                plan ->
-                    plan.withJvmFlags(runtime)
-                        .withSetting("security.cluster.tokenFile", "" + token),
-                1,
-                1);
+    // The placement is random. Of a few large blocks, one node could own them all.
+    UnaryOperator<ClusterPlan> changes =
+        plan -> {
+          var models = Objects.requireNonNull(plan.volumes().get(Stage.VOLUME));
+          return plan.withVolume(Stage.VOLUME, models.with("blockBytes", "512KiB"))
+              .withJvmFlags(runtime)
+              .withSetting("security.cluster.tokenFile", "" + token);
+        };
+    try (Stage stage = Stage.open(home, FILES, changes, 1, 1);
         MountedDirectory mount =
             MountedDirectory.mount(
                 List.of(runtime),

@@ -146,6 +146,7 @@ class RereadsTest {
   void a_node_that_is_gone_leaves_the_read_to_the_owner() throws IOException {
     copy();
     node.port.close(Duration.ZERO);
+    PortFixture.eventually("closed", () -> node.port.connections().isEmpty());
 
     assertThat(read(OWNER, BLOCK)).isInstanceOf(Answer.Failed.class);
   }
