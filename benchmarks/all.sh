@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The one run from which README and docs/design/goals.md have their figures. It takes 100 to 170 minutes on a quiet machine.
+# The one run from which README and docs/design/goals.md have their figures. It takes 90 to 170 minutes on a quiet machine.
 #   RELEASE=/opt/blockring DLIO_VENV=/opt/dlio HUB_CLIENTS_VENV=/opt/clients benchmarks/all.sh | tee benchmarks/results/VERSION.txt
 #   benchmarks/chart.py <benchmarks/results/VERSION.txt >docs/images/measured.svg
 # Each script says what it needs. One that fails does not stop the others, and makes the status 1.
