@@ -26,6 +26,12 @@ def first_epoch(size):
     return cell(f"{size} samples", "JuiceFS", 0) / cell(f"{size} samples", "Blockring", 0)
 
 
+def second_epoch(size):
+    """JuiceFS has no such epoch, so the median of its later ones stands in."""
+    theirs = find(rf"^\| {size} samples.*\n(?:\|.*\n)*?\| JuiceFS \|[^/]*/([\d.]+)/")
+    return float(theirs) / float(find(rf"^{size}, Blockring, the second epoch: ([\d.]+) s"))
+
+
 def later_epoch(size, side="Blockring"):
     return 1 / goal(f"DLIO, a later epoch of {size} samples, time of {side} / JuiceFS")
 
@@ -46,6 +52,7 @@ GROUPS = {
     },
     "DLIO: three servers with TLS, beside JuiceFS on one": {
         "the first epoch of large samples": first_epoch("large"),
+        "the second epoch, which makes local copies": second_epoch("large"),
         "a later epoch of large samples": later_epoch("large"),
         "the same with the mount's file cache": later_epoch("large", "Blockring with a file cache"),
         "a later epoch of small samples": later_epoch("small"),
