@@ -2,6 +2,7 @@
 """Draws README's chart from the output of all.sh: chart.py <results/VERSION.txt >measured.svg"""
 import math
 import re
+import statistics
 import sys
 
 RESULTS = sys.stdin.read()
@@ -17,9 +18,9 @@ def goal(name):
 
 
 def cell(table, row, column):
-    """A table is named by the start of its header. Column 0 follows the row's name."""
+    """A table is named by the start of its header. Column 0 follows the row's name. A spread gives its median."""
     cells = find(rf"^\| {table}.*\n(?:\|.*\n)*?\| {row} \|(.*)").split("|")
-    return float(cells[column].replace(",", ""))
+    return statistics.median(map(float, cells[column].replace(",", "").split("/")))
 
 
 def first_epoch(size):
@@ -28,8 +29,7 @@ def first_epoch(size):
 
 def second_epoch(size):
     """JuiceFS has no such epoch, so the median of its later ones stands in."""
-    theirs = find(rf"^\| {size} samples.*\n(?:\|.*\n)*?\| JuiceFS \|[^/]*/([\d.]+)/")
-    return float(theirs) / float(find(rf"^{size}, Blockring, the second epoch: ([\d.]+) s"))
+    return cell(f"{size} samples", "JuiceFS", 4) / float(find(rf"^{size}, Blockring, the second epoch: ([\d.]+) s"))
 
 
 def later_epoch(size, side="Blockring"):
