@@ -60,6 +60,8 @@ class LauncherTest {
 
     assertThat(serve())
         .contains("-XX:Tier4InvocationThreshold=15000", "-XX:TieredOldPercentage=50000000")
+        .containsOnlyOnce("-XX:Tier2InvokeNotifyFreqLog=15")
+        .doesNotContain("-XX:Tier2InvokeNotifyFreqLog=13")
         .noneMatch(flag -> flag.startsWith("-XX:CompileCommand"));
   }
 
