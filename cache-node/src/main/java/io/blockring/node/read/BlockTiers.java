@@ -27,7 +27,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -56,7 +55,11 @@ public final class BlockTiers implements FillTiers {
   private final VolumeTable volumes;
   private final BlockStore store;
   private final StoreSource ownDisks;
-  private final Map<BlockKey, String> asked = Caches.<BlockKey, String>bounded(4_096).asMap();
+
+  /** The hash of a block names its slot. A full cache would turn the newest questions away. */
+  private final @Nullable Asked[] asked = new Asked[16_384];
+
+  private record Asked(BlockKey key, String member) {}
 
   /** The earlier names of renamed versions, the latest first. */
   private final Cache<Version, List<Version>> sources =
@@ -127,7 +130,7 @@ public final class BlockTiers implements FillTiers {
    */
   @Override
   public List<Tier> own(BlockRange block) {
-    asked.remove(block.key());
+    asked[slotOf(block.key())] = null;
     Volume volume = volumes.of(block.version());
     if (volumes.isBypassed(block.version())) {
       return volumes.originTiers(block.version());
@@ -230,7 +233,12 @@ public final class BlockTiers implements FillTiers {
 
   /** The member that is asked for a block now, or that sent it recently; else null. */
   public @Nullable String askedFor(BlockKey key) {
-    return asked.get(key);
+    Asked last = asked[slotOf(key)];
+    return last != null && last.key.equals(key) ? last.member : null;
+  }
+
+  private int slotOf(BlockKey key) {
+    return Math.floorMod(key.hashCode(), asked.length);
   }
 
   private List<Tier> members(List<Routes.Member> members, Kind kind) {
@@ -241,10 +249,10 @@ public final class BlockTiers implements FillTiers {
     return new Tier(
         member.name(),
         (range, sink, scope) -> {
-          asked.put(range.key(), member.name());
+          asked[slotOf(range.key())] = new Asked(range.key(), member.name());
           Answer answer = member.source().read(range, sink, scope);
           if (!(answer instanceof Answer.Complete)) {
-            asked.remove(range.key(), member.name());
+            asked[slotOf(range.key())] = null;
           }
           return answer;
         });

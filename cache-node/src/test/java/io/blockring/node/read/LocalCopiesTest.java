@@ -156,6 +156,28 @@ class LocalCopiesTest {
     assertThat(peers.counters().bytes.sum()).isEqualTo(BLOCK);
   }
 
+  /** The sampler of {@code cachectl why} comes 100 ms later, after hundreds of other reads. */
+  @Test
+  void a_node_that_has_read_for_long_still_knows_who_sent_its_latest_blocks() throws Exception {
+    List<BlockRange> all = new ArrayList<>();
+    for (int i = 0; i < 6_000; i++) {
+      bucket.put("k" + i, "1", new byte[1]);
+      BlockRange one =
+          BlockRange.whole(bucket.version(new ObjectName(VOLUME.id(), "k" + i), BLOCK), 0);
+      ByteSink sink = new ByteSink.IntoBuffer(ByteBuffer.allocate(1));
+      assertThat(
+              tiers.fillers(one).getFirst().source().read(one, sink, ReadScope.forReader(60_000)))
+          .isEqualTo(new Answer.Complete());
+      all.add(one);
+    }
+
+    // Two blocks may share a slot.
+    assertThat(all.subList(5_500, 6_000).stream().map(one -> tiers.askedFor(one.key())))
+        .filteredOn("owner"::equals)
+        .hasSizeGreaterThan(475);
+    assertThat(tiers.askedFor(block.key())).as("a block that nobody has read").isNull();
+  }
+
   @Test
   void a_block_that_was_read_ahead_is_kept_as_a_copy() throws Exception {
     ReadScope scope = ReadScope.forReader(60_000);
