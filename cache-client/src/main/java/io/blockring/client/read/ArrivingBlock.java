@@ -117,12 +117,7 @@ public class ArrivingBlock implements ByteSink {
 
   /** Ends the block with this outcome. Only the first call counts. */
   public void finish(Answer answer) {
-    publish(
-        () -> {
-          if (outcome == null) {
-            outcome = answer;
-          }
-        });
+    publish(() -> outcome = Objects.requireNonNullElse(outcome, answer));
   }
 
   /**

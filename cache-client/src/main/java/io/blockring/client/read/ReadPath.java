@@ -26,11 +26,12 @@ public final class ReadPath {
       throws IOException {
     CountedSink counted = CountedSink.of(sink);
     long before = counted.delivered();
-    StringJoiner refusals = new StringJoiner("; ", " (", ")").setEmptyValue("");
+    // Only a failure calls setEmptyValue, in which the JVM links a method anew at each call.
+    StringJoiner refusals = new StringJoiner("; ", " (", ")");
     for (Tier tier : tiers) {
       if (scope.isExpired()) {
-        return new Answer.Failed(
-            range + ": the deadline passed before " + tier.name() + " was asked" + refusals);
+        String late = ": the deadline passed before " + tier.name() + " was asked";
+        return new Answer.Failed(range + late + refusals.setEmptyValue(""));
       }
       BlockRange missing = range.after((int) (counted.delivered() - before));
       Answer answer = tier.source().read(missing, counted, scope);
@@ -54,6 +55,6 @@ public final class ReadPath {
         }
       }
     }
-    return new Answer.Failed(range + ": nobody has it" + refusals);
+    return new Answer.Failed(range + ": nobody has it" + refusals.setEmptyValue(""));
   }
 }

@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,12 +64,9 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
 
   private final Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
+  private final List<Permits.Permit> permits = new CopyOnWriteArrayList<>();
   private String encodedHeaders = "";
   private String credential = "";
-
-  /** Only the request's thread replaces the list. */
-  private volatile List<Permits.Permit> permits = List.of();
-
   private @Nullable Thread thread;
   private volatile boolean isReaderGone;
   private volatile boolean isStalled;
@@ -135,7 +132,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
   public void acquire(Permits pool, int amount) throws InterruptedException, RefusedException {
     try {
       Permits.Permit permit = pool.acquire(holder(), amount, port.settings.queueTimeout());
-      permits = Stream.concat(permits.stream(), Stream.of(permit)).toList();
+      permits.add(permit);
     } catch (TimeoutException e) {
       counters.shedRequests.increment();
       throw new RefusedException(Refusal.BUSY, String.valueOf(e.getMessage()));
