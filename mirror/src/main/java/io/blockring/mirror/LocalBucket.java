@@ -1,8 +1,8 @@
 package io.blockring.mirror;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Breaker;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.Version;
@@ -68,12 +68,7 @@ public final class LocalBucket implements BlockSource, AutoCloseable {
     this.nanoTime = nanoTime;
     this.nextProbeNanos = nanoTime.getAsLong();
     this.permits = new Semaphore(maxReads);
-    this.missing =
-        Caffeine.newBuilder()
-            .maximumSize(MAX_MISSING)
-            .expireAfterWrite(MISSING_FOR)
-            .ticker(nanoTime::getAsLong)
-            .build();
+    this.missing = Caches.expiring(MAX_MISSING, MISSING_FOR, nanoTime);
   }
 
   /** Forgets which copies were missing, because new ones may have arrived. */

@@ -2,23 +2,36 @@ package io.blockring.client.flow;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Weigher;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /** Makes bounded tables that evict on their callers' threads. They are safe for many threads. */
 public final class Caches {
   private Caches() {}
 
+  /** A full table prefers frequent entries to new ones, so a record of events must expire. */
   public static <K, V> Cache<K, V> bounded(int maxEntries) {
     return builder(maxEntries).build();
   }
 
   /** An entry also ends this long after it was written. */
   public static <K, V> Cache<K, V> expiring(int maxEntries, Duration lifetime) {
-    return builder(maxEntries).expireAfterWrite(lifetime).build();
+    return expiring(maxEntries, lifetime, System::nanoTime);
+  }
+
+  /** The same, by this clock. */
+  public static <K, V> Cache<K, V> expiring(int maxEntries, Duration lifetime, LongSupplier nanos) {
+    return builder(maxEntries).ticker(nanos::getAsLong).expireAfterWrite(lifetime).build();
   }
 
   /** Returns a builder for a table that needs more settings. */
   public static Caffeine<Object, Object> builder(long maxEntries) {
     return Caffeine.newBuilder().maximumSize(maxEntries).executor(Runnable::run);
+  }
+
+  /** Returns a builder for a table whose entries differ in size. */
+  public static <K, V> Caffeine<K, V> weighed(long maxWeight, Weigher<K, V> weigher) {
+    return Caffeine.newBuilder().maximumWeight(maxWeight).weigher(weigher).executor(Runnable::run);
   }
 }

@@ -1,9 +1,9 @@
 package io.blockring.client.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.PeriodicTask;
 import io.blockring.client.metadata.PageCopies.Copy;
 import io.blockring.client.names.KeyOrder;
@@ -76,10 +76,7 @@ public final class MetadataClient implements Folders {
   private final @Nullable Opened[] recent = new Opened[1_024];
 
   private final Cache<Folder, NavigableSet<String>> splits =
-      Caffeine.newBuilder()
-          .maximumWeight(MAX_SPLITS)
-          .weigher((Folder folder, NavigableSet<String> names) -> names.size())
-          .executor(Runnable::run)
+      Caches.weighed(MAX_SPLITS, (Folder folder, NavigableSet<String> names) -> names.size())
           .build();
 
   /**

@@ -1,7 +1,7 @@
 package io.blockring.client.read;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Digest;
@@ -32,12 +32,9 @@ public final class MemoryTier {
   public MemoryTier(long totalBytes, int segmentBytes) {
     this.segmentBytes = segmentBytes;
     this.pool = new SegmentPool(totalBytes, segmentBytes);
+    // An eighth stays free: for segments on their way in, and evicted ones that a reader holds.
     this.segments =
-        Caffeine.newBuilder()
-            // An eighth stays free: for segments on their way in, and evicted ones that a reader
-            // still holds.
-            .maximumSize(pool.segments() - pool.segments() / 8)
-            .executor(Runnable::run)
+        Caches.builder(pool.segments() - pool.segments() / 8)
             .<SegmentKey, SegmentPool.Segment>removalListener(
                 (key, segment, cause) -> Objects.requireNonNull(segment).release())
             .build();

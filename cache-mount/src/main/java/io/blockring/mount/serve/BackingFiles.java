@@ -1,8 +1,8 @@
 package io.blockring.mount.serve;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.Namespace;
@@ -54,10 +54,10 @@ public final class BackingFiles implements AutoCloseable {
   private final Map<Long, OpenInode> inodes = new HashMap<>();
 
   /** Inodes that staged files have just taken over. An open may still be on its way here. */
-  private final Cache<Long, Boolean> changing = Caffeine.newBuilder().maximumSize(4096).build();
+  private final Cache<Long, Boolean> changing = Caches.bounded(4096);
 
   /** Inodes that were read through the page cache. */
-  private final Cache<Digest, Long> cached = Caffeine.newBuilder().maximumSize(4096).build();
+  private final Cache<Digest, Long> cached = Caches.bounded(4096);
 
   /**
    * Takes over the handles of the previous daemon, and tries whether passthrough works.

@@ -83,11 +83,7 @@ final class BucketTimes {
     this.lookups = lookups;
     this.polled = polled;
     this.nanoTime = nanoTime;
-    this.bursts =
-        Caches.builder(MAX_FOLDERS)
-            .ticker(nanoTime::getAsLong)
-            .expireAfterWrite(Duration.ofNanos(VALID_NANOS))
-            .build();
+    this.bursts = Caches.expiring(MAX_FOLDERS, Duration.ofNanos(VALID_NANOS), nanoTime);
   }
 
   /** Returns attributes without a request. If they are not valid, a {@code stat} asks again. */

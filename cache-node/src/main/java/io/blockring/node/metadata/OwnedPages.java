@@ -1,9 +1,9 @@
 package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.flow.BoundedThreads;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.OwnerCalls;
@@ -83,11 +83,10 @@ public final class OwnedPages {
 
   /** The end of each range that was completed from other members, by its start. */
   private final Cache<Folder, NavigableMap<String, String>> completed =
-      Caffeine.newBuilder()
-          .maximumWeight(MAX_COMPLETED_RANGES)
-          .weigher((Folder _, NavigableMap<String, String> ranges) -> 2 + ranges.size())
+      Caches.weighed(
+              MAX_COMPLETED_RANGES,
+              (Folder _, NavigableMap<String, String> ranges) -> 2 + ranges.size())
           .expireAfterWrite(SETTLING_MICROS, TimeUnit.MICROSECONDS)
-          .executor(Runnable::run)
           .build();
 
   OwnedPages(PageStore store, EvidenceClock clock, Members members) {

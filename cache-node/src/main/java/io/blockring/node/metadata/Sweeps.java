@@ -1,11 +1,11 @@
 package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.util.concurrent.Futures;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.Fact;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
@@ -86,11 +86,8 @@ public final class Sweeps {
   private final Map<VolumeId, Demand> ownDemand = new ConcurrentHashMap<>();
 
   private final Cache<Shard, Parent> parents =
-      Caffeine.newBuilder()
-          .maximumWeight(MAX_STRETCHES)
-          .weigher((Shard _, Parent parent) -> parent.weight)
+      Caches.weighed(MAX_STRETCHES, (Shard _, Parent parent) -> parent.weight)
           .expireAfterWrite(DIVIDED_FOR)
-          .executor(Runnable::run)
           .build();
 
   Sweeps(VolumeTable volumes, OwnedPages pages, EvidenceClock clock, Members members) {

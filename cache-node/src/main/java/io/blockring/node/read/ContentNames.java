@@ -1,7 +1,7 @@
 package io.blockring.node.read;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
@@ -30,7 +30,7 @@ public final class ContentNames implements NodeBlocks.NameCheck {
   private final VolumeTable volumes;
   private final Folders folders;
   private final Cache<ObjectName, Version> confirmed =
-      Caffeine.newBuilder().maximumSize(MAX_CONFIRMED).expireAfterWrite(CONFIRMED_FOR).build();
+      Caches.expiring(MAX_CONFIRMED, CONFIRMED_FOR);
 
   public ContentNames(VolumeTable volumes, Folders folders) {
     this.volumes = volumes;

@@ -1,7 +1,7 @@
 package io.blockring.node.read;
 
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.blockring.client.flow.Backoff;
+import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.flow.WorkerPool;
 import io.blockring.client.names.BlockKey;
@@ -64,12 +64,7 @@ public final class LocalCopies implements AutoCloseable {
   private final WorkerPool queue =
       WorkerPool.onVirtualThreads("local-copy", MAX_CONCURRENT, MAX_WAITING);
   private final ConcurrentMap<BlockKey, RoaringBitmap> readBytes =
-      Caffeine.newBuilder()
-          .maximumWeight(RANGES_BYTES)
-          .weigher(LocalCopies::heapBytes)
-          .executor(Runnable::run)
-          .build()
-          .asMap();
+      Caches.weighed(RANGES_BYTES, LocalCopies::heapBytes).build().asMap();
 
   /**
    * @param owners the source of what memory lacks; it must never cause a request to a bucket
