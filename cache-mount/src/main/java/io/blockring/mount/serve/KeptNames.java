@@ -1,6 +1,7 @@
 package io.blockring.mount.serve;
 
 import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Expiry;
 import io.blockring.client.flow.Caches;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
@@ -32,11 +33,13 @@ final class KeptNames {
 
   private final InodeTable inodes;
   private final LongSupplier nanoTime;
-  private final Cache<Name, Long> missingUntilNanos = Caches.bounded(MAX_MISSING);
+  private final Cache<Name, Duration> missing;
 
   KeptNames(InodeTable inodes, LongSupplier nanoTime) {
     this.inodes = inodes;
     this.nanoTime = nanoTime;
+    Expiry<Name, Duration> kept = Expiry.writing((_, valid) -> valid);
+    missing = Caches.builder(MAX_MISSING).ticker(nanoTime::getAsLong).expireAfter(kept).build();
   }
 
   /** Returns the kernel's time-out for a name that is fresh for this time. */
@@ -46,7 +49,7 @@ final class KeptNames {
 
   /** Notes that the kernel gets a name, and counts a look-up of its inode. */
   Inode present(Inode.Directory parent, Children.Child child, Duration valid) {
-    missingUntilNanos.invalidate(new Name(parent.id(), child.name()));
+    missing.invalidate(new Name(parent.id(), child.name()));
     return inodes.lookUp(parent, child, nanoTime.getAsLong() + valid.toNanos());
   }
 
@@ -54,7 +57,7 @@ final class KeptNames {
   void missing(Inode.Directory parent, String name, Duration valid) {
     inodes.expire(parent, name);
     if (valid.isPositive()) {
-      missingUntilNanos.put(new Name(parent.id(), name), nanoTime.getAsLong() + valid.toNanos());
+      missing.put(new Name(parent.id(), name), valid);
     }
   }
 
@@ -77,21 +80,19 @@ final class KeptNames {
 
     /** Leaves out the names that are kept as missing. The last part gets the other kept names. */
     List<Children.Child> correct(List<Children.Child> part, boolean isLast) {
-      long now = nanoTime.getAsLong();
       List<Children.Child> names = new ArrayList<>(part.size());
       for (Children.Child child : part) {
         int index = Arrays.binarySearch(kept, child.nameHash());
         if (index >= 0) {
           listed.set(index);
         }
-        Long until = missingUntilNanos.getIfPresent(new Name(directory.id(), child.name()));
-        if (until == null || until - now <= 0) {
+        if (missing.getIfPresent(new Name(directory.id(), child.name())) == null) {
           names.add(child);
         }
       }
       int left = names.size();
       if (isLast && listed.cardinality() < kept.length) {
-        inodes.forEachKept(directory, now, child -> addIfUnlisted(child, names));
+        inodes.forEachKept(directory, nanoTime.getAsLong(), child -> addIfUnlisted(child, names));
       }
       hasCorrected |= left != part.size() || left != names.size();
       return names;

@@ -150,6 +150,22 @@ class NamesTest {
   }
 
   @Test
+  void a_listing_agrees_with_the_kernel_after_more_missing_names_than_a_mount_remembers()
+      throws Exception {
+    for (int probe = 0; probe < 33_000; probe++) {
+      assertThat(find("old" + probe)).isZero();
+    }
+    pass(10);
+    for (int probe = 0; probe < 1_000; probe++) {
+      assertThat(find("new" + probe)).isZero();
+    }
+    for (int probe = 0; probe < 1_000; probe++) {
+      cluster.put("new" + probe, 1, "1");
+    }
+    assertThat(listAnew()).isEmpty();
+  }
+
+  @Test
   void the_kernel_keeps_no_name_that_a_write_can_change() throws Exception {
     cluster.showsWrites = true;
     cluster.put("f", 1, "1");

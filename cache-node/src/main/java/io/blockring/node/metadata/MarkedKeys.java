@@ -130,8 +130,8 @@ public final class MarkedKeys {
   @GuardedBy("this")
   private final Map<Folder, Map<String, Integer>> writes = new HashMap<>();
 
-  /** The end of a write may overtake a beginning that was late. */
-  private final Cache<String, Boolean> ended = Caches.bounded(MAX_ENDED);
+  /** The end of a write may overtake a beginning that was up to a minute late. */
+  private final Cache<String, Boolean> ended;
 
   /** The marks of the unlinks that lie on disk, by their ids. */
   @GuardedBy("this")
@@ -148,6 +148,7 @@ public final class MarkedKeys {
     this.leases = leases;
     this.quorum = quorum;
     this.clock = clock;
+    this.ended = Caches.expiring(MAX_ENDED, Duration.ofMinutes(1), clock::nanoTime);
     store.marks().forEach(this::restore);
   }
 

@@ -185,6 +185,24 @@ class QuorumTest {
   }
 
   @Test
+  void late_beginnings_mark_nothing_after_more_writes_than_a_node_remembers() throws Exception {
+    start(1, "writable", "true");
+    for (int write = 0; write < 12_000; write++) {
+      take("old" + write, Outcome.KEPT, Stream.of());
+    }
+    caches.pass(Duration.ofMinutes(2));
+    caches.askForVotes();
+    for (int write = 0; write < 500; write++) {
+      take("new" + write, Outcome.KEPT, Stream.of());
+    }
+
+    for (int write = 0; write < 500; write++) {
+      take("new" + write, Outcome.RUNNING, Stream.of("d/k" + write));
+    }
+    assertThat(marked("d/")).isEqualTo(new MarkedKeys.Marked(List.of(), false));
+  }
+
+  @Test
   void too_many_marks_cover_their_folders_and_then_the_volume() throws Exception {
     start(1, "writable", "true");
     take(
