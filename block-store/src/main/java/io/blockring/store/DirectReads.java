@@ -38,8 +38,8 @@ final class DirectReads {
   /** A crowd repeats this many reads within that time. One reader may repeat a few. */
   private static final int CROWD_REPEATS = 8;
 
-  /** After a crowd was seen, all blocks go through the page cache for this long. */
-  private static final long PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
+  /** A crowd sends all blocks through the page cache: for 4 s, doubled while it stays. */
+  private static final long MAX_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
   private record Reads(long fingerprint, int count, long lastNanos) {}
 
@@ -53,6 +53,9 @@ final class DirectReads {
 
   @GuardedBy("this")
   private long firstRepeatNanos;
+
+  @GuardedBy("this")
+  private long pauseNanos;
 
   DirectReads(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -95,8 +98,10 @@ final class DirectReads {
       repeats = 0;
       firstRepeatNanos = now;
     }
-    if (++repeats >= CROWD_REPEATS) {
-      pausedUntilNanos = now + PAUSE_NANOS;
+    if (++repeats >= CROWD_REPEATS && now - pausedUntilNanos >= 0) {
+      boolean hasStayed = now - pausedUntilNanos < 2 * CROWD_NANOS;
+      pauseNanos = Math.clamp(hasStayed ? 2 * pauseNanos : 0, 2 * CROWD_NANOS, MAX_PAUSE_NANOS);
+      pausedUntilNanos = now + pauseNanos;
     }
   }
 }

@@ -36,13 +36,35 @@ class DirectReadsTest {
   }
 
   @Test
-  void a_crowd_shares_the_page_cache_for_a_minute() {
+  void a_brief_crowd_sends_others_through_the_page_cache_only_briefly() {
     for (int block = 21; block <= 28; block++) {
       assertThat(isDirectAfter(0, block)).isTrue();
       assertThat(isDirectAfter(0, block)).isEqualTo(block < 28);
     }
-    assertThat(isDirectAfter(59, 2)).isFalse();
+    assertThat(isDirectAfter(3, 2)).isFalse();
     assertThat(isDirectAfter(1, 3)).isTrue();
+  }
+
+  @Test
+  void a_crowd_that_stays_shares_the_page_cache_and_leaves_it_within_a_minute() {
+    int blocks = 30_000;
+    assertThat(directReadsOfCrowd(0, blocks)).isBetween(16, blocks / 100);
+    assertThat(isDirectAfter(60, blocks)).isTrue();
+
+    directReadsOfCrowd(blocks + 1, 100);
+    assertThat(isDirectAfter(4, 0)).as("the next crowd was brief").isTrue();
+  }
+
+  /** Three ranks read each block, and a hundred blocks in a second. */
+  private int directReadsOfCrowd(int first, int blocks) {
+    int direct = 0;
+    for (int block = first; block < first + blocks; block++) {
+      nanos += Duration.ofMillis(10).toNanos();
+      for (int rank = 0; rank < 3 && isDirectAfter(0, block); rank++) {
+        direct++;
+      }
+    }
+    return direct;
   }
 
   @Test
