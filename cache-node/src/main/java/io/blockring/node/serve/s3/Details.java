@@ -1,7 +1,6 @@
 package io.blockring.node.serve.s3;
 
 import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.util.concurrent.Futures;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.metadata.MetadataClient;
@@ -52,8 +51,7 @@ final class Details {
   private final Cache<PartKey, Future<Part>> parts = Caches.bounded(MAX_KNOWN_PARTS);
   private final Cache<Digest, Future<Map<String, String>>> checksums =
       Caches.bounded(MAX_KNOWN_CHECKSUMS);
-  private final Cache<VolumeId, Future<Owner>> owners =
-      Caffeine.newBuilder().expireAfterWrite(Duration.ofHours(1)).build();
+  private final Cache<VolumeId, Future<Owner>> owners = Caches.expiring(1_000, Duration.ofHours(1));
 
   Details(Namespace namespace, Buckets buckets) {
     this.buckets = buckets;
