@@ -130,7 +130,7 @@ public final class MarkedKeys {
   @GuardedBy("this")
   private final Map<Folder, Map<String, Integer>> writes = new HashMap<>();
 
-  /** The end of a write may overtake a beginning that was up to a minute late. */
+  /** The latest ends of writes, because an end may overtake a beginning that was late. */
   private final Cache<String, Boolean> ended;
 
   /** The marks of the unlinks that lie on disk, by their ids. */
@@ -220,7 +220,7 @@ public final class MarkedKeys {
   }
 
   private void commit(String id, Mark added, boolean isUnlink) {
-    if (ended.getIfPresent(id) != null) {
+    if (hasEnded(id, added, isUnlink)) {
       remove(id);
       return;
     }
@@ -230,9 +230,14 @@ public final class MarkedKeys {
         storedUnlinks.put(id, added);
       }
     }
-    if (ended.getIfPresent(id) != null) {
+    if (hasEnded(id, added, isUnlink)) {
       end(id);
     }
+  }
+
+  /** An unlink is stored behind its answer, and a paused node may forget its end before that. */
+  private synchronized boolean hasEnded(String id, Mark added, boolean isUnlink) {
+    return ended.getIfPresent(id) != null || (isUnlink && !marks.containsKey(added.id()));
   }
 
   /**

@@ -36,11 +36,16 @@ class UnlinkTest {
     caches.close();
   }
 
-  /** Returns the end of an unlink whose mark lies on disk. */
-  private WriteMark begin(String key) throws Exception {
+  private WriteMark.Builder unlink(String key) {
     WriteMark.Builder mark = WriteMark.newBuilder().setId("unlink " + key).setMayDelete(true);
     mark.addKeysBuilder().setVolumeId(caches.volume.id().toString()).setKey(key);
     mark.getOwnLeaseBuilder().setHolder(1).setKey(mark.getKeys(0));
+    return mark;
+  }
+
+  /** Returns the end of an unlink whose mark lies on disk. */
+  private WriteMark begin(String key) throws Exception {
+    WriteMark.Builder mark = unlink(key);
     node.cache.marked.take(mark.build());
     var names = MarkedKeys.Name.of(List.of(new ObjectName(caches.volume.id(), key))).keySet();
     Eventually.within(
@@ -60,6 +65,20 @@ class UnlinkTest {
       assertThat(caches.names(0, "d/", "/")).hasSize(FILES - i).doesNotContain("d/" + i);
     }
     assertThat(node.cache.marked.count()).isZero();
+  }
+
+  /** The mark is stored 4 ms after the beginning, so some of these ends come before that. */
+  @Test
+  void an_owner_that_pauses_after_a_quick_end_stores_no_mark() throws Exception {
+    for (int i = 0; i < 200; i++) {
+      WriteMark.Builder mark = unlink("e/" + i);
+      node.cache.marked.take(mark.build());
+      node.cache.marked.take(mark.setOutcome(WriteMark.Outcome.KEPT).build());
+      caches.pass(Duration.ofMinutes(2));
+    }
+
+    Eventually.within(
+        Duration.ofMinutes(1), () -> node.cache.store.marks().isEmpty(), node.cache.store::marks);
   }
 
   @Test
