@@ -41,10 +41,14 @@ final class DirectReads {
   /** A crowd sends all blocks through the page cache: for 4 s, doubled while it stays. */
   private static final long MAX_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** The ranks of a crowd may drift this far apart while they share the page cache. */
+  private static final long DRIFT_NANOS = Duration.ofSeconds(8).toNanos();
+
   private record Reads(long fingerprint, int count, long lastNanos) {}
 
   private final AtomicReferenceArray<@Nullable Reads> recent = new AtomicReferenceArray<>(ENTRIES);
   private final LongSupplier nanoTime;
+  private volatile long pauseNanos;
   private volatile long pausedUntilNanos;
   private volatile long skipsUntilNanos;
 
@@ -53,9 +57,6 @@ final class DirectReads {
 
   @GuardedBy("this")
   private long firstRepeatNanos;
-
-  @GuardedBy("this")
-  private long pauseNanos;
 
   DirectReads(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -77,8 +78,9 @@ final class DirectReads {
     int count = 0;
     if (before != null && before.fingerprint == fingerprint) {
       count = before.count;
+      boolean followsPause = pauseNanos > 0 && before.lastNanos - pausedUntilNanos < CROWD_NANOS;
       // A small file that all ranks read says nothing about the other blocks.
-      if (now - before.lastNanos < CROWD_NANOS && !place.isSmall()) {
+      if (now - before.lastNanos < (followsPause ? DRIFT_NANOS : CROWD_NANOS) && !place.isSmall()) {
         noteRepeat(now);
       }
     }
@@ -99,8 +101,8 @@ final class DirectReads {
       firstRepeatNanos = now;
     }
     if (++repeats >= CROWD_REPEATS && now - pausedUntilNanos >= 0) {
-      boolean hasStayed = now - pausedUntilNanos < 2 * CROWD_NANOS;
-      pauseNanos = Math.clamp(hasStayed ? 2 * pauseNanos : 0, 2 * CROWD_NANOS, MAX_PAUSE_NANOS);
+      long doubled = now - pausedUntilNanos < DRIFT_NANOS + CROWD_NANOS ? 2 * pauseNanos : 0;
+      pauseNanos = Math.clamp(doubled, 2 * CROWD_NANOS, MAX_PAUSE_NANOS);
       pausedUntilNanos = now + pauseNanos;
     }
   }

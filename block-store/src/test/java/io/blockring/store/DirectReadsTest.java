@@ -51,8 +51,29 @@ class DirectReadsTest {
     assertThat(directReadsOfCrowd(0, blocks)).isBetween(16, blocks / 100);
     assertThat(isDirectAfter(60, blocks)).isTrue();
 
+    nanos += Duration.ofSeconds(10).toNanos();
     directReadsOfCrowd(blocks + 1, 100);
     assertThat(isDirectAfter(4, 0)).as("the next crowd was brief").isTrue();
+  }
+
+  @Test
+  void ranks_that_drift_seconds_apart_are_still_a_crowd() {
+    int blocks = 12_000;
+    Set<Integer> pageCache = new HashSet<>();
+    int deviceReads = 0;
+    for (int first = 0; first < blocks; first++) {
+      nanos += Duration.ofMillis(10).toNanos();
+      int lag = Math.min(first / 2, 500);
+      for (int block : List.of(first, first - lag)) {
+        if (!pageCache.contains(block)) {
+          deviceReads++;
+          if (!isDirectAfter(0, block)) {
+            pageCache.add(block);
+          }
+        }
+      }
+    }
+    assertThat(deviceReads).isLessThan(blocks * 5 / 4);
   }
 
   /** Three ranks read each block, and a hundred blocks in a second. */
