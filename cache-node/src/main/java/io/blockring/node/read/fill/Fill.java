@@ -163,11 +163,13 @@ final class Fill {
       reported = tier;
     }
 
-    /**
-     * Returns a reference that lasts however long its reader lags, or null if this one is closed.
-     */
-    synchronized @Nullable View hold() {
-      return isClosed ? null : follow();
+    /** Keeps the buffer however long the reader lags. Returns its release, or null if closed. */
+    synchronized @Nullable Runnable hold() {
+      if (isClosed) {
+        return null;
+      }
+      references.incrementAndGet();
+      return Fill.this::release;
     }
 
     @Override

@@ -270,10 +270,14 @@ public final class Fills {
    */
   private Answer send(Fill.View view, BlockRange range, ByteSink sink, ReadScope scope)
       throws IOException {
-    try (Fill.View held = budget.isQuiet() ? view.hold() : null) {
-      return held == null
-          ? stream(view, range, sink, scope)
-          : held.arriving().copyTo(sink, range.offset(), range.length(), view::tier, scope);
+    Runnable release = budget.isQuiet() ? view.hold() : null;
+    if (release == null) {
+      return stream(view, range, sink, scope);
+    }
+    try {
+      return view.arriving().copyTo(sink, range.offset(), range.length(), view::tier, scope);
+    } finally {
+      release.run();
     }
   }
 

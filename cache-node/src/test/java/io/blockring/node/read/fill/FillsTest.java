@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -497,6 +498,22 @@ class FillsTest {
     gate.countDown();
     await(() -> store.contains(block.key()));
     assertThat(store.directCommits).hasValue(direct);
+  }
+
+  @Test
+  void a_reader_that_waits_for_its_copy_is_no_crowd() throws Exception {
+    CountDownLatch gate = new CountDownLatch(1);
+    Fills asking = fillsThatAskAnother(gate);
+    BlockRange block = BlockRange.whole(version, 0);
+    ByteBuffer read = ByteBuffer.allocate(BLOCK);
+    FutureTask<Answer> copy = new FutureTask<>(() -> asking.copy(block, into(read), scope));
+    Thread reader = Thread.ofPlatform().start(copy);
+    await(() -> reader.getState() == Thread.State.TIMED_WAITING);
+    gate.countDown();
+    assertThat(copy.get()).isInstanceOf(Answer.Complete.class);
+    assertThat(read.array()).isEqualTo(slice(0, BLOCK));
+    await(() -> store.contains(block.key()) && budget.bytesInFlight() == 0);
+    assertThat(store.directCommits).hasValue(1);
   }
 
   @Test
