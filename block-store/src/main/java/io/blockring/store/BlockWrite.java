@@ -102,13 +102,12 @@ final class BlockWrite implements BlockStore.Reservation {
     }
   }
 
-  /** Saves and copies do not wait for the disk, so the page cache takes their bursts. */
+  /** A save does not wait for the disk, so the page cache takes its burst, up to a flush. */
   private boolean spills() {
-    if (!(isTemporary || isCopy) || disk.writers.queued() < SPILL_QUEUE_LENGTH) {
+    if (!isTemporary || disk.writers.queued() < SPILL_QUEUE_LENGTH) {
       return false;
     }
-    // A long burst of saves is flushed.
-    isTemporary = isTemporary && disk.commits.spilled(length) <= disk.settings.maxDirtyBytes();
+    isTemporary = disk.commits.spilled(length) <= disk.settings.maxDirtyBytes();
     return true;
   }
 

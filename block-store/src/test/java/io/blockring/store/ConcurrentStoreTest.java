@@ -107,7 +107,7 @@ class ConcurrentStoreTest {
   }
 
   @Test
-  void a_burst_of_copies_spills_into_the_page_cache_and_outlasts_a_restart() throws Exception {
+  void a_burst_of_copies_passes_the_page_cache_and_outlasts_a_restart() throws Exception {
     StoreSettings settings = TestBlocks.settings(TestBlocks.disk(directory, 64));
     int length = TestBlocks.EXTENT_BYTES;
     List<BlockKey> keys = IntStream.range(0, 16).mapToObj(TestBlocks::key).toList();
@@ -135,7 +135,7 @@ class ConcurrentStoreTest {
           areSpilled.add(lease.isVerified(0, length));
         }
       }
-      assertThat(areSpilled).contains(true).endsWith(false);
+      assertThat(areSpilled).containsOnly(false);
     }
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       assertThat(keys).allMatch(store::contains);
