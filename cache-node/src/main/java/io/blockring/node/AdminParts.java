@@ -240,15 +240,15 @@ final class AdminParts {
     NodeSettings settings = node.settings;
     Cluster cluster = node.cluster;
     Namespace namespace = node.namespace;
-    Gatherer gatherer = Gatherer.of(cluster, node.control);
+    Gatherer gatherer = new Gatherer(() -> cluster.view().members(), node.control::stats);
     EventsHandler events =
         new EventsHandler(node.security.events(), node.volumes, node.metadata::question);
     DoctorHandler doctor =
         new DoctorHandler(
-            gatherer, (other, deadline) -> node.control.examine(other.address(), deadline));
+            gatherer, (other, deadline) -> node.control.examine(other.control(), deadline));
     AuditHandler audit =
         new AuditHandler(
-            gatherer, query -> (other, left) -> node.control.audit(other.address(), query, left));
+            gatherer, query -> (other, left) -> node.control.audit(other.control(), query, left));
     RingHandler ring = new RingHandler(cluster, gatherer, node.handoff.usualRate());
     List<Supplier<List<Problem>>> problems =
         List.of(node.mirrors::problems, node.warmups::problems, unsaved::problems);

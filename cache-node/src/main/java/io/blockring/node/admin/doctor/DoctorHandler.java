@@ -4,6 +4,7 @@ import io.blockring.client.cluster.ControlException;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.wire.v1.DoctorReport;
 import io.blockring.wire.v1.Examination;
@@ -73,7 +74,7 @@ public final class DoctorHandler {
    * Examines one node. Its findings are merged right away, because each of 1,000 answers can name
    * 1,000 nodes.
    */
-  private ClockOffset examine(Gatherer.Node node, Duration left, MergedFindings merged)
+  private ClockOffset examine(Member node, Duration left, MergedFindings merged)
       throws ControlException {
     long askedMillis = System.currentTimeMillis();
     Examination answer = examine.ask(node, Collections.min(List.of(left, NODE_DEADLINE)));

@@ -4,8 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.BoundedThreads;
-import io.blockring.node.cluster.MemberClient;
-import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Member;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Unanswered;
@@ -35,13 +34,6 @@ public final class Gatherer {
   static final int MAX_CONCURRENT = 256;
 
   /**
-   * A member of the cluster.
-   *
-   * @param absence why it is not asked, such as {@code away}; empty if it is asked
-   */
-  public record Node(String id, String absence, ControlAddress address) {}
-
-  /**
    * The nodes' answers.
    *
    * @param epochMillis when the nodes were asked; ages in the answers refer to this time
@@ -59,13 +51,13 @@ public final class Gatherer {
   /** Any other question to one node. */
   @FunctionalInterface
   public interface Query<T> {
-    T ask(Node node, Duration deadline) throws ControlException;
+    T ask(Member node, Duration deadline) throws ControlException;
   }
 
   /** The answers to a {@link Query}, by node id, and the nodes that gave none. */
   public record Answers<T>(Map<String, T> byNode, List<Unanswered> unanswered) {}
 
-  private final Supplier<List<Node>> nodes;
+  private final Supplier<List<Member>> nodes;
   private final Question question;
   private final ReentrantLock recentLock = new ReentrantLock();
 
@@ -75,19 +67,9 @@ public final class Gatherer {
   @GuardedBy("recentLock")
   private long recentNanos;
 
-  public Gatherer(Supplier<List<Node>> nodes, Question question) {
+  public Gatherer(Supplier<List<Member>> nodes, Question question) {
     this.nodes = nodes;
     this.question = question;
-  }
-
-  /** Asks the members of a cluster over their control ports. */
-  public static Gatherer of(Cluster cluster, MemberClient control) {
-    return new Gatherer(
-        () ->
-            cluster.view().members().stream()
-                .map(member -> new Node(member.id(), member.absence(), member.control()))
-                .toList(),
-        control::stats);
   }
 
   /** Returns the stats of the last {@link #RECENT}. They are at most {@link #SHARED_FOR} old. */
@@ -122,12 +104,12 @@ public final class Gatherer {
             () -> timeout,
             (node, deadline) -> {
               try {
-                return question.ask(node.address(), request, deadline);
+                return question.ask(node.control(), request, deadline);
               } catch (ControlException e) {
                 if (!isLarge) {
                   throw e;
                 }
-                return question.ask(node.address(), request, deadline);
+                return question.ask(node.control(), request, deadline);
               }
             });
     return new Gathered(epochMillis, answers.byNode(), answers.unanswered());
@@ -153,9 +135,9 @@ public final class Gatherer {
             node -> {
               Duration left = timeouts.get();
               String reason =
-                  node.absence().isEmpty() ? "not asked: others took all the time" : node.absence();
+                  node.isAlive() ? "not asked: others took all the time" : node.absence();
               try {
-                if (node.absence().isEmpty() && left.isPositive()) {
+                if (node.isAlive() && left.isPositive()) {
                   byNode.put(node.id(), query.ask(node, left));
                 }
               } catch (ControlException e) {

@@ -3,13 +3,14 @@ package io.blockring.node.admin.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.blockring.client.cluster.ControlAddress;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Route;
 import io.blockring.node.admin.stats.Gatherer;
 import io.blockring.node.cluster.membership.Cluster;
+import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.MemberAddress;
 import io.blockring.node.cluster.membership.StateAlone;
+import io.blockring.node.cluster.membership.Views;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.security.ApiKey;
@@ -58,7 +59,7 @@ class RingHandlerTest {
     Stats stats = Stats.newBuilder().addSamples(half).build();
     Gatherer gatherer =
         new Gatherer(
-            () -> List.of(new Gatherer.Node("a", "", ControlAddress.SELF)),
+            () -> List.of(Views.member("a", Member.Liveness.ALIVE, true)),
             (node, request, deadline) -> stats);
     routes = new RingHandler(cluster, gatherer, 1 << 30).routes();
   }

@@ -2,14 +2,15 @@ package io.blockring.node.admin.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.credentials.CertificateAuthority;
 import io.blockring.client.credentials.PeerCredentials;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.Role;
 import io.blockring.node.admin.stats.Gatherer;
+import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.membership.MemberAddress;
+import io.blockring.node.cluster.membership.Views;
 import io.blockring.node.config.security.ApiKeys;
 import io.blockring.node.config.security.EventSecret;
 import io.blockring.node.config.security.NodeSecurity;
@@ -44,9 +45,9 @@ class DoctorTest {
 
   private static DoctorReport report(int nodes, Gatherer.Query<Examination> examine)
       throws InterruptedException {
-    List<Gatherer.Node> all =
+    List<Member> all =
         IntStream.range(0, nodes)
-            .mapToObj(i -> new Gatherer.Node("n" + i, "", ControlAddress.SELF))
+            .mapToObj(i -> Views.member("n" + i, Member.Liveness.ALIVE, false))
             .toList();
     return new DoctorHandler(
             new Gatherer(() -> all, (_, _, _) -> Stats.getDefaultInstance()), examine)

@@ -112,7 +112,7 @@ final class LoneNode implements AutoCloseable {
     FakeMember self = new FakeMember();
     control.answerSelf(self.names(cluster), self.blocks());
     cluster.start(() -> 1024, "a", new MemberAddress("127.0.0.1", 7071, 7072, 7070, 7073, 0));
-    Gatherer gatherer = Gatherer.of(cluster, control);
+    Gatherer gatherer = new Gatherer(() -> cluster.view().members(), control::stats);
     StoredWarmSets sets = new StoredWarmSets(cluster, clusterState);
     warmups = new Warmups(cluster, control, sets, new EmptyCluster());
     NodeSettings own =

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
+import io.blockring.node.cluster.membership.Member;
+import io.blockring.node.cluster.membership.Views;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.Unanswered;
@@ -27,8 +29,8 @@ class GathererTest {
   private final AtomicInteger maxRunning = new AtomicInteger();
   private final CountDownLatch never = new CountDownLatch(1);
 
-  private static Gatherer.Node node(String id, String absence) {
-    return new Gatherer.Node(id, absence, new ControlAddress(id, 1));
+  private static Member node(String id) {
+    return Views.member(id, Member.Liveness.ALIVE, false);
   }
 
   /** Nodes called silent say nothing until the deadline, those called broken say that. */
@@ -64,7 +66,10 @@ class GathererTest {
         new Gatherer(
             () ->
                 List.of(
-                    node("a", ""), node("silent", ""), node("gone", "gone"), node("broken", "")),
+                    node("a"),
+                    node("silent"),
+                    Views.member("gone", Member.Liveness.GONE, false),
+                    node("broken")),
             this::ask);
     long begin = System.nanoTime();
     Gatherer.Gathered gathered = gatherer.recent();
@@ -82,8 +87,8 @@ class GathererTest {
 
   @Test
   void a_thousand_nodes_are_all_asked_although_the_first_third_hangs() throws Exception {
-    List<Gatherer.Node> nodes =
-        IntStream.range(0, 1_000).mapToObj(i -> node((i < 333 ? "silent-" : "n") + i, "")).toList();
+    List<Member> nodes =
+        IntStream.range(0, 1_000).mapToObj(i -> node((i < 333 ? "silent-" : "n") + i)).toList();
 
     Gatherer.Gathered gathered = new Gatherer(() -> nodes, this::ask).recent();
 
@@ -96,7 +101,7 @@ class GathererTest {
 
   @Test
   void a_large_cluster_loses_no_node_whose_first_call_fails() throws Exception {
-    List<Gatherer.Node> nodes = IntStream.range(0, 1_000).mapToObj(i -> node("n" + i, "")).toList();
+    List<Member> nodes = IntStream.range(0, 1_000).mapToObj(i -> node("n" + i)).toList();
     Set<ControlAddress> connected = ConcurrentHashMap.newKeySet();
     Gatherer.Question question =
         (node, _, _) -> {
@@ -111,7 +116,7 @@ class GathererTest {
 
   @Test
   void who_asks_while_others_ask_gets_the_same_answers() throws Exception {
-    Gatherer gatherer = new Gatherer(() -> List.of(node("silent", "")), this::ask);
+    Gatherer gatherer = new Gatherer(() -> List.of(node("silent")), this::ask);
     List<Gatherer.Gathered> answers = new java.util.concurrent.CopyOnWriteArrayList<>();
     List<Thread> threads =
         IntStream.range(0, 20)
@@ -141,7 +146,7 @@ class GathererTest {
 
   @Test
   void an_interrupt_ends_the_asking() throws Exception {
-    Gatherer gatherer = new Gatherer(() -> List.of(node("silent", "")), this::ask);
+    Gatherer gatherer = new Gatherer(() -> List.of(node("silent")), this::ask);
     Thread.currentThread().interrupt();
     assertThatThrownBy(() -> gatherer.gather(Gatherer.RECENT))
         .isInstanceOf(InterruptedException.class);

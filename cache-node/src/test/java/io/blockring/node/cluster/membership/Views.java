@@ -18,16 +18,19 @@ public final class Views {
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       Member.Liveness liveness = i < count - away ? Member.Liveness.ALIVE : Member.Liveness.AWAY;
-      MemberAddress address = new MemberAddress("n" + i, 1, 2, 3, 4, 0);
-      members.add(
-          new Member(
-              "n" + i, 1, false, false, 0, false, "", "", address, 0, liveness, false, i == 0));
+      members.add(member("n" + i, liveness, i == 0));
     }
     Ring ring =
         Ring.of(
             new RingParameters(12, 20_000, 0),
             members.stream().map(member -> new RingMember(member.id(), 1, "")).toList());
     return new ClusterView("n0", ring, 1, List.of(), Map.of(), byId(members), Map.of());
+  }
+
+  /** Returns a member of weight 1, whose host has its id as the name. */
+  public static Member member(String id, Member.Liveness liveness, boolean isSelf) {
+    MemberAddress address = new MemberAddress(id, 1, 2, 3, 4, 0);
+    return new Member(id, 1, false, false, 0, false, "", "", address, 0, liveness, false, isSelf);
   }
 
   static SequencedMap<String, Member> byId(List<Member> members) {
