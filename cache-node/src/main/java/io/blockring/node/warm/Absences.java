@@ -2,7 +2,6 @@ package io.blockring.node.warm;
 
 import io.blockring.node.cluster.handoff.Targets;
 import io.blockring.node.cluster.membership.ClusterView;
-import io.blockring.node.cluster.membership.Member;
 import io.blockring.ring.Ring;
 import java.util.List;
 import java.util.Set;
@@ -29,9 +28,7 @@ final class Absences {
    */
   Absences(ClusterView view) {
     this.view = view;
-    view.members().stream()
-        .filter(member -> member.ringWeight() > 0 && !member.isAsked())
-        .forEach(member -> absent.add(member.id()));
+    absent.addAll(view.absentOwners());
     this.isFew = countsAsFew();
   }
 
@@ -41,12 +38,8 @@ final class Absences {
   }
 
   private boolean countsAsFew() {
-    long all = 0;
-    long lost = 0;
-    for (Member member : view.members()) {
-      all += member.ringWeight();
-      lost += absent.contains(member.id()) ? member.ringWeight() : 0;
-    }
+    long all = view.weightOf(_ -> true);
+    long lost = view.weightOf(member -> absent.contains(member.id()));
     return lost < all && (absent.size() <= 1 || lost * WEIGHT_DIVISOR <= all);
   }
 

@@ -399,8 +399,7 @@ public record OwnerClient(
     RoomReply room = ask(member, node -> control.room(node, request.build(), scope.remaining()));
     ClusterView view = cluster.view();
     double weight = view.member(member).map(Member::ringWeight).orElse(0);
-    long allWeight = view.members().stream().mapToLong(Member::ringWeight).sum();
-    long reserved = Math.round(reservedBytes * weight / Math.max(1, allWeight));
+    long reserved = Math.round(reservedBytes * weight / Math.max(1, view.weightOf(_ -> true)));
     return room.toBuilder().setBytes(Math.max(0, room.getBytes() - reserved)).build();
   }
 

@@ -8,7 +8,6 @@ import com.google.protobuf.ByteString;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
-import io.blockring.node.cluster.membership.Member;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.cluster.state.RecordKey;
 import io.blockring.node.cluster.state.StateRecord;
@@ -27,7 +26,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -106,10 +104,7 @@ public final class StoredWarmSets implements WarmSetRecords {
   @Override
   public String owners() {
     ClusterView view = cluster.view();
-    return view.members().stream()
-        .filter(member -> member.ringWeight() > 0 && !member.isAsked())
-        .map(Member::id)
-        .collect(Collectors.joining(" ", view.ring().fingerprint() + " without ", ""));
+    return view.ring().fingerprint() + " without " + String.join(" ", view.absentOwners());
   }
 
   @Override

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -42,13 +43,21 @@ public record ClusterView(
 
   /** Returns this node's share of all weight, from 0 to 1. It is 1 while nobody has weight. */
   public double shareOfSelf() {
-    long all = 0;
-    long own = 0;
-    for (Member member : byId.values()) {
-      all += member.ringWeight();
-      own += member.isSelf() ? member.ringWeight() : 0;
-    }
-    return all == 0 ? 1 : (double) own / all;
+    long all = weightOf(_ -> true);
+    return all == 0 ? 1 : (double) weightOf(Member::isSelf) / all;
+  }
+
+  /** Returns the weight that some members have in the ring together. */
+  public long weightOf(Predicate<Member> isCounted) {
+    return byId.values().stream().filter(isCounted).mapToLong(Member::ringWeight).sum();
+  }
+
+  /** Returns the ids of the members that have weight but may not be asked, in order. */
+  public List<String> absentOwners() {
+    return byId.values().stream()
+        .filter(member -> member.ringWeight() > 0 && !member.isAsked())
+        .map(Member::id)
+        .toList();
   }
 
   public Optional<Member> member(String id) {
