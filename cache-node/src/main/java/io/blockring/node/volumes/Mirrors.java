@@ -2,7 +2,6 @@ package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import io.blockring.client.flow.Breaker;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Namespace;
 import io.blockring.mirror.LocalBucket;
@@ -154,13 +153,7 @@ public final class Mirrors implements AutoCloseable {
   /** Whether this node's questions are kept away from a volume's own bucket. */
   public boolean isLocalBucketAvoided(String volume) {
     Mirror mirror = byVolume.get(volume);
-    Breaker own = mirror == null ? null : localBreaker(mirror);
-    return own != null && own.isOpen();
-  }
-
-  private static @Nullable Breaker localBreaker(Mirror mirror) {
-    LocalBucket own = mirror.volume().localBucket();
-    return own == null ? null : own.breaker();
+    return mirror != null && localState(mirror.volume()) == MirrorStatus.Bucket.LEFT_ALONE;
   }
 
   /** Returns the status of each mirror, in the order of their names. */
@@ -179,30 +172,31 @@ public final class Mirrors implements AutoCloseable {
         .setOrigin(volume.settings().origin().url())
         .setCopied(report.getCopied()) // Nothing yet is 0, not null.
         .setRateBytesPerSecond(volume.settings().mirror().rate().bytes())
-        .setOriginState(bucket(localBreaker(mirror)))
+        .setOriginState(localState(volume))
         .setSourceState(answers ? MirrorStatus.Bucket.ANSWERS : MirrorStatus.Bucket.LEFT_ALONE)
         .setStaleAnswers(volume.health().staleAnswers())
         .build();
   }
 
-  private static MirrorStatus.Bucket bucket(@Nullable Breaker breaker) {
-    if (breaker == null) {
+  private static MirrorStatus.Bucket localState(Volume volume) {
+    LocalBucket own = volume.localBucket();
+    if (own == null) {
       return MirrorStatus.Bucket.NONE;
     }
-    return breaker.isOpen() ? MirrorStatus.Bucket.LEFT_ALONE : MirrorStatus.Bucket.ANSWERS;
+    return own.breaker().isOpen() ? MirrorStatus.Bucket.LEFT_ALONE : MirrorStatus.Bucket.ANSWERS;
   }
 
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     for (Mirror mirror : byVolume.values()) {
       String volume = mirror.volume().name();
-      Breaker own = localBreaker(mirror);
-      if (own != null && own.isOpen()) {
+      LocalBucket own = mirror.volume().localBucket();
+      if (own != null && own.breaker().isOpen()) {
         String effect = "its own bucket is left alone, misses come from the source region: ";
-        problems.add(Problems.degraded("own_bucket_down", volume, effect + own.reason()));
+        problems.add(Problems.degraded("own_bucket_down", volume, effect + own.breaker().reason()));
       }
 
-      MirrorStatus report = report(mirror.volume().name());
+      MirrorStatus report = report(volume);
       if (!report.getTrouble().isEmpty() && mirror.replicator() != null) {
         problems.add(Problems.degraded("mirror_failing", volume, report.getTrouble()));
       }
