@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntUnaryOperator;
 
 /**
  * When every racer (a member with weight) arrives at every slot: weighted rendezvous as an
@@ -130,19 +131,14 @@ final class Race {
     for (int racer = 0; racer < keys.length; racer++) {
       long key1 = key1(racer, block);
       long key2 = key2(key1);
-      Shuffle.Inverse offsets = shuffle.inverse(key1, key2);
+      IntUnaryOperator offsets = shuffle.inverse(key1, key2);
       int ranks = ranksUntil(horizon, racer);
       for (int rank = 0; rank < ranks; rank++) {
-        int offset = offsets.offset(rank);
+        int offset = offsets.applyAsInt(rank);
         long arrival = arrival(racer, rank, jitter(key2, offset));
-        if (arrival >= second[offset] || timeOf(arrival) > horizon) {
-          continue;
-        }
-        if (arrival < first[offset]) {
-          second[offset] = first[offset];
-          first[offset] = arrival;
-        } else {
-          second[offset] = arrival;
+        if (arrival < second[offset] && timeOf(arrival) <= horizon) {
+          second[offset] = Math.max(first[offset], arrival);
+          first[offset] = Math.min(first[offset], arrival);
         }
       }
     }
@@ -159,9 +155,9 @@ final class Race {
     for (int block = 0; block < blockCount(); block++) {
       long key1 = key1(racer, block);
       long key2 = key2(key1);
-      Shuffle.Inverse offsets = shuffle.inverse(key1, key2);
+      IntUnaryOperator offsets = shuffle.inverse(key1, key2);
       for (int rank = 0; rank < ranks; rank++) {
-        int offset = offsets.offset(rank);
+        int offset = offsets.applyAsInt(rank);
         visitor.visit(block * slotsPerBlock() + offset, arrival(racer, rank, jitter(key2, offset)));
       }
     }

@@ -1,5 +1,7 @@
 package io.blockring.ring;
 
+import java.util.function.IntUnaryOperator;
+
 /**
  * A keyed bijection of the offsets within a block: which rank a racer gives to each slot of the
  * block. Three rounds of an odd multiplication, an addition and a fold of the high half on the low.
@@ -42,44 +44,29 @@ final class Shuffle {
   }
 
   /** The way back from rank to offset under one key. */
-  Inverse inverse(long key1, long key2) {
-    return new Inverse(key1, key2);
+  IntUnaryOperator inverse(long key1, long key2) {
+    int multiplier1 = inverseOf((int) key1 | 1);
+    int addend1 = (int) (key1 >>> 14);
+    int multiplier2 = inverseOf((int) (key1 >>> 28) | 1);
+    int addend2 = (int) (key1 >>> 42);
+    int multiplier3 = inverseOf((int) key2 | 1);
+    int addend3 = (int) (key2 >>> 14);
+    return rank -> {
+      int x = ((rank ^ (rank >>> fold)) - addend3) * multiplier3 & mask;
+      x = ((x ^ (x >>> fold)) - addend2) * multiplier2 & mask;
+      return ((x ^ (x >>> fold)) - addend1) * multiplier1 & mask;
+    };
+  }
+
+  /** Inverse modulo 2^20 by Newton: the start is right in 5 bits, each step doubles them. */
+  private static int inverseOf(int odd) {
+    int inverse = (3 * odd) ^ 2;
+    inverse *= 2 - odd * inverse;
+    inverse *= 2 - odd * inverse;
+    return inverse;
   }
 
   int bits() {
     return bits;
-  }
-
-  final class Inverse {
-
-    private final int multiplier1;
-    private final int multiplier2;
-    private final int multiplier3;
-    private final int addend1;
-    private final int addend2;
-    private final int addend3;
-
-    private Inverse(long key1, long key2) {
-      multiplier1 = inverseOf((int) key1 | 1);
-      addend1 = (int) (key1 >>> 14);
-      multiplier2 = inverseOf((int) (key1 >>> 28) | 1);
-      addend2 = (int) (key1 >>> 42);
-      multiplier3 = inverseOf((int) key2 | 1);
-      addend3 = (int) (key2 >>> 14);
-    }
-
-    int offset(int rank) {
-      int x = ((rank ^ (rank >>> fold)) - addend3) * multiplier3 & mask;
-      x = ((x ^ (x >>> fold)) - addend2) * multiplier2 & mask;
-      return ((x ^ (x >>> fold)) - addend1) * multiplier1 & mask;
-    }
-
-    /** Inverse modulo 2^20 by Newton: the start is right in 5 bits, each step doubles them. */
-    private static int inverseOf(int odd) {
-      int inverse = (3 * odd) ^ 2;
-      inverse *= 2 - odd * inverse;
-      inverse *= 2 - odd * inverse;
-      return inverse;
-    }
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 final class RaceTest {
@@ -20,13 +21,13 @@ final class RaceTest {
       for (long key = 1; key <= 20; key++) {
         long key1 = Shuffle.mix(key);
         long key2 = Shuffle.mix(key1);
-        Shuffle.Inverse inverse = shuffle.inverse(key1, key2);
+        IntUnaryOperator inverse = shuffle.inverse(key1, key2);
         boolean[] isTaken = new boolean[1 << bits];
         for (int offset = 0; offset < isTaken.length; offset++) {
           int rank = shuffle.rank(key1, key2, offset);
           assertThat(isTaken[rank]).as("rank %d of %d bits", rank, bits).isFalse();
           isTaken[rank] = true;
-          assertThat(inverse.offset(rank)).isEqualTo(offset);
+          assertThat(inverse.applyAsInt(rank)).isEqualTo(offset);
         }
       }
     }
