@@ -103,7 +103,7 @@ final class Disk implements AutoCloseable {
         new BlockTable(
             capacity.bytes(), maxBlocks, settings.localCopies(), tenants, counters, this::changed);
     table.sizeFor(IndexLog.maxBlocks(directory));
-    this.log = IndexLog.open(directory, format, table, table::restore);
+    this.log = new IndexLog(directory, format, table, table::restore);
     if (!table.restored()) {
       LOG.warn(
           "{}: some blocks are evicted, because the budget or the heap is smaller than before; the"

@@ -38,7 +38,7 @@ final class DiskBay implements AutoCloseable {
   /** The open disk, or null while it is down. It is set under this bay's monitor. */
   private volatile @Nullable Disk disk;
 
-  private String trouble = "";
+  private volatile String trouble = "";
 
   // Only the attendant uses the fields below, and before its start the opening thread.
 
@@ -91,9 +91,7 @@ final class DiskBay implements AutoCloseable {
         "{} cannot be opened, its blocks are misses until it can: {}",
         settings.path(),
         cause.toString());
-    synchronized (this) {
-      trouble = String.valueOf(cause.getMessage());
-    }
+    trouble = String.valueOf(cause.getMessage());
   }
 
   /** Applies new settings of the volumes, now and whenever the disk comes back. */
@@ -179,9 +177,7 @@ final class DiskBay implements AutoCloseable {
     } catch (Directory.DirectoryInUseException e) {
       LOG.warn("{}", e.getMessage());
     } catch (IOException | IllegalArgumentException e) {
-      synchronized (this) {
-        trouble = e.getMessage() + (e instanceof NoSuchFileException ? " is gone" : "");
-      }
+      trouble = e.getMessage() + (e instanceof NoSuchFileException ? " is gone" : "");
     }
   }
 

@@ -51,25 +51,18 @@ final class IndexLog {
   /** Whether records were lost on the way to the file, so that it must be rewritten. */
   private volatile boolean isIncomplete;
 
-  private IndexLog(Directory directory, DiskFormat format, Object table, DiskFile file) {
+  /** Opens the index and passes on all its records, oldest first. */
+  IndexLog(Directory directory, DiskFormat format, Object table, Consumer<IndexRecord> records)
+      throws IOException {
     this.directory = directory;
     this.format = format;
     this.table = table;
-    this.file = file;
-  }
-
-  /** Opens the index and passes on all its records, oldest first. */
-  static IndexLog open(
-      Directory directory, DiskFormat format, Object table, Consumer<IndexRecord> records)
-      throws IOException {
     Files.deleteIfExists(directory.path().resolve(DiskFormat.NEW_INDEX));
-    Path path = directory.path().resolve(DiskFormat.INDEX);
-    IndexLog log = new IndexLog(directory, format, table, DiskFile.open(path));
+    this.file = DiskFile.open(directory.path().resolve(DiskFormat.INDEX));
     try {
-      log.readAll(records);
-      return log;
+      readAll(records);
     } catch (IOException e) {
-      log.close();
+      close();
       throw e;
     }
   }

@@ -99,7 +99,7 @@ class BlockWalkTest {
     try (Directory taken = Directory.take(directory)) {
       DiskFormat format = DiskFormat.openOrReset(taken, 0);
       List<IndexRecord> records = new ArrayList<>();
-      IndexLog log = IndexLog.open(taken, format, new Object(), records::add);
+      IndexLog log = new IndexLog(taken, format, new Object(), records::add);
       records.forEach(record -> log.add(TestBlocks.added(record.fingerprint(), record.place())));
       log.write();
       log.close();

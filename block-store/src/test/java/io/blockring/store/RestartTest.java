@@ -169,7 +169,7 @@ class RestartTest {
   private void writeIndex(int blocks, IntFunction<IndexRecord> records) throws IOException {
     try (Directory taken = Directory.take(directory)) {
       DiskFormat format = DiskFormat.openOrReset(taken, 0);
-      IndexLog log = IndexLog.open(taken, format, new Object(), record -> {});
+      IndexLog log = new IndexLog(taken, format, new Object(), record -> {});
       for (int i = 0; i < blocks; i++) {
         log.add(records.apply(i));
         if (i % 100_000 == 0) {
