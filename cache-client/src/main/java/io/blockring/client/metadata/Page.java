@@ -1,7 +1,9 @@
 package io.blockring.client.metadata;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.WireFormat;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
@@ -10,6 +12,7 @@ import io.blockring.client.names.VolumeId;
 import io.blockring.wire.v1.FactData;
 import io.blockring.wire.v1.Headers;
 import io.blockring.wire.v1.PageData;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -154,7 +157,7 @@ public final class Page {
     int high = size();
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (Folder.isBefore(bound, folder.prefix() + parse(middle).getName())) {
+      if (Folder.isBefore(bound, name(middle))) {
         high = middle;
       } else {
         low = middle + 1;
@@ -184,7 +187,7 @@ public final class Page {
             : new Span(wire.getSent(), wire.getSent() + wire.getAnswerMicros());
     if (Integer.compareUnsigned(wire.getTrust(), Fact.Trust.values().length) >= 0
         || Integer.compareUnsigned(wire.getHeaders(), data.getHeadersCount()) > 0) {
-      throw new IllegalArgumentException("fact " + index + " of " + folder + " is damaged");
+      throw damaged(index, null);
     }
     Fact.Trust trust = Fact.Trust.values()[wire.getTrust()];
     if (wire.getIsAbsent()) {
@@ -280,11 +283,26 @@ public final class Page {
     return of(folder, after(), through(), spans.apply(listed()), facts);
   }
 
+  /** A search needs only names, and a name comes first in its fact unless it is empty. */
+  private String name(int index) {
+    CodedInputStream wire = data.getFacts(index).newCodedInput();
+    try {
+      boolean isFirst = WireFormat.getTagFieldNumber(wire.readTag()) == FactData.NAME_FIELD_NUMBER;
+      return folder.prefix() + (isFirst ? wire.readStringRequireUtf8() : parse(index).getName());
+    } catch (IOException e) {
+      throw damaged(index, e);
+    }
+  }
+
+  private IllegalArgumentException damaged(int index, @Nullable IOException cause) {
+    return new IllegalArgumentException("fact " + index + " of " + folder + " is damaged", cause);
+  }
+
   private FactData parse(int index) {
     try {
       return FactData.parseFrom(data.getFacts(index));
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("fact " + index + " of " + folder + " is damaged", e);
+      throw damaged(index, e);
     }
   }
 
