@@ -3,14 +3,17 @@ package io.blockring.client.flow;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Weigher;
+import com.google.common.cache.CacheBuilder;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /** Makes bounded tables that evict on their callers' threads. They are safe for many threads. */
 public final class Caches {
   private Caches() {}
 
-  /** A full table prefers frequent entries to new ones, so a record of events must expire. */
+  /** A full table prefers frequent entries to new ones. For events, see {@link #latest}. */
   public static <K, V> Cache<K, V> bounded(int maxEntries) {
     return builder(maxEntries).build();
   }
@@ -23,6 +26,24 @@ public final class Caches {
   /** The same, by this clock. */
   public static <K, V> Cache<K, V> expiring(int maxEntries, Duration lifetime, LongSupplier nanos) {
     return builder(maxEntries).ticker(nanos::getAsLong).expireAfterWrite(lifetime).build();
+  }
+
+  /** Returns a set of events, which end after their lifetime. A full set forgets its oldest. */
+  public static <K> Set<K> latest(int maxKeys, Duration lifetime) {
+    return latest(maxKeys, lifetime, System::nanoTime);
+  }
+
+  /** The same, by this clock. */
+  public static <K> Set<K> latest(int maxKeys, Duration lifetime, LongSupplier nanos) {
+    var clock =
+        new com.google.common.base.Ticker() {
+          @Override
+          public long read() {
+            return nanos.getAsLong();
+          }
+        };
+    var table = CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(maxKeys).ticker(clock);
+    return Collections.newSetFromMap(table.expireAfterWrite(lifetime).<K, Boolean>build().asMap());
   }
 
   /** Returns a builder for a table that needs more settings. */

@@ -15,6 +15,7 @@ import io.blockring.mount.kernel.Passthrough;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -54,7 +55,7 @@ public final class BackingFiles implements AutoCloseable {
   private final Map<Long, OpenInode> inodes = new HashMap<>();
 
   /** Inodes that staged files have just taken over. An open may still be on its way here. */
-  private final Cache<Long, Boolean> changing = Caches.bounded(4096);
+  private final Set<Long> changing = Caches.latest(4096, Duration.ofDays(1));
 
   /** Inodes that were read through the page cache. */
   private final Cache<Digest, Long> cached = Caches.bounded(4096);
@@ -119,11 +120,7 @@ public final class BackingFiles implements AutoCloseable {
       throws IOException, ErrnoException {
     OpenInode open =
         inodes.computeIfAbsent(
-            inode,
-            _ ->
-                hold(
-                    version,
-                    changing.getIfPresent(inode) == null ? backingId(complete) : NO_BACKING));
+            inode, _ -> hold(version, changing.contains(inode) ? NO_BACKING : backingId(complete)));
     if (open.backingId() != NO_BACKING && complete == null) {
       throw new ErrnoException(
           Errno.ESTALE, "the cached file " + version + " is damaged, or its disk hangs");
@@ -140,7 +137,7 @@ public final class BackingFiles implements AutoCloseable {
 
   /** Prepares an inode for a staged file. Returns false when the kernel reads it by passthrough. */
   synchronized boolean forbidPassthrough(long inode) {
-    changing.put(inode, true);
+    changing.add(inode);
     OpenInode open = inodes.get(inode);
     return open == null || open.backingId() == NO_BACKING;
   }

@@ -1,6 +1,5 @@
 package io.blockring.node.metadata;
 
-import com.github.benmanes.caffeine.cache.Cache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.Caches;
@@ -131,7 +130,7 @@ public final class MarkedKeys {
   private final Map<Folder, Map<String, Integer>> writes = new HashMap<>();
 
   /** The latest ends of writes, because an end may overtake a beginning that was late. */
-  private final Cache<String, Boolean> ended;
+  private final Set<String> ended;
 
   /** The marks of the unlinks that lie on disk, by their ids. */
   @GuardedBy("this")
@@ -148,7 +147,7 @@ public final class MarkedKeys {
     this.leases = leases;
     this.quorum = quorum;
     this.clock = clock;
-    this.ended = Caches.expiring(MAX_ENDED, Duration.ofMinutes(1), clock::nanoTime);
+    this.ended = Caches.latest(MAX_ENDED, Duration.ofMinutes(1), clock::nanoTime);
     store.marks().forEach(this::restore);
   }
 
@@ -237,7 +236,7 @@ public final class MarkedKeys {
 
   /** An unlink is stored behind its answer, and a paused node may forget its end before that. */
   private synchronized boolean hasEnded(String id, Mark added, boolean isUnlink) {
-    return ended.getIfPresent(id) != null || (isUnlink && !marks.containsKey(added.id()));
+    return ended.contains(id) || (isUnlink && !marks.containsKey(added.id()));
   }
 
   /**
@@ -419,7 +418,7 @@ public final class MarkedKeys {
   }
 
   private void end(String id) {
-    ended.put(id, true);
+    ended.add(id);
     remove(id);
     store.commitMark(id, null);
   }

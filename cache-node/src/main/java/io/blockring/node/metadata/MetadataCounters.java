@@ -1,9 +1,9 @@
 package io.blockring.node.metadata;
 
-import com.github.benmanes.caffeine.cache.Cache;
 import io.blockring.client.flow.Caches;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
 /** What this node has counted as an owner of names. Safe for many threads. */
@@ -28,8 +28,7 @@ public final class MetadataCounters {
   /** The times that a write waited for the end of a lease, because its holder was silent. */
   public final LongAdder leasesWaitedOut = new LongAdder();
 
-  private final Cache<String, Boolean> overBudget =
-      Caches.expiring(MAX_FOLDERS, Duration.ofMinutes(1));
+  private final Set<String> overBudget = Caches.latest(MAX_FOLDERS, Duration.ofMinutes(1));
 
   /**
    * Notes that names in use have expired, because {@code volumes.NAME.checksPerSecond} did not
@@ -38,13 +37,13 @@ public final class MetadataCounters {
    * @param path their folder, as in {@code /models/train/}
    */
   public void noteOverBudget(String path) {
-    overBudget.put(path, true);
+    overBudget.add(path);
   }
 
   /**
    * Returns up to 10 of the folders that were {@linkplain #noteOverBudget noted} within a minute.
    */
   public List<String> overBudget() {
-    return overBudget.asMap().keySet().stream().sorted().toList();
+    return overBudget.stream().sorted().toList();
   }
 }

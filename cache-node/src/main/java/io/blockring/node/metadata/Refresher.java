@@ -1,6 +1,5 @@
 package io.blockring.node.metadata;
 
-import com.github.benmanes.caffeine.cache.Cache;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Caches;
@@ -153,7 +152,7 @@ final class Refresher implements AutoCloseable {
   /** The budgets, by the names and rates of their volumes. */
   private final Map<String, TokenBucket> budgets = new HashMap<>();
 
-  private final Cache<Folder, Boolean> singly = Caches.expiring(MAX_PAGES_IN_USE, SINGLY_FOR);
+  private final Set<Folder> singly = Caches.latest(MAX_PAGES_IN_USE, SINGLY_FOR);
 
   /** The pages of each folder are ordered by their first bounds. */
   @GuardedBy("this")
@@ -302,7 +301,7 @@ final class Refresher implements AutoCloseable {
       List<Use> run = new ArrayList<>();
       int size = 0;
       for (Use use : ofFolder.values()) {
-        if (use.isWorthListing() && singly.getIfPresent(use.range.folder()) == null) {
+        if (use.isWorthListing() && !singly.contains(use.range.folder())) {
           boolean goesOn =
               !run.isEmpty()
                   && run.getLast().range.through().equals(use.range.after())
@@ -402,7 +401,7 @@ final class Refresher implements AutoCloseable {
       }
     } catch (OriginException e) {
       if (name == null && e.kind() == OriginException.Kind.DENIED && !e.isOfCredentials()) {
-        singly.put(due.range.folder(), true);
+        singly.add(due.range.folder());
       }
       log.debug(
           "a check in /{}/{} failed: {}",
@@ -455,7 +454,7 @@ final class Refresher implements AutoCloseable {
       Page page = listed.page();
       if (!listed.checksInBulk()
           || (page.size() > 0 && !Evidence.isConfirmedByListing(page.fact(0)))) {
-        singly.put(folder, true);
+        singly.add(folder);
       }
       after = page.through();
     }

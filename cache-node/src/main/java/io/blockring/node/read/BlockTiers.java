@@ -70,10 +70,10 @@ public final class BlockTiers implements FillTiers {
       Caches.expiring(20_000, Duration.ofSeconds(15));
 
   /** A version whose reader has waited for a commit in vain is older than the running write. */
-  private final Cache<Version, Boolean> older = Caches.expiring(20_000, Duration.ofHours(1));
+  private final Set<Version> older = Caches.latest(20_000, Duration.ofHours(1));
 
   /** The versions that were just saved, whose owners may still be naming their blocks. */
-  private final Cache<Version, Boolean> justSaved = Caches.expiring(20_000, Duration.ofSeconds(10));
+  private final Set<Version> justSaved = Caches.latest(20_000, Duration.ofSeconds(10));
 
   public BlockTiers(
       Routes routes, PeerClient peers, VolumeTable volumes, BlockStore store, ByteBudget budget) {
@@ -170,18 +170,18 @@ public final class BlockTiers implements FillTiers {
   public void awaitCommit(BlockRange range) {
     CompletableFuture<?> commit = commits.getIfPresent(range.placementHash());
     if (commit != null
-        && older.getIfPresent(range.version()) == null
+        && !older.contains(range.version())
         && !commit
             .thenApply(_ -> true)
             .completeOnTimeout(false, COMMIT_WAIT.toMillis(), TimeUnit.MILLISECONDS)
             .join()) {
-      older.put(range.version(), true);
+      older.add(range.version());
     }
   }
 
   /** Notes the end of a save. After a rename, its blocks are awaited as after a commit. */
   public void saved(Version version) {
-    justSaved.put(version, true);
+    justSaved.add(version);
   }
 
   /** Notes that a version has the bytes of another, whose owners then come before the origin. */
@@ -210,7 +210,7 @@ public final class BlockTiers implements FillTiers {
     do {
       answer = stored.read(old, sink, scope);
     } while (answer instanceof Answer.Absent
-        && justSaved.getIfPresent(source) != null
+        && justSaved.contains(source)
         && retry.pause(Duration.ZERO));
     return answer instanceof Answer.Changed gone ? new Answer.Failed(gone.reason()) : answer;
   }
