@@ -4,8 +4,10 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Weigher;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Sets;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
@@ -43,7 +45,9 @@ public final class Caches {
           }
         };
     var table = CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(maxKeys).ticker(clock);
-    return Collections.newSetFromMap(table.expireAfterWrite(lifetime).<K, Boolean>build().asMap());
+    Map<K, Boolean> keys = table.expireAfterWrite(lifetime).<K, Boolean>build().asMap();
+    // The table's size includes expired keys, which breaks streams. This view counts them anew.
+    return Sets.filter(Collections.newSetFromMap(keys), key -> true);
   }
 
   /** Returns a builder for a table that needs more settings. */

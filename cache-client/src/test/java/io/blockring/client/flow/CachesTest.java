@@ -26,6 +26,7 @@ class CachesTest {
     assertThat(events.contains(1)).isTrue();
 
     nanos.addAndGet(Duration.ofSeconds(2).toNanos());
+    assertThat(events.stream().sorted().toList()).isEmpty();
     assertThat(events.contains(1)).isFalse();
   }
 }
