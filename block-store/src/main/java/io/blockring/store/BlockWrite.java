@@ -6,6 +6,7 @@ import io.blockring.store.VolumeKeeping.Compression;
 import io.blockring.store.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockWrite implements BlockStore.Reservation {
   private static final int SPILL_QUEUE_LENGTH = 8;
+  private static final long LONG_WAIT_NANOS = Duration.ofMillis(500).toNanos();
+  private static final long SPILL_COPIES_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final Disk disk;
   private final BlockKey key;
@@ -86,7 +89,9 @@ final class BlockWrite implements BlockStore.Reservation {
     if (!isSpent.compareAndSet(false, true)) {
       throw new IllegalStateException("block " + key + ": the reservation was used already");
     }
-    return disk.writers.call(() -> write(block, cells, isDirect && !spills()), () -> refuse(false));
+    long queuedNanos = disk.writers.calls.waitedNanos();
+    return disk.writers.call(
+        () -> write(block, cells, isDirect && !spills(queuedNanos)), () -> refuse(false));
   }
 
   @Override
@@ -102,8 +107,19 @@ final class BlockWrite implements BlockStore.Reservation {
     }
   }
 
-  /** A save does not wait for the disk, so the page cache takes its burst, up to a flush. */
-  private boolean spills() {
+  /**
+   * A save does not wait for the disk, so the page cache takes its burst, up to a flush. It takes
+   * copies only from a slow disk, where their direct writes would hold up the readers of a file.
+   *
+   * @param queuedNanos the device clock at the commit
+   */
+  private boolean spills(long queuedNanos) {
+    if (isCopy) {
+      if (disk.writers.calls.waitedNanos() - queuedNanos >= LONG_WAIT_NANOS) {
+        disk.spillsCopiesUntil = System.nanoTime() + SPILL_COPIES_NANOS;
+      }
+      return System.nanoTime() - disk.spillsCopiesUntil < 0;
+    }
     if (!isTemporary || disk.writers.queued() < SPILL_QUEUE_LENGTH) {
       return false;
     }

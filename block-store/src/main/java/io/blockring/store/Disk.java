@@ -66,6 +66,9 @@ final class Disk implements AutoCloseable {
   /** The taken extents that still have their old pages, each with a lock for its first writers. */
   final Map<Integer, Object> undetached = new ConcurrentHashMap<>();
 
+  /** Until then, local copies go to the page cache. It is a time of {@link System#nanoTime}. */
+  volatile long spillsCopiesUntil = System.nanoTime();
+
   private final DiskFormat format;
 
   /** Whether the files are closed. Only the closing thread uses this field. */

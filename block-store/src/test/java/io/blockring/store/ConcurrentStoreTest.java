@@ -26,6 +26,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConcurrentStoreTest {
   private static final int KEYS = 60;
@@ -106,8 +108,10 @@ class ConcurrentStoreTest {
     }
   }
 
-  @Test
-  void a_burst_of_copies_passes_the_page_cache_and_outlasts_a_restart() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"400, false", "500, true"})
+  void a_burst_of_copies_takes_the_page_cache_only_on_a_slow_disk_and_outlasts_a_restart(
+      int waitedMillis, boolean spills) throws Exception {
     StoreSettings settings = TestBlocks.settings(TestBlocks.disk(directory, 64));
     int length = TestBlocks.EXTENT_BYTES;
     List<BlockKey> keys = IntStream.range(0, 16).mapToObj(TestBlocks::key).toList();
@@ -126,6 +130,7 @@ class ConcurrentStoreTest {
             Objects.requireNonNull(disk.reserve(key, TestBlocks.VOLUME, 0, length, true, false));
         writes.add(room.commit(TestBlocks.bytes(key, length), new CellChecksums(length), true));
       }
+      disk.writers.calls.advance(Duration.ofMillis(waitedMillis));
       mayGoOn.countDown();
       // Only a write through the page cache leaves its cells verified.
       List<Boolean> areSpilled = new ArrayList<>();
@@ -135,7 +140,7 @@ class ConcurrentStoreTest {
           areSpilled.add(lease.isVerified(0, length));
         }
       }
-      assertThat(areSpilled).containsOnly(false);
+      assertThat(areSpilled).containsOnly(spills);
     }
     try (SsdBlockStore store = SsdBlockStore.open(settings)) {
       assertThat(keys).allMatch(store::contains);
