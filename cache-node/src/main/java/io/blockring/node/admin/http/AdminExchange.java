@@ -5,23 +5,19 @@ import io.blockring.client.flow.Permits;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.node.config.security.ApiKey;
-import io.blockring.node.serve.http.ConnectionLimit;
 import io.blockring.node.serve.http.ReadHealth;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.OperationException.Kind;
 import io.blockring.wire.v1.AuditEntry;
 import io.vertx.core.Context;
-import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import java.time.Duration;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,9 +33,7 @@ final class AdminExchange {
 
   private static final Logger LOG = LoggerFactory.getLogger(AdminExchange.class);
 
-  private final Vertx vertx;
-  private final AdminAccess access;
-  private final Consumer<AuditEntry.Builder> audit;
+  private final AdminServer server;
   private final Context eventLoop;
   private final HttpServerRequest request;
   private final HttpServerResponse response;
@@ -50,15 +44,9 @@ final class AdminExchange {
   private @Nullable Thread handlerThread;
 
   /** Call it on the request's event loop. */
-  AdminExchange(
-      Vertx vertx,
-      HttpServerRequest request,
-      AdminAccess access,
-      Consumer<AuditEntry.Builder> audit) {
-    this.audit = audit;
-    this.access = access;
-    this.vertx = vertx;
-    this.eventLoop = vertx.getOrCreateContext();
+  AdminExchange(AdminServer server, HttpServerRequest request) {
+    this.server = server;
+    this.eventLoop = server.vertx.getOrCreateContext();
     this.request = request;
     this.response = request.response();
   }
@@ -67,11 +55,7 @@ final class AdminExchange {
    * Finds the route and the caller's key, reads the body, waits for a turn in the pool of the
    * route's kind, starts the handler.
    */
-  void begin(
-      List<Route> routes,
-      Map<RequestKind, Permits> pools,
-      ConnectionLimit connections,
-      ReadHealth health) {
+  void begin(ReadHealth health) {
     if (HttpServers.isBackedUp(request.connection())) {
       HttpServers.reset(request.connection());
       return;
@@ -83,20 +67,20 @@ final class AdminExchange {
       return;
     }
     try {
-      Found found = find(routes);
-      ApiKey asker = access.admit(request, found.route);
-      if (access.needsLogin(request, found.route)
+      Found found = find();
+      ApiKey asker = server.access.admit(request, found.route);
+      if (server.access.needsLogin(request, found.route)
           && found.route.kind() != RequestKind.PROBES
-          && !HttpServers.admit(request.connection(), connections, asker.name())) {
-        throw new OperationException(Kind.BUSY, connections.refusal());
+          && !HttpServers.admit(request.connection(), server.connections, asker.name())) {
+        throw new OperationException(Kind.BUSY, server.connections.refusal());
       }
       Duration deadline = deadline();
       long deadlineNanos = System.nanoTime() + deadline.toNanos();
-      Permits pool = Objects.requireNonNull(pools.get(found.route.kind()));
+      Permits pool = Objects.requireNonNull(server.pools.get(found.route.kind()));
       guard(deadline, pool);
       readBody(() -> run(found, asker, pool, deadlineNanos));
     } catch (OperationException e) {
-      ApiKey asker = access.keyOf(request);
+      ApiKey asker = server.access.keyOf(request);
       if (asker != null) {
         record(asker, Map.of(), Reply.status(e.kind()));
       }
@@ -124,7 +108,7 @@ final class AdminExchange {
     } catch (OperationException e) {
       // The line does without the fields of a malformed body.
     }
-    audit.accept(
+    server.audit.accept(
         AuditEntry.newBuilder()
             .setKey(asker.name())
             .setAddress(request.remoteAddress().hostAddress())
@@ -136,9 +120,9 @@ final class AdminExchange {
 
   private record Found(Route route, Map<String, String> variables, Map<String, String> query) {}
 
-  private Found find(List<Route> routes) throws OperationException {
+  private Found find() throws OperationException {
     TreeSet<String> otherMethods = new TreeSet<>();
-    for (Route route : routes) {
+    for (Route route : server.routes) {
       Map<String, String> variables = route.match(Objects.requireNonNullElse(request.path(), ""));
       if (variables == null) {
         continue;
@@ -202,7 +186,7 @@ final class AdminExchange {
   /** Answers and interrupts when the handler does not come to an end by itself. */
   private void guard(Duration deadline, Permits pool) {
     long timer =
-        vertx.setTimer(
+        server.vertx.setTimer(
             deadline.toMillis(),
             fired -> {
               Reply late =
@@ -215,7 +199,7 @@ final class AdminExchange {
                 interruptHandler();
               }
             });
-    response.endHandler(ended -> vertx.cancelTimer(timer));
+    response.endHandler(ended -> server.vertx.cancelTimer(timer));
     response.closeHandler(closed -> interruptHandler());
   }
 
@@ -307,7 +291,7 @@ final class AdminExchange {
       return answer instanceof Reply reply ? reply : Reply.json(200, answer);
     } catch (OperationException e) {
       boolean isLogin = e.kind() == Kind.UNAUTHORIZED && call.signature() != null;
-      return Reply.error(isLogin ? access.failedLogin(request, e) : e, traceId);
+      return Reply.error(isLogin ? server.access.failedLogin(request, e) : e, traceId);
     } catch (ReadException e) {
       return Reply.error(OperationException.of(e), traceId);
     } catch (InterruptedException e) {

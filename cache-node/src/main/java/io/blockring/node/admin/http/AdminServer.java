@@ -43,14 +43,16 @@ public final class AdminServer implements AutoCloseable {
           "cross-origin-opener-policy", "same-origin",
           "cache-control", "no-store");
 
-  private final Vertx vertx;
   private final @Nullable TlsIdentity tls;
-  private final AdminAccess access;
-  private final Consumer<AuditEntry.Builder> audit;
-  private final Map<RequestKind, Permits> pools =
+
+  // The exchanges use these too.
+  final Vertx vertx;
+  final AdminAccess access;
+  final Consumer<AuditEntry.Builder> audit;
+  final List<Route> routes;
+  final Map<RequestKind, Permits> pools =
       Maps.toMap(List.of(RequestKind.values()), kind -> new Permits(kind.label, kind.limit));
-  private final List<Route> routes;
-  private final ConnectionLimit connections =
+  final ConnectionLimit connections =
       new ConnectionLimit("admin", AdminLimits.MAX_CONNECTIONS, new LongAdder());
 
   /**
@@ -82,10 +84,6 @@ public final class AdminServer implements AutoCloseable {
     return page("/readyz", () -> isReady.getAsBoolean() ? ready : notReady);
   }
 
-  List<Route> routes() {
-    return routes;
-  }
-
   /**
    * Begins to listen.
    *
@@ -98,10 +96,7 @@ public final class AdminServer implements AutoCloseable {
     HttpServer starting =
         vertx.createHttpServer(HttpServers.options(tls).setHost(host).setPort(port));
 
-    starting.requestHandler(
-        request ->
-            new AdminExchange(vertx, request, access, audit)
-                .begin(routes, pools, connections, health));
+    starting.requestHandler(request -> new AdminExchange(this, request).begin(health));
     try {
       starting.listen().await(START_SECONDS, TimeUnit.SECONDS);
     } catch (Exception e) {

@@ -134,7 +134,7 @@ class AdminAccessTest {
 
   @Test
   void every_endpoint_wants_a_token_but_health() throws Exception {
-    for (Route route : server.routes()) {
+    for (Route route : server.routes) {
       String path = route.template().replaceAll("\\{.*?}", "x");
       if (path.matches("/|/ui.*|/readyz")) {
         continue;

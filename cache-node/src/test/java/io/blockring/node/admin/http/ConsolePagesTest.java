@@ -83,7 +83,7 @@ class ConsolePagesTest {
 
   @Test
   void no_page_takes_a_turn_of_the_probes() {
-    assertThat(server.routes())
+    assertThat(server.routes)
         .filteredOn(route -> route.kind() == RequestKind.PROBES)
         .extracting(Route::template)
         .containsExactly("/metrics");

@@ -94,7 +94,7 @@ class OpenApiTest {
   @Test
   void the_file_has_every_route_and_parameter_and_no_other() {
     List<String> served = new ArrayList<>(List.of("GET /healthz")); // It comes before all routes.
-    for (Route route : server.routes()) {
+    for (Route route : server.routes) {
       String name = route.method() + " " + route.template();
       if (!name.matches("GET (/|/ui|/ui/.*)")) { // The console's files are no API.
         served.add(name);
