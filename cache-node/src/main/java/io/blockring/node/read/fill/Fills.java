@@ -70,6 +70,7 @@ public final class Fills {
 
   /**
    * Blocks that came in with an open, a hint or a prefetch and were not read yet, with their tiers.
+   * A hinted block has the tier SSD until its source is known.
    */
   private final ConcurrentMap<BlockKey, TierName> unread =
       Caches.<BlockKey, TierName>expiring(4_096, Duration.ofSeconds(10)).asMap();
@@ -236,7 +237,7 @@ public final class Fills {
   }
 
   private void fillHinted(BlockRange block, Permits.Permit turn, ReadScope scope) {
-    unread.put(block.key(), TierName.ORIGIN); // Whoever joins the fill removes this.
+    unread.put(block.key(), TierName.SSD); // Whoever joins the fill removes this.
     Fill fill = null;
     try {
       fill = claimIfRoom(block, false, scope);
@@ -415,7 +416,8 @@ public final class Fills {
       Fill.View view = Objects.requireNonNull(fresh.follow(), "its maker holds it");
       if (mapOf(fresh).putIfAbsent(block.key(), fresh) == null) {
         // The fill of an open may have ended since this reader looked into the store.
-        view.report(unread.remove(block.key()));
+        TierName source = unread.remove(block.key());
+        view.report(source == TierName.SSD ? null : source);
         start(scope, () -> run(fresh, null, scope));
         return view;
       }
@@ -480,6 +482,10 @@ public final class Fills {
       throw new IllegalStateException("an arriving block never refuses bytes", e);
     } finally {
       count(fill, answer, scope);
+      if (fill.hint != null && answer instanceof Answer.Complete) {
+        // A reader may find the stored block before this fill has ended.
+        unread.replace(fill.block.key(), fill.arriving.tier());
+      }
       fill.arriving.finish(answer);
       try {
         notifyListeners(fill, answer);

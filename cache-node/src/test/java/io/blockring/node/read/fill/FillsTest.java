@@ -517,6 +517,25 @@ class FillsTest {
   }
 
   @Test
+  void a_hinted_block_names_its_true_source_before_its_fill_has_ended() throws Exception {
+    CompletableFuture<Fills> mirror = new CompletableFuture<>();
+    CompletableFuture<TierName> reported = new CompletableFuture<>();
+    Tier source = new Tier("source", new OriginSource(origin, TierName.SOURCE_REGION));
+    mirror.complete(
+        new Fills(
+            budget,
+            store,
+            new FixedTiers(List.of(), List.of(source)),
+            new Fills.Limits(Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofSeconds(1)),
+            counters,
+            List.of(block -> reported.complete(mirror.join().tierOfResident(block.key())))));
+
+    mirror.join().hint(BlockRange.whole(version, 0), scope);
+
+    assertThat(reported.get()).isEqualTo(TierName.SOURCE_REGION);
+  }
+
+  @Test
   void blocks_that_other_members_send_ahead_take_half_of_the_buffers() {
     origin.put("large", "\"1\"", new byte[5 * BLOCK]);
     Version large = origin.version(new ObjectName(name.volume(), "large"), BLOCK);
