@@ -236,10 +236,10 @@ final class MountOptions {
       throw wrong("what to mount is a path as /models or /models/sd, not '" + path + "'");
     }
     Duration timeout = timeout();
-    if (timeout.compareTo(Duration.ofSeconds(1)) < 0 || timeout.toMinutes() > 10) {
+    if (timeout.toMillis() < 1000 || timeout.compareTo(Duration.ofMinutes(10)) > 0) {
       throw wrong("--timeout is " + timeout.toMillis() + " ms, but must be from 1s to 10m");
     }
-    if (freshness != null && freshness.toMinutes() > 60) {
+    if (freshness != null && freshness.compareTo(Duration.ofMinutes(60)) > 0) {
       throw wrong("--freshness is " + freshness.toSeconds() + " s, but must be at most 60m");
     }
     if (memory.bytes() < MIN_MEMORY || memory.bytes() > MAX_MEMORY) {

@@ -60,7 +60,8 @@ class MountOptionsTest {
     "/m,--mode=0999,--mode is 0999",
     "/m,--uid=-1,--uid is -1",
     "/m,--timeout=1ms,--timeout is 1 ms",
-    "/m,--freshness=61m,--freshness is 3660 s",
+    "/m,--timeout=601s,--timeout is 601000 ms",
+    "/m,--freshness=3601s,--freshness is 3601 s",
     "/m,--kernel-read-ahead=1KiB,--kernel-read-ahead is 1KiB"
   })
   void a_wrong_value_is_named(String path, String option, String message) {
