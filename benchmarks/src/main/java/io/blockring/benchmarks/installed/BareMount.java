@@ -34,10 +34,14 @@ record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
     new MountPoint(directory).setReadAhead(READ_AHEAD_BYTES);
   }
 
-  /** Returns when the directory is unmounted. */
+  /**
+   * Returns when the directory is unmounted. Fails if the kernel asks for a byte twice, as it does
+   * after another program has dropped the page cache. The socket has each byte only once.
+   */
   void serve() throws IOException {
     ByteBuffer bytes = FuseDevice.newAnswerBuffer(2 * READ_BYTES);
     CRC32C crc = new CRC32C();
+    long next = 0;
     for (FuseRequest asked = device.receive(); asked != null; asked = device.receive()) {
       long unique = asked.header().unique();
       switch (asked) {
@@ -49,10 +53,15 @@ record BareMount(FuseDevice device, SocketChannel socket, Runnable opened) {
         case FuseRequest.GetAttributes _ ->
             device.reply(unique, 0, REPLIES.attributes(attributes(asked.header().inode()), VALID));
         case FuseRequest.Open _ -> {
+          next = 0;
           opened.run();
           device.reply(unique, 0, Replies.opened(unique, 0));
         }
         case FuseRequest.Read read -> {
+          if (read.offset() != next) {
+            throw new IOException("the kernel asked for byte " + read.offset() + ", not " + next);
+          }
+          next += read.size();
           bytes.clear().limit(read.size());
           while (bytes.hasRemaining()) {
             socket.read(bytes);
