@@ -18,6 +18,6 @@ jobs:
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: 25}
       - uses: actions/setup-python@v5
-        with: {python-version: "3.12"}
+        with: {python-version: "3.15"}
       # Mounts and the installation of tools need root.
       - run: sudo env "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/run -Dlong

@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from ._errors import BlockringError, Denied, NotFound, Unavailable
 
-Json = dict[str, Any]
+type Json = dict[str, Any]
 
 CONNECT_SECONDS = 3.0
 ANSWER_SECONDS = 10.0
@@ -62,7 +62,7 @@ class Admin:
             threading.Thread(target=self._fill, args=(answer, address, target, body, seconds), daemon=True).start()
             try:
                 return answer.result(seconds)
-            except (futures.TimeoutError, TimeoutError):
+            except TimeoutError:
                 tried.append(f"{address.text}: no answer within {seconds:.1f} s")
             except ssl.SSLCertVerificationError as e:
                 why = f"its certificate is not trusted ({e.verify_message})"

@@ -3,13 +3,12 @@ import os
 import threading
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sized
-from typing import Generic, TypeVar, cast
+from typing import cast
 
-T = TypeVar("T")
 LOG = logging.getLogger("blockring")
 
 
-class Prefetch(Generic[T]):
+class Prefetch[T]:
     """Yields a sampler's items unchanged, while threads read the files of the next ones through a mount.
 
     `path` gives an item's file, and is called in those threads. Without it the items are the files.
@@ -52,7 +51,7 @@ class Prefetch(Generic[T]):
             readers.close()
 
 
-class _Readers(Generic[T]):
+class _Readers[T]:
     def __init__(self, path: Callable[[T], str | os.PathLike[str]], ahead: int, threads: int) -> None:
         self._path = path
         self._queue: deque[T] = deque(maxlen=ahead)  # When the threads lag, items that the loop has reached drop out.
