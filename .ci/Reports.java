@@ -17,7 +17,7 @@ import org.w3c.dom.NodeList;
 final class Reports {
   /** The first pattern that is found in a test's reason names the remedy. */
   private static final String[][] REMEDIES = {
-    {"Toxiproxy", "Install Go or allow github.com, or set TOXIPROXY_SERVER to the program."},
+    {"Toxiproxy", "Install Go, or set TOXIPROXY_SERVER to the program."},
     {"test-emulators|docs/", "Do what the reason says."},
     {"cgroup v1|Linux 6|kernel|epoll|only Linux", "Run on a Linux whose kernel has that."},
     {"root|no right|/dev/fuse|loop device|slow here", "Run as root, with FUSE and loop devices."},
@@ -104,12 +104,11 @@ final class Reports {
     System.out.printf(
         "%n%d tests: %d passed, %d failed, %d skipped.%n",
         run, run - failed - skipped, failed, skipped);
-    skippedByReason.forEach(
-        (reason, tests) -> {
-          System.out.printf("%nSkipped: %s%n", reason);
-          tests.forEach(test -> System.out.println("    " + test));
-          System.out.println("  To run these: " + remedy(reason));
-        });
+    skippedByReason.forEach((reason, tests) -> {
+      System.out.printf("%nSkipped: %s%n", reason);
+      tests.forEach(test -> System.out.println("    " + test));
+      System.out.println("  To run these: " + remedy(reason));
+    });
   }
 
   private static String remedy(String reason) {

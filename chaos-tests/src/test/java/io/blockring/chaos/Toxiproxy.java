@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Toxiproxy implements AutoCloseable {
   /** Why there is none, for the message of what must then be skipped. */
-  static final String MISSING = "Toxiproxy could neither be downloaded nor built";
+  static final String MISSING = "Toxiproxy could not be built";
 
   private static final Duration UP = Duration.ofSeconds(20);
 
