@@ -41,49 +41,48 @@
     <maven.compiler.release>25</maven.compiler.release>
 
     <!-- Run-time libraries -->
-    <aws-sdk.version>2.56.0</aws-sdk.version>
-    <azure-storage.version>12.36.2</azure-storage.version>
-    <azure-identity.version>1.19.0</azure-identity.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
+    <azure-storage.version>12.36.3</azure-storage.version>
+    <azure-identity.version>1.19.1</azure-identity.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <caffeine.version>3.3.1</caffeine.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <google-auth.version>1.61.0</google-auth.version>
-    <grpc.version>1.85.1</grpc.version>
-    <guava.version>33.7.1-jre</guava.version>
-    <gson.version>2.14.0</gson.version>
+    <grpc.version>1.86.0</grpc.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <gson.version>2.15.0</gson.version>
     <h2-mvstore.version>2.5.252</h2-mvstore.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.21.10</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <logback.version>1.5.38</logback.version>
-    <lz4.version>1.12.1</lz4.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
+    <logback.version>1.6.10</logback.version>
+    <lz4.version>1.17.1</lz4.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
     <picocli.version>4.7.7</picocli.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <roaringbitmap.version>1.6.29</roaringbitmap.version>
-    <s3proxy.version>4.1.0</s3proxy.version>
-    <snakeyaml.version>2.6</snakeyaml.version>
-    <slf4j.version>2.0.18</slf4j.version>
-    <vertx.version>5.2.0</vertx.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <roaringbitmap.version>2.0.0</roaringbitmap.version>
+    <s3proxy.version>4.4.0</s3proxy.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <vertx.version>5.2.5</vertx.version>
 
     <!-- Tests -->
     <archunit.version>1.5.1</archunit.version>
-    <assertj.version>3.27.6</assertj.version>
-    <async-profiler.version>4.1</async-profiler.version>
+    <assertj.version>3.27.7</assertj.version>
+    <async-profiler.version>4.6</async-profiler.version>
     <jmh.version>1.37</jmh.version>
-    <json-schema-validator.version>2.0.8</json-schema-validator.version>
-    <playwright.version>1.62.0</playwright.version>
-    <junit.version>5.14.4</junit.version>
+    <json-schema-validator.version>3.0.9</json-schema-validator.version>
+    <playwright.version>1.66.1</playwright.version>
+    <!-- JUnit 5 is one of the fixed choices. -->
+    <junit.version>5.14.5</junit.version>
 
-    <!-- Build: the protoc plugin for gRPC lags its run time; both are tried together. -->
-    <errorprone.version>2.50.0</errorprone.version>
+    <!-- Build -->
+    <errorprone.version>2.54.0</errorprone.version>
     <errorprone.flags>-XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</errorprone.flags>
-    <!-- Spotless 3.11 cannot start google-java-format 1.37, whose Style is no longer an enum. -->
-    <google-java-format.version>1.36.1</google-java-format.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
+    <nullaway.version>0.14.4</nullaway.version>
 
     <!-- Flags every Blockring JVM gets: FFM and Netty call native code, Netty and Hazelcast use Unsafe, warm-ups have carriers of their own. -->
     <blockring.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</blockring.jvm.flags>
@@ -191,12 +190,12 @@
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency>
-        <!-- Its line 2 uses Jackson 2. The tests give it parsed JSON without dates, so it needs no parser of YAML or of times. -->
+        <!-- The tests give it JSON without dates, so it needs no parser of YAML or of times. -->
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema-validator.version}</version>
         <exclusions>
-          <exclusion><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId></exclusion>
+          <exclusion><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId></exclusion>
           <exclusion><groupId>com.ethlo.time</groupId><artifactId>itu</artifactId></exclusion>
         </exclusions>
       </dependency>
@@ -233,16 +232,16 @@
     <pluginManagement>
       <plugins>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.4.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.3.1</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-source-plugin</artifactId><version>3.5.0</version></plugin>
         <plugin>
           <!-- `./mvnw -q spotless:apply` rewrites the sources. Every other build only checks them. -->
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <lineEndings>UNIX</lineEndings>
             <java>
@@ -272,7 +271,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Many tests wait for time-outs and members, but each further process loads all classes again. -->
             <forkCount>2</forkCount>
@@ -287,7 +286,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <forkCount>2</forkCount>
             <runOrder>alphabetical</runOrder>
@@ -303,17 +302,17 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <protoc>${protobuf.version}</protoc>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
-                <version>${protoc-gen-grpc-java.version}</version>
+                <version>${grpc.version}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
         </plugin>
       </plugins>
@@ -402,7 +401,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.6.2</version>
+            <version>3.8.0</version>
             <executions>
               <execution>
                 <id>pinned-and-allowed</id>
@@ -413,6 +412,10 @@
                       <version>[25,26)</version>
                       <message>Blockring needs a JDK 25. ./mvnw finds or downloads one.</message>
                     </requireJavaVersion>
+                    <requireMavenVersion>
+                      <version>[3.10,)</version>
+                      <message>Blockring needs Maven 3.10 or later. ./mvnw downloads it.</message>
+                    </requireMavenVersion>
                     <bannedDependencies>
                       <excludes>
                         <exclude>org.lz4:*</exclude>

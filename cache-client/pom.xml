@@ -12,9 +12,6 @@
   <description>What an application needs to read from a cluster.</description>
 
   <properties>
-    <!-- Applications depend on this module. Its tests use the JDK that builds it. -->
-    <maven.compiler.release>21</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <!-- When the jars of sources and Javadoc are built. `verify` does not wait for them, and a release sets `package`. -->
     <library.phase>install</library.phase>
   </properties>
@@ -89,7 +86,7 @@
         <!-- The default execution would come before the two jars above. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
-        <version>3.1.2</version>
+        <version>3.2.0</version>
         <executions>
           <execution><id>default-install</id><phase>none</phase></execution>
           <execution><id>install-all-jars</id><goals><goal>install</goal></goals></execution>

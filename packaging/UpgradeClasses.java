@@ -12,12 +12,11 @@ void main(String[] jars) throws IOException {
           ClassFile.ClassHierarchyResolverOption.of(hierarchy));
   ClassTransform upgrade =
       ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL)
-          .andThen(
-              (builder, element) ->
-                  builder.with(
-                      element instanceof ClassFileVersion
-                          ? ClassFileVersion.of(ClassFile.JAVA_8_VERSION, 0)
-                          : element));
+          .andThen((builder, element) ->
+              builder.with(
+                  element instanceof ClassFileVersion
+                      ? ClassFileVersion.of(ClassFile.JAVA_8_VERSION, 0)
+                      : element));
   try (var library = new ZipFile(jars[0]);
       var program = FileSystems.newFileSystem(Path.of(jars[1]))) {
     for (ZipEntry entry : Collections.list(library.entries())) {

@@ -11,12 +11,6 @@
   <name>Blockring: ring</name>
   <description>Weighted placement: pure functions.</description>
 
-  <properties>
-    <!-- Applications depend on this module through cache-client. Its tests use the JDK that builds it. -->
-    <maven.compiler.release>21</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
-  </properties>
-
   <dependencies>
     <dependency><groupId>org.roaringbitmap</groupId><artifactId>RoaringBitmap</artifactId></dependency>
   </dependencies>

@@ -202,12 +202,11 @@ final class BlockTable {
 
   /** Tells the eviction of the uses that readers have noted. Call it ten times a second. */
   synchronized void countUses() {
-    leases.drainUses(
-        extent -> {
-          if (isFilled(extent)) {
-            use(extent);
-          }
-        });
+    leases.drainUses(extent -> {
+      if (isFilled(extent)) {
+        use(extent);
+      }
+    });
     unread.expire(
         tenants.nowSeconds(),
         (wait, name) -> {

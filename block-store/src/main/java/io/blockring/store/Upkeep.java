@@ -154,11 +154,10 @@ final class Upkeep {
         disk.log.isIncomplete() || disk.capacity.isWorthRewriting(disk.log.bytes(), table.blocks());
     if (isDue && nanoTime.getAsLong() - noRewriteBeforeNanos >= 0) {
       noRewriteBeforeNanos = nanoTime.getAsLong() + REWRITE_PAUSE_NANOS;
-      disk.log.rewrite(
-          (extent, enough, target) -> {
-            flushes.begins(); // A rewrite that progresses must not count as hanging.
-            return table.copyCommitted(extent, enough, target);
-          });
+      disk.log.rewrite((extent, enough, target) -> {
+        flushes.begins(); // A rewrite that progresses must not count as hanging.
+        return table.copyCommitted(extent, enough, target);
+      });
       noRewriteBeforeNanos = nanoTime.getAsLong();
     }
   }

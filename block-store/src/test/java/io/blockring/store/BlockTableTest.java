@@ -291,19 +291,18 @@ class BlockTableTest {
     AtomicLong newest = new AtomicLong();
     AtomicBoolean isOver = new AtomicBoolean();
     FutureTask<Void> reader =
-        new FutureTask<>(
-            () -> {
-              while (!isOver.get()) {
-                long number = newest.get() - 5;
-                Place place = table.lease(Digest.mix(number));
-                if (place != null) {
-                  Thread.yield();
-                  assertThat(writes.get(place.extent())).isEqualTo(number);
-                  table.release(place);
-                }
-              }
-              return null;
-            });
+        new FutureTask<>(() -> {
+          while (!isOver.get()) {
+            long number = newest.get() - 5;
+            Place place = table.lease(Digest.mix(number));
+            if (place != null) {
+              Thread.yield();
+              assertThat(writes.get(place.extent())).isEqualTo(number);
+              table.release(place);
+            }
+          }
+          return null;
+        });
     Thread.ofPlatform().daemon().start(reader);
     for (long number = 1; number < 200_000; number++) {
       // Every second block lies in a region, and leaves no room there for another.

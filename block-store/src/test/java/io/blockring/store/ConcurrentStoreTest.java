@@ -188,11 +188,10 @@ class ConcurrentStoreTest {
     CountDownLatch areBusy = new CountDownLatch(threads);
     for (int i = 0; i < threads; i++) {
       assertThat(
-              run.test(
-                  () -> {
-                    areBusy.countDown();
-                    awaitQuietly(mayGoOn);
-                  }))
+              run.test(() -> {
+                areBusy.countDown();
+                awaitQuietly(mayGoOn);
+              }))
           .isTrue();
     }
     assertThat(areBusy.await(60, TimeUnit.SECONDS)).isTrue();

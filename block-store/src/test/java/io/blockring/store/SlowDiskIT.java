@@ -98,12 +98,11 @@ class SlowDiskIT {
       forgetPages();
       slow.make();
       try {
-        await(
-            () -> {
-              // Two at once, and again: none of them may wait for pages that others asked for.
-              readersOf(store, 4);
-              return state(store) != DiskState.HEALTHY;
-            });
+        await(() -> {
+          // Two at once, and again: none of them may wait for pages that others asked for.
+          readersOf(store, 4);
+          return state(store) != DiskState.HEALTHY;
+        });
       } finally {
         quick.make();
       }

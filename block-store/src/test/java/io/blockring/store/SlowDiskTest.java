@@ -187,13 +187,12 @@ class SlowDiskTest {
   void threads_that_wait_for_a_processor_or_a_lock_are_no_fault_of_the_disk(boolean isRunnable)
       throws Exception {
     open();
-    holdUp(
-        () -> {
-          while (isRunnable && answers.getCount() > 0) {
-            Thread.yield();
-          }
-          await(answers);
-        });
+    holdUp(() -> {
+      while (isRunnable && answers.getCount() > 0) {
+        Thread.yield();
+      }
+      await(answers);
+    });
     try (BlockLease lease = lease()) {
       CompletableFuture<?> waiting = lease.load(0, lease.length(), true, null);
       for (int i = 0; i < TOO_SLOW.dividedBy(DiskWatch.INTERVAL); i++) {

@@ -242,10 +242,8 @@ class SsdBlockStoreTest {
   void length_beyond_an_extent_and_wrong_buffers_are_refused_with_their_numbers()
       throws IOException {
     try (SsdBlockStore store = open(4)) {
-      assertThatThrownBy(
-              () ->
-                  store.reserve(
-                      TestBlocks.key(1), TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES + 1))
+      assertThatThrownBy(() ->
+              store.reserve(TestBlocks.key(1), TestBlocks.VOLUME, 0, TestBlocks.EXTENT_BYTES + 1))
           .hasMessageContaining("4194305")
           .hasMessageContaining("4194304");
       try (Reservation reservation = TestBlocks.reserve(store, TestBlocks.key(1), 100)) {
@@ -264,16 +262,15 @@ class SsdBlockStoreTest {
       TestBlocks.put(store, TestBlocks.key(1), 600_000);
       Thread reader =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    Thread.currentThread().interrupt();
-                    TestBlocks.read(store, TestBlocks.key(1));
-                    try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(1))) {
-                      lease.channel().read(ByteBuffer.allocate(10), 0);
-                    } catch (IOException e) {
-                      // The channel for sendfile is Java's own and does close.
-                    }
-                  });
+              .start(() -> {
+                Thread.currentThread().interrupt();
+                TestBlocks.read(store, TestBlocks.key(1));
+                try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(1))) {
+                  lease.channel().read(ByteBuffer.allocate(10), 0);
+                } catch (IOException e) {
+                  // The channel for sendfile is Java's own and does close.
+                }
+              });
       assertThat(reader.join(Duration.ofSeconds(10))).isTrue();
       assertThat(TestBlocks.read(store, TestBlocks.key(1))).isNotNull();
       try (BlockLease lease = TestBlocks.lease(store, TestBlocks.key(1))) {

@@ -145,17 +145,16 @@ class UpkeepTest {
     put(2);
     disk.upkeep.tend();
     long late = Digest.mix(99);
-    disk.log.rewrite(
-        (extent, enough, target) -> {
-          int next = disk.table.copyCommitted(extent, enough, target);
-          // As if another thread evicted and added right after the copying.
-          Place gone = disk.table.find(Digest.mix(1));
-          if (gone != null) {
-            disk.table.remove(Digest.mix(1), gone);
-            disk.log.add(TestBlocks.added(late, Place.large(gone.extent(), 1_000_000)));
-          }
-          return next;
-        });
+    disk.log.rewrite((extent, enough, target) -> {
+      int next = disk.table.copyCommitted(extent, enough, target);
+      // As if another thread evicted and added right after the copying.
+      Place gone = disk.table.find(Digest.mix(1));
+      if (gone != null) {
+        disk.table.remove(Digest.mix(1), gone);
+        disk.log.add(TestBlocks.added(late, Place.large(gone.extent(), 1_000_000)));
+      }
+      return next;
+    });
     restart();
     assertThat(disk.table.find(Digest.mix(1))).isNull();
     assertThat(disk.table.find(Digest.mix(2))).isNotNull();

@@ -148,7 +148,7 @@ record Supervisor(List<String> options, MountPoint target, MountState state) {
     java.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     java.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
     java.addAll(List.of("-cp", classPath, Mount.class.getName()));
-    return java;
+    return List.copyOf(java);
   }
 
   /** The last line that the process wrote before it ended says what was wrong. */

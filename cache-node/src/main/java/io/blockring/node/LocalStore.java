@@ -21,12 +21,11 @@ final class LocalStore {
   static SsdBlockStore open(NodeSettings settings) throws StartException {
     List<StoreSettings.DiskSettings> disks =
         settings.store().disksOr(settings.node()).stream()
-            .map(
-                disk ->
-                    new StoreSettings.DiskSettings(
-                        disk.path(),
-                        size -> disk.budget().bytes(size, 0),
-                        disk.freeSpaceFloor().bytes()))
+            .map(disk ->
+                new StoreSettings.DiskSettings(
+                    disk.path(),
+                    size -> disk.budget().bytes(size, 0),
+                    disk.freeSpaceFloor().bytes()))
             .toList();
     try {
       return SsdBlockStore.open(

@@ -346,14 +346,13 @@ final class NodeMeters {
             "staging", () -> mounts.stagingMicros.sum() / 1e6));
     var errors =
         Map.of("EIO", mounts.ioErrors, "EACCES", mounts.accessErrors, "any", mounts.writeErrors);
-    errors.forEach(
-        (errno, count) ->
-            page.with("errno", errno)
-                .with("operation", errno.equals("any") ? "write" : "read")
-                .counter(
-                    "mount_errors",
-                    "Errors that the reporting mounts gave to programs: EIO or EACCES for a read, and any for a write, where a full staging disk and a lost race count too.",
-                    count::sum));
+    errors.forEach((errno, count) ->
+        page.with("errno", errno)
+            .with("operation", errno.equals("any") ? "write" : "read")
+            .counter(
+                "mount_errors",
+                "Errors that the reporting mounts gave to programs: EIO or EACCES for a read, and any for a write, where a full staging disk and a lost race count too.",
+                count::sum));
     page.gauges(
         "mount_failed_commits",
         "Files in the journals of all mounts, also of those that have gone. Every node shows the same: take the maximum. A pending one is tried again. One that is set_aside waits for `cachectl journal`.",

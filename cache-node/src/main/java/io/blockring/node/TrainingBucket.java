@@ -117,16 +117,15 @@ final class TrainingBucket {
     String prefix = bucket + parameter(query, "prefix");
     String after = bucket + parameter(query, "start-after");
     StringBuilder list = new StringBuilder("<ListBucketResult><IsTruncated>false</IsTruncated>");
-    objects.forEach(
-        (path, headers) -> {
-          if (path.startsWith(prefix) && path.compareTo(after) > 0) {
-            list.append(
-                "<Contents><Key>%s</Key><Size>%s</Size><ETag>\"1\"</ETag><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
-                    .formatted(
-                        path.substring(bucket.length()),
-                        headers.substring(headers.lastIndexOf(' ')).strip()));
-          }
-        });
+    objects.forEach((path, headers) -> {
+      if (path.startsWith(prefix) && path.compareTo(after) > 0) {
+        list.append(
+            "<Contents><Key>%s</Key><Size>%s</Size><ETag>\"1\"</ETag><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>"
+                .formatted(
+                    path.substring(bucket.length()),
+                    headers.substring(headers.lastIndexOf(' ')).strip()));
+      }
+    });
     return list + "</ListBucketResult>";
   }
 

@@ -61,10 +61,9 @@ class FailingBucketTest {
       assertThat(readers.invokeAll(reads, WINDOW_NANOS, TimeUnit.NANOSECONDS))
           .allMatch(Future::isCancelled);
       Map<String, Long> counts = new TreeMap<>();
-      getNanos.forEach(
-          (key, times) ->
-              counts.put(
-                  key, times.stream().filter(at -> at - times.getFirst() < WINDOW_NANOS).count()));
+      getNanos.forEach((key, times) ->
+          counts.put(
+              key, times.stream().filter(at -> at - times.getFirst() < WINDOW_NANOS).count()));
       System.out.println("GETs in 30 s: " + counts);
       assertThat(counts).containsOnlyKeys(KEYS);
       assertThat(counts.values()).as("%s", counts).allMatch(count -> count >= 2 && count <= 12);

@@ -175,11 +175,8 @@ class HostilePeersTest {
               end.toBuilder().addDropped(part),
               end.toBuilder().setBlockBytes(0),
               end.toBuilder().setSource(ControlWire.wire(endless)))) {
-        assertThatThrownBy(
-                () ->
-                    WritesGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(minute)
-                        .endWrite(odd.build()))
+        assertThatThrownBy(() ->
+                WritesGrpc.newBlockingStub(channel).withDeadlineAfter(minute).endWrite(odd.build()))
             .hasMessageContainingAll("INVALID_ARGUMENT", "a write");
       }
       channel.shutdownNow();

@@ -107,7 +107,8 @@ class AcrossCloudsIT {
     String account =
         """
         {"type": "service_account", "client_id": "1", "client_email": "a@b.example", "private_key_id": "1",
-         "private_key": "-----BEGIN PRIVATE KEY-----\\n%s\\n-----END PRIVATE KEY-----\\n"}"""
+         "private_key": "-----BEGIN PRIVATE KEY-----\\n%s\\n-----END PRIVATE KEY-----\\n"}\
+        """
             .formatted(Base64.getEncoder().encodeToString(key));
     return Map.of(
         "https_proxy", System.getenv("CLOUD_EMULATORS_PROXY"),

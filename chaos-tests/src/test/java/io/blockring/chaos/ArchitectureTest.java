@@ -145,14 +145,13 @@ class ArchitectureTest {
   @Test
   void modules_use_each_other_only_along_the_arrows() {
     List<ArchRule> rules = new ArrayList<>();
-    ARROWS.forEach(
-        (module, allowed) ->
-            rules.add(
-                noClasses()
-                    .that(areIn(module))
-                    .should()
-                    .dependOnClassesThat(
-                        resideInAPackage(OURS + ".").and(not(areIn(module).or(areIn(allowed)))))));
+    ARROWS.forEach((module, allowed) ->
+        rules.add(
+            noClasses()
+                .that(areIn(module))
+                .should()
+                .dependOnClassesThat(
+                    resideInAPackage(OURS + ".").and(not(areIn(module).or(areIn(allowed)))))));
     check(
         CompositeArchRule.of(rules),
         "RingThatNeedsTheNode",
@@ -226,14 +225,13 @@ class ArchitectureTest {
 
   @Test
   void each_library_stays_in_its_home() {
-    HOMES.forEach(
-        (library, homes) ->
-            check(
-                noClasses()
-                    .that(not(areIn(homes)))
-                    .should()
-                    .dependOnClassesThat(resideInAPackage(library + "..")),
-                library));
+    HOMES.forEach((library, homes) ->
+        check(
+            noClasses()
+                .that(not(areIn(homes)))
+                .should()
+                .dependOnClassesThat(resideInAPackage(library + "..")),
+            library));
   }
 
   @Test

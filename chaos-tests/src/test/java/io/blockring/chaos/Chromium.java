@@ -119,12 +119,11 @@ final class Chromium implements AutoCloseable {
             new Browser.NewContextOptions().setViewportSize(width, height).setColorScheme(scheme));
     context.setDefaultTimeout(TIMEOUT_MILLIS);
     Page page = context.newPage();
-    page.onConsoleMessage(
-        message -> {
-          if (message.type().equals("error") || message.type().equals("warning")) {
-            complaints.add(message.type() + ": " + message.text());
-          }
-        });
+    page.onConsoleMessage(message -> {
+      if (message.type().equals("error") || message.type().equals("warning")) {
+        complaints.add(message.type() + ": " + message.text());
+      }
+    });
     page.onPageError(error -> complaints.add("not caught: " + error));
     page.onRequest(request -> requests.add(request.url()));
     return page;

@@ -66,11 +66,10 @@ final class CsiSanity {
               .setType(MethodDescriptor.MethodType.UNARY)
               .setFullMethodName(name + "/" + method.getKey())
               .build(),
-          ServerCalls.asyncUnaryCall(
-              (_, reply) -> {
-                reply.onNext(answer);
-                reply.onCompleted();
-              }));
+          ServerCalls.asyncUnaryCall((_, reply) -> {
+            reply.onNext(answer);
+            reply.onCompleted();
+          }));
     }
     return service.build();
   }

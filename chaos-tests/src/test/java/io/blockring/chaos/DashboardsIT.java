@@ -164,15 +164,14 @@ class DashboardsIT {
       stage
           .bucket()
           .proxy()
-          .breakWith(
-              request ->
-                  !request.method().equals("PUT")
-                      ? OriginFault.NONE
-                      : request.target().contains("slow")
-                          ? new OriginFault.Delay(Duration.ofSeconds(6))
-                          : request.target().contains("denied")
-                              ? new OriginFault.Refuse(403, "AccessDenied")
-                              : OriginFault.NONE);
+          .breakWith(request ->
+              !request.method().equals("PUT")
+                  ? OriginFault.NONE
+                  : request.target().contains("slow")
+                      ? new OriginFault.Delay(Duration.ofSeconds(6))
+                      : request.target().contains("denied")
+                          ? new OriginFault.Refuse(403, "AccessDenied")
+                          : OriginFault.NONE);
       Files.write(mount.path("slow"), new byte[1 << 20]);
       saveAndDownload(stage, hub);
       assertThat(cachectl(stage, 0, "top")).contains("saves: ", "Hub: ", "WRITER");
@@ -265,15 +264,14 @@ class DashboardsIT {
     rules.recordings().forEach(recording -> known.add(recording.name()));
     Map<String, Set<String>> unknown = new TreeMap<>();
     expressions()
-        .forEach(
-            (where, expression) -> {
-              Set<String> missing = new TreeSet<>(PromQl.metrics(expression));
-              assertThat(missing).as("metrics of " + where).isNotEmpty();
-              missing.removeAll(known);
-              if (!missing.isEmpty()) {
-                unknown.put(where, missing);
-              }
-            });
+        .forEach((where, expression) -> {
+          Set<String> missing = new TreeSet<>(PromQl.metrics(expression));
+          assertThat(missing).as("metrics of " + where).isNotEmpty();
+          missing.removeAll(known);
+          if (!missing.isEmpty()) {
+            unknown.put(where, missing);
+          }
+        });
     assertThat(unknown).as("metrics that no node shows").isEmpty();
   }
 
@@ -401,9 +399,8 @@ class DashboardsIT {
     stage
         .bucket()
         .proxy()
-        .breakWith(
-            request ->
-                request.target().contains(DEAD) ? new OriginFault.Refuse(500) : OriginFault.NONE);
+        .breakWith(request ->
+            request.target().contains(DEAD) ? new OriginFault.Refuse(500) : OriginFault.NONE);
     try (S3Reads dead = new S3Reads("of nothing", DEAD, stage.node(1).s3Endpoint())) {
       dead.read(file, 0, 1);
       assertThat(dead.findings().errors()).as("reads of a bucket that fails").hasSize(1);

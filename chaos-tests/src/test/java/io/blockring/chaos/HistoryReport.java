@@ -66,9 +66,8 @@ final class HistoryReport {
     return faults.stream()
         .filter(fault -> fault.kind().failsNoOtherWrite())
         .flatMap(fault -> writes(List.of(fault), false).stream())
-        .filter(
-            write ->
-                write.outcome() != Outcome.ACKNOWLEDGED && write.outcome() != Outcome.OVERTAKEN)
+        .filter(write ->
+            write.outcome() != Outcome.ACKNOWLEDGED && write.outcome() != Outcome.OVERTAKEN)
         .map(this::describe)
         .toList();
   }
@@ -137,11 +136,10 @@ final class HistoryReport {
 
   private List<Write> writes(List<Played> played, boolean isAtVictim) {
     return played.stream()
-        .flatMap(
-            fault ->
-                writes.stream()
-                    .filter(write -> endsUnder(fault, write.answer()))
-                    .filter(write -> fault.victims().contains(write.place()) == isAtVictim))
+        .flatMap(fault ->
+            writes.stream()
+                .filter(write -> endsUnder(fault, write.answer()))
+                .filter(write -> fault.victims().contains(write.place()) == isAtVictim))
         .toList();
   }
 

@@ -13,12 +13,12 @@ import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example of docs/java.md compiles for Java 21. {@link SecurityIT} also runs it. */
+/** The example of docs/java.md compiles. {@link SecurityIT} also runs it. */
 class JavaPageTest {
   private static final Path PAGE = Path.of("../docs/java.md");
 
   @Test
-  void the_example_compiles_for_java_21(@TempDir Path folder) throws IOException {
+  void the_example_compiles(@TempDir Path folder) throws IOException {
     compile(folder);
   }
 
@@ -42,7 +42,7 @@ class JavaPageTest {
     int status =
         ToolProvider.findFirst("javac")
             .orElseThrow()
-            .run(out, out, "--release", "21", "-proc:none", source.toString());
+            .run(out, out, "-proc:none", source.toString());
     assertThat(status).as(errors.toString()).isZero();
   }
 }

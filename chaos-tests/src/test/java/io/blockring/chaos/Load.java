@@ -104,11 +104,10 @@ final class Load implements AutoCloseable {
         () -> {
           for (RangeReader reader : readers) {
             if (samples.stream()
-                .noneMatch(
-                    sample ->
-                        sample.reader() == reader
-                            && sample.error() == null
-                            && sample.startNanos() - afterNanos >= 0)) {
+                .noneMatch(sample ->
+                    sample.reader() == reader
+                        && sample.error() == null
+                        && sample.startNanos() - afterNanos >= 0)) {
               return reader.findings().toString();
             }
           }

@@ -240,14 +240,12 @@ final class LoggedBucket implements AutoCloseable {
 
   private Reply listUploads(String prefix) {
     StringBuilder found = new StringBuilder();
-    uploads.forEach(
-        (id, upload) -> {
-          String key = upload.creation().key();
-          if (key.startsWith(prefix)) {
-            found.append(
-                "<Upload><Key>%s</Key><UploadId>%s</UploadId></Upload>".formatted(key, id));
-          }
-        });
+    uploads.forEach((id, upload) -> {
+      String key = upload.creation().key();
+      if (key.startsWith(prefix)) {
+        found.append("<Upload><Key>%s</Key><UploadId>%s</UploadId></Upload>".formatted(key, id));
+      }
+    });
     return result("ListMultipartUploadsResult", found.toString());
   }
 
@@ -300,10 +298,8 @@ final class LoggedBucket implements AutoCloseable {
     ByteArrayOutputStream whole = new ByteArrayOutputStream();
     PART.matcher(text(write))
         .results()
-        .forEach(
-            number ->
-                whole.writeBytes(
-                    Objects.requireNonNull(upload.parts().get(number.group(1))).array()));
+        .forEach(number ->
+            whole.writeBytes(Objects.requireNonNull(upload.parts().get(number.group(1))).array()));
     String etag = put(upload.creation(), whole.toByteArray());
     return result("CompleteMultipartUploadResult", "<ETag>" + etag + "</ETag>");
   }

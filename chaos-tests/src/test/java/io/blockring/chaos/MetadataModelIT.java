@@ -84,11 +84,10 @@ class MetadataModelIT {
       ClusterStatus.awaitOneRing(cluster, READY);
       // A few late requests overtake each other on their way to the bucket.
       Random delays = new Random(seed.value());
-      proxy.breakWith(
-          _ ->
-              delays.nextInt(8) == 0
-                  ? new OriginFault.Delay(Duration.ofMillis(delays.nextInt(60)))
-                  : OriginFault.NONE);
+      proxy.breakWith(_ ->
+          delays.nextInt(8) == 0
+              ? new OriginFault.Delay(Duration.ofMillis(delays.nextInt(60)))
+              : OriginFault.NONE);
       try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
           CacheClient client = connect(cluster);
           MountedDirectory mount = mount(home, cluster.node(1))) {
@@ -187,12 +186,11 @@ class MetadataModelIT {
     String kind = change.next() == null ? "ObjectRemoved:Delete" : "ObjectCreated:Put";
     String records =
         change.keys().stream()
-            .map(
-                key ->
-                    """
-                    {"eventName": "%s", "s3": {"bucket": {"name": "%s"}, "object": {"key": "%s"}}}
-                    """
-                        .formatted(kind, Stage.BUCKET, key))
+            .map(key ->
+                """
+                {"eventName": "%s", "s3": {"bucket": {"name": "%s"}, "object": {"key": "%s"}}}
+                """
+                    .formatted(kind, Stage.BUCKET, key))
             .collect(Collectors.joining(",", "{\"Records\": [", "]}"));
     HttpRequest request =
         HttpRequest.newBuilder(node.adminEndpoint().resolve("/api/v1/events"))

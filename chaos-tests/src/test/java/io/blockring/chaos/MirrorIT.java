@@ -140,16 +140,15 @@ class MirrorIT {
       int node = 1 + i % 2;
       readers.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    while (!isStopped.get()) {
-                      readOnce(node, history, reads);
-                      if (!history.hasSeen(2)) {
-                        // The mirror takes seconds to notice that the link is back.
-                        LockSupport.parkNanos(PAUSE.toNanos());
-                      }
-                    }
-                  }));
+              .start(() -> {
+                while (!isStopped.get()) {
+                  readOnce(node, history, reads);
+                  if (!history.hasSeen(2)) {
+                    // The mirror takes seconds to notice that the link is back.
+                    LockSupport.parkNanos(PAUSE.toNanos());
+                  }
+                }
+              }));
     }
     overwrite(LIVE.withVersion(2), history, overwriting); // the link is still cut
     awaitMore(reads, 5);
@@ -319,12 +318,11 @@ class MirrorIT {
 
   private static void assertRight(SampleFile file, MirrorStage.Got got) {
     assertThat(got.status())
-        .as(
-            () ->
-                file
-                    + ": "
-                    + new String(
-                        got.body(), 0, Math.min(got.body().length, 500), StandardCharsets.UTF_8))
+        .as(() ->
+            file
+                + ": "
+                + new String(
+                    got.body(), 0, Math.min(got.body().length, 500), StandardCharsets.UTF_8))
         .isEqualTo(200);
     assertThat((long) got.body().length).as("length of " + file).isEqualTo(file.size());
     assertThat(file.firstDifference(0, ByteBuffer.wrap(got.body()))).as(file + "").isNegative();

@@ -241,9 +241,8 @@ class MountIT {
             "does not serve",
             "/models/datasets/link/etc",
             "no link on its way")
-        .forEach(
-            (path, why) ->
-                assertThatThrownBy(() -> kubelet.publish("b", path)).hasMessageContaining(why));
+        .forEach((path, why) ->
+            assertThatThrownBy(() -> kubelet.publish("b", path)).hasMessageContaining(why));
     assertThatThrownBy(() -> kubelet.publish("a", "/models"))
         .hasMessageContaining("ALREADY_EXISTS");
   }

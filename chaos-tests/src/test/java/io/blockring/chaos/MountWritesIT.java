@@ -597,11 +597,10 @@ class MountWritesIT {
     stage
         .bucket()
         .proxy()
-        .breakWith(
-            request ->
-                request.method().equals("PUT")
-                    ? new OriginFault.Refuse(403, "AccessDenied")
-                    : OriginFault.NONE);
+        .breakWith(request ->
+            request.method().equals("PUT")
+                ? new OriginFault.Refuse(403, "AccessDenied")
+                : OriginFault.NONE);
     try {
       assertThatThrownBy(() -> Files.createDirectory(here.path("next-step")))
           .isInstanceOf(IOException.class);
@@ -657,9 +656,8 @@ class MountWritesIT {
       stage
           .bucket()
           .proxy()
-          .breakWith(
-              request ->
-                  request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+          .breakWith(request ->
+              request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
       assertThatThrownBy(() -> Files.writeString(first.path("outage/shard"), "shard"))
           .hasMessageContaining("Input/output error");
       assertThatThrownBy(() -> Files.writeString(first.path("outage/done"), ""))
@@ -691,9 +689,8 @@ class MountWritesIT {
     stage
         .bucket()
         .proxy()
-        .breakWith(
-            request ->
-                request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+        .breakWith(request ->
+            request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
     try {
       Process job = new ProcessBuilder("python3", "-c", program, file.toString()).start();
       assertThat(job.waitFor(Duration.ofMinutes(2))).as("it ends before the timeout").isTrue();

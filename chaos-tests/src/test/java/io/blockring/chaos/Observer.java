@@ -137,11 +137,10 @@ abstract class Observer {
   /** Returns, in order, every name that a listing of this folder can ever show. */
   final List<String> names(String folder, boolean isRecursive) {
     return view.script().keys().subSet(folder, folder + Character.MAX_VALUE).stream()
-        .map(
-            key -> {
-              int slash = isRecursive ? -1 : key.indexOf('/', folder.length());
-              return slash < 0 ? key : key.substring(0, slash + 1);
-            })
+        .map(key -> {
+          int slash = isRecursive ? -1 : key.indexOf('/', folder.length());
+          return slash < 0 ? key : key.substring(0, slash + 1);
+        })
         .distinct()
         .toList();
   }

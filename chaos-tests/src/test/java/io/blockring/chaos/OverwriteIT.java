@@ -171,12 +171,11 @@ class OverwriteIT {
   private static Read s3(S3Client client) {
     return (offset, length) ->
         client
-            .getObjectAsBytes(
-                request ->
-                    request
-                        .bucket(SharedStage.LIVE)
-                        .key(FIRST.path())
-                        .range("bytes=" + offset + "-" + (offset + length - 1)))
+            .getObjectAsBytes(request ->
+                request
+                    .bucket(SharedStage.LIVE)
+                    .key(FIRST.path())
+                    .range("bytes=" + offset + "-" + (offset + length - 1)))
             .asByteArrayUnsafe();
   }
 

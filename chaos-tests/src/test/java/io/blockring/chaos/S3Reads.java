@@ -52,9 +52,8 @@ final class S3Reads implements RangeReader {
     S3Reads reads = new S3Reads(reader, volume);
     reads.clients.add(
         builder(endpoint)
-            .overrideConfiguration(
-                config ->
-                    config.apiCallTimeout(DEADLINE).retryStrategy(AwsRetryStrategy.doNotRetry()))
+            .overrideConfiguration(config ->
+                config.apiCallTimeout(DEADLINE).retryStrategy(AwsRetryStrategy.doNotRetry()))
             .build());
     return reads;
   }

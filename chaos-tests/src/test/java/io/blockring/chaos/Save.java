@@ -247,11 +247,10 @@ final class Save {
           (rest, content) -> failedRenames.put(from + rest, Map.entry(to + rest, content)));
       throw e;
     }
-    moved.forEach(
-        (rest, content) -> {
-          acknowledged(to + rest, content);
-          acknowledged(from + rest, Content.ABSENT);
-        });
+    moved.forEach((rest, content) -> {
+      acknowledged(to + rest, content);
+      acknowledged(from + rest, Content.ABSENT);
+    });
   }
 
   private FileChannel open(String name, long from) throws IOException {
@@ -305,15 +304,14 @@ final class Save {
 
   /** Frees the memory that the bucket needs for this save's large files. */
   void compact() {
-    allowed.forEach(
-        (name, contents) -> {
-          SampleFile object = object(name);
-          for (Content content : contents) {
-            if (object != null && content.size > PART_BYTES && isEqual(object, content)) {
-              scene.bucket().compact(object, content.bytes().at(folder + name));
-            }
-          }
-        });
+    allowed.forEach((name, contents) -> {
+      SampleFile object = object(name);
+      for (Content content : contents) {
+        if (object != null && content.size > PART_BYTES && isEqual(object, content)) {
+          scene.bucket().compact(object, content.bytes().at(folder + name));
+        }
+      }
+    });
   }
 
   /** Judges the bucket, when nothing is on its way any more. */
@@ -321,12 +319,11 @@ final class Save {
     scene.bucket().objects().subMap(folder, folder + Character.MAX_VALUE).keySet().stream()
         .filter(key -> !key.endsWith("/"))
         .forEach(key -> allowed(key.substring(folder.length())));
-    allowed.forEach(
-        (name, contents) -> {
-          if (contents.stream().noneMatch(one -> has(name, one)) && !isExcused(name)) {
-            report(name + " must be one of " + contents + ", but the bucket has " + object(name));
-          }
-        });
+    allowed.forEach((name, contents) -> {
+      if (contents.stream().noneMatch(one -> has(name, one)) && !isExcused(name)) {
+        report(name + " must be one of " + contents + ", but the bucket has " + object(name));
+      }
+    });
     if (failedClose != null) {
       checkFailedClose(failedClose.getKey(), failedClose.getValue());
     }

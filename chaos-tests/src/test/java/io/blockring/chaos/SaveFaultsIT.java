@@ -242,10 +242,8 @@ class SaveFaultsIT {
   private List<String> leakedUploads() {
     Set<String> series = new HashSet<>();
     return bucket.openUploads().stream()
-        .filter(
-            key ->
-                !key.contains(Origin.PROBE_KEY)
-                    || !series.add(key.substring(0, key.lastIndexOf('-'))))
+        .filter(key ->
+            !key.contains(Origin.PROBE_KEY) || !series.add(key.substring(0, key.lastIndexOf('-'))))
         .toList();
   }
 

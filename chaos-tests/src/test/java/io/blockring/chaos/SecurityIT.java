@@ -264,10 +264,9 @@ class SecurityIT {
         .isEqualTo("checking");
     refused(node, pod, Request.get("gate").with("path", "/models/sdxl"), "not /models/sdxl");
     Address plain = new Address("127.0.0.1", node.ports().admin(), /* isTls= */ false);
-    assertThatThrownBy(
-            () ->
-                new AdminClient(List.of(plain), Duration.ofSeconds(20), Login.NONE)
-                    .ask(Request.get("status")))
+    assertThatThrownBy(() ->
+            new AdminClient(List.of(plain), Duration.ofSeconds(20), Login.NONE)
+                .ask(Request.get("status")))
         .isInstanceOf(CommandFailure.class);
   }
 

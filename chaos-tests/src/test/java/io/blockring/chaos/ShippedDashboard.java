@@ -86,13 +86,12 @@ record ShippedDashboard(JsonNode json) {
   static String substitute(String text, Map<String, String> variables) {
     return VARIABLE
         .matcher(text)
-        .replaceAll(
-            found -> {
-              String value = variables.get(found.group(1));
-              if (value == null) {
-                throw new IllegalStateException("no variable " + found.group() + " in " + text);
-              }
-              return Matcher.quoteReplacement(value);
-            });
+        .replaceAll(found -> {
+          String value = variables.get(found.group(1));
+          if (value == null) {
+            throw new IllegalStateException("no variable " + found.group() + " in " + text);
+          }
+          return Matcher.quoteReplacement(value);
+        });
   }
 }

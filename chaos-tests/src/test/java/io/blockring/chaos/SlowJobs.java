@@ -75,13 +75,12 @@ final class SlowJobs implements AutoCloseable {
     boolean isWarm = !keys.isEmpty();
     for (String reader : READERS) {
       jobs.add(
-          threads.submit(
-              () -> {
-                for (int file = 0; file < files && !isClosed; file++) {
-                  read(reader, "/" + Stage.VOLUME + "/" + put(reader, isWarm ? 0 : file), work);
-                }
-                return null;
-              }));
+          threads.submit(() -> {
+            for (int file = 0; file < files && !isClosed; file++) {
+              read(reader, "/" + Stage.VOLUME + "/" + put(reader, isWarm ? 0 : file), work);
+            }
+            return null;
+          }));
     }
   }
 

@@ -48,11 +48,10 @@ class SlowReadsIT {
       stage
           .bucket()
           .proxy()
-          .breakWith(
-              request ->
-                  request.target().contains(name) && request.operation() == Operation.GET
-                      ? new OriginFault.Delay(latency)
-                      : OriginFault.NONE);
+          .breakWith(request ->
+              request.target().contains(name) && request.operation() == Operation.GET
+                  ? new OriginFault.Delay(latency)
+                  : OriginFault.NONE);
       jobs.start(Duration.ZERO, SlowJobs.ENDLESS);
       awaitVerdict(jobs, verdict);
     } finally {

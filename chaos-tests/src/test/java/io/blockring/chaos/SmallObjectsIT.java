@@ -103,12 +103,11 @@ class SmallObjectsIT {
       throws Exception {
     List<Callable<ByteBuffer>> reads = new ArrayList<>();
     for (OpenObject object : objects) {
-      reads.add(
-          () -> {
-            ByteBuffer bytes = ByteBuffer.allocate((int) object.size());
-            cache.read(object, 0, bytes, ReadScope.forReader(60_000));
-            return bytes.flip();
-          });
+      reads.add(() -> {
+        ByteBuffer bytes = ByteBuffer.allocate((int) object.size());
+        cache.read(object, 0, bytes, ReadScope.forReader(60_000));
+        return bytes.flip();
+      });
     }
     return results(sideBySide(reads));
   }

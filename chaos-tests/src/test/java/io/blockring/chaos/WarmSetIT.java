@@ -52,10 +52,8 @@ class WarmSetIT {
       AdminClient client =
           new AdminClient(
               stage.nodes().stream()
-                  .map(
-                      node ->
-                          new Address(
-                              node.host().bound(), node.ports().admin(), /* isTls= */ false))
+                  .map(node ->
+                      new Address(node.host().bound(), node.ports().admin(), /* isTls= */ false))
                   .toList(),
               Duration.ofSeconds(60),
               Login.NONE);

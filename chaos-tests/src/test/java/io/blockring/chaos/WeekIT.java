@@ -70,10 +70,9 @@ class WeekIT {
   private static final int READS = 5;
   private static final List<SampleFile> FILES =
       IntStream.range(0, 60)
-          .mapToObj(
-              i ->
-                  SampleFile.ofBytes(
-                      "set-" + i % 4 + "/" + i, i % 12 == 0 ? (5L << 20) + i : 5_000L * i, i))
+          .mapToObj(i ->
+              SampleFile.ofBytes(
+                  "set-" + i % 4 + "/" + i, i % 12 == 0 ? (5L << 20) + i : 5_000L * i, i))
           .toList();
 
   /**

@@ -211,22 +211,21 @@ final class Workload implements AutoCloseable {
     Worker worker = new Worker(place, isWriter, new AtomicLong(), new AtomicLong());
     workers.add(worker);
     RandomGenerator own = seed.choices(workers.size());
-    threads.execute(
-        () -> {
-          try {
-            while (!isClosed) {
-              long began = System.nanoTime();
-              worker.succeeded().addAndGet(operation.run(own) ? 1 : 0);
-              worker.ended().incrementAndGet();
-              long tookMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-              Thread.sleep(
-                  Math.min(MAX_REST_MILLIS, REST_FACTOR * tookMillis)
-                      + own.nextInt(isWriter ? MAX_WRITE_PAUSE_MILLIS : MAX_READ_PAUSE_MILLIS));
-            }
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        while (!isClosed) {
+          long began = System.nanoTime();
+          worker.succeeded().addAndGet(operation.run(own) ? 1 : 0);
+          worker.ended().incrementAndGet();
+          long tookMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
+          Thread.sleep(
+              Math.min(MAX_REST_MILLIS, REST_FACTOR * tookMillis)
+                  + own.nextInt(isWriter ? MAX_WRITE_PAUSE_MILLIS : MAX_READ_PAUSE_MILLIS));
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    });
   }
 
   /** Some reads go to the round before, because a later fault may bring an old state back. */

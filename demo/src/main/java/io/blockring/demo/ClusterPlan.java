@@ -128,14 +128,13 @@ public record ClusterPlan(
   Map<String, String> settingsOf(int node) {
     String prefix = node + "/";
     Map<String, String> own = new LinkedHashMap<>();
-    settings.forEach(
-        (key, value) -> {
-          if (key.startsWith(prefix)) {
-            own.put(key.substring(prefix.length()), value);
-          } else if (!key.contains("/")) {
-            own.putIfAbsent(key, value);
-          }
-        });
+    settings.forEach((key, value) -> {
+      if (key.startsWith(prefix)) {
+        own.put(key.substring(prefix.length()), value);
+      } else if (!key.contains("/")) {
+        own.putIfAbsent(key, value);
+      }
+    });
     return own;
   }
 

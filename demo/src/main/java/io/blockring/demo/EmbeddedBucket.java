@@ -142,12 +142,11 @@ public final class EmbeddedBucket implements CountedBucket {
     try (ExecutorService uploads = Executors.newFixedThreadPool(UPLOADS)) {
       List<Callable<String>> pending = new ArrayList<>();
       for (SampleFile file : files) {
-        pending.add(
-            () -> {
-              String etag = put(prefix + file.path(), file);
-              onBytes.accept(file.size());
-              return etag;
-            });
+        pending.add(() -> {
+          String etag = put(prefix + file.path(), file);
+          onBytes.accept(file.size());
+          return etag;
+        });
       }
       for (Future<String> upload : uploads.invokeAll(pending)) {
         upload.get();

@@ -44,11 +44,10 @@ public final class SampleUpload implements Callable<Integer> {
   public static void main(String[] arguments) {
     System.setProperty("logback.configurationFile", "demo-logback.xml");
     CommandLine line = new CommandLine(new SampleUpload());
-    line.setExecutionExceptionHandler(
-        (failure, _, _) -> {
-          line.getErr().println("sample-upload: " + failure.getMessage());
-          return 1;
-        });
+    line.setExecutionExceptionHandler((failure, _, _) -> {
+      line.getErr().println("sample-upload: " + failure.getMessage());
+      return 1;
+    });
     System.exit(line.execute(arguments));
   }
 

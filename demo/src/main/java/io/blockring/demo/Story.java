@@ -227,16 +227,15 @@ final class Story {
     chapter("A node dies while a job at node-2 reads the large file");
     LocalNode victim = cluster.node(3);
     Pass pass =
-        read(
-            (key, offset, length) -> {
-              if (offset + length > file.size() / 2 && victim.isRunning()) {
-                victim.close();
-                say(
-                    "After %s: kill -9 node-3, which owns half of all blocks."
-                        .formatted(Human.bytes(offset)));
-              }
-              return s3(2).read(key, offset, length);
-            });
+        read((key, offset, length) -> {
+          if (offset + length > file.size() / 2 && victim.isRunning()) {
+            victim.close();
+            say(
+                "After %s: kill -9 node-3, which owns half of all blocks."
+                    .formatted(Human.bytes(offset)));
+          }
+          return s3(2).read(key, offset, length);
+        });
     say(
         "The job read to the end without an error. Its longest wait was %s."
             .formatted(time(pass.longestNanos())));

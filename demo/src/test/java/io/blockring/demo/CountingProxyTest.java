@@ -118,9 +118,8 @@ class CountingProxyTest {
 
   @Test
   void a_script_breaks_only_what_it_names() throws Exception {
-    proxy.breakWith(
-        request ->
-            request.target().endsWith("bad") ? new OriginFault.Refuse(403) : OriginFault.NONE);
+    proxy.breakWith(request ->
+        request.target().endsWith("bad") ? new OriginFault.Refuse(403) : OriginFault.NONE);
     assertThat(get("/bucket/bad").statusCode()).isEqualTo(403);
     assertThat(get("/bucket/good").body()).isEqualTo(content());
   }

@@ -56,10 +56,9 @@ class EmbeddedBucketIT {
       String first = bucket.put(UNET, file);
       String second = bucket.put(UNET, file.withVersion(2));
       assertThat(second).isNotEqualTo(first);
-      assertThatThrownBy(
-              () ->
-                  client.getObjectAsBytes(
-                      r -> r.bucket("acme-models").key(UNET).ifMatch(first).range("bytes=0-9")))
+      assertThatThrownBy(() ->
+              client.getObjectAsBytes(
+                  r -> r.bucket("acme-models").key(UNET).ifMatch(first).range("bytes=0-9")))
           .isInstanceOfSatisfying(
               S3Exception.class, e -> assertThat(e.statusCode()).isEqualTo(412));
       ByteBuffer part =

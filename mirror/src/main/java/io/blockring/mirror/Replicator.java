@@ -124,12 +124,11 @@ public final class Replicator implements AutoCloseable {
       Lag lag = compare();
       copyingSinceNanos = System.nanoTime();
       copiedAtStart = report().getCopied().getBytes();
-      publish(
-          now ->
-              now.setState(lag.getObjects() > 0 ? State.COPYING : State.WAITING)
-                  .setLag(lag)
-                  .setComparedEpochMillis(System.currentTimeMillis())
-                  .clearTrouble());
+      publish(now ->
+          now.setState(lag.getObjects() > 0 ? State.COPYING : State.WAITING)
+              .setLag(lag)
+              .setComparedEpochMillis(System.currentTimeMillis())
+              .clearTrouble());
       if (lag.getObjects() > 0) {
         copyAll();
         publish(now -> now.setState(State.WAITING));

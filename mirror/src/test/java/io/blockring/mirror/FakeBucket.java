@@ -205,14 +205,13 @@ final class FakeBucket implements Origin, Copies {
           List<ListPage.Entry> page =
               rest.entrySet().stream()
                   .limit(maxKeys)
-                  .map(
-                      e ->
-                          new ListPage.Entry(
-                              e.getKey(),
-                              false,
-                              e.getValue().bytes.length,
-                              e.getValue().metadata.etag(),
-                              e.getValue().metadata.lastModifiedEpochMillis()))
+                  .map(e ->
+                      new ListPage.Entry(
+                          e.getKey(),
+                          false,
+                          e.getValue().bytes.length,
+                          e.getValue().metadata.etag(),
+                          e.getValue().metadata.lastModifiedEpochMillis()))
                   .toList();
           return new ListPage(page, page.size() < rest.size() ? page.getLast().name() : "");
         });

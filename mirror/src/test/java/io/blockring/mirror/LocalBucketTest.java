@@ -211,14 +211,13 @@ class LocalBucketTest {
 
   private Thread reading() {
     return Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                read(first, new Reader(), ReadScope.forReader(10_000));
-              } catch (Exception e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        .start(() -> {
+          try {
+            read(first, new Reader(), ReadScope.forReader(10_000));
+          } catch (Exception e) {
+            throw new IllegalStateException(e);
+          }
+        });
   }
 
   private Answer read(ObjectMetadata wanted, Reader into, ReadScope scope) throws Exception {

@@ -257,15 +257,14 @@ class OriginBudgetTest {
       OriginBudget budget, Supplier<TrafficClass> trafficClass, Permits.Holder holder) {
     CompletableFuture<Grant> grant = new CompletableFuture<>();
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                grant.complete(
-                    budget.take(1, trafficClass, holder, System.nanoTime() + 20_000_000_000L));
-              } catch (OriginException e) {
-                grant.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            grant.complete(
+                budget.take(1, trafficClass, holder, System.nanoTime() + 20_000_000_000L));
+          } catch (OriginException e) {
+            grant.completeExceptionally(e);
+          }
+        });
     return grant;
   }
 }

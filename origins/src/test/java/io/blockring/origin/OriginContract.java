@@ -130,14 +130,13 @@ public abstract class OriginContract {
       for (int i = 0; i < 64; i++) {
         int offset = i * 100_000;
         parts.add(
-            readers.submit(
-                () -> {
-                  try (Origin.Body body =
-                      bounded.getRange(
-                          key("model.safetensors"), identity, SIZE, offset, 100_000, in(60_000))) {
-                    return readAll(body);
-                  }
-                }));
+            readers.submit(() -> {
+              try (Origin.Body body =
+                  bounded.getRange(
+                      key("model.safetensors"), identity, SIZE, offset, 100_000, in(60_000))) {
+                return readAll(body);
+              }
+            }));
       }
       for (int i = 0; i < parts.size(); i++) {
         assertThat(parts.get(i).get())
@@ -288,11 +287,10 @@ public abstract class OriginContract {
   private static List<String> plain(TreeSet<String> keys, String prefix, String delimiter) {
     return keys.stream()
         .filter(key -> key.startsWith(prefix))
-        .map(
-            key -> {
-              int at = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
-              return at < 0 ? key : key.substring(0, at + 1);
-            })
+        .map(key -> {
+          int at = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
+          return at < 0 ? key : key.substring(0, at + 1);
+        })
         .distinct()
         .collect(Collectors.toList());
   }

@@ -134,16 +134,15 @@ class OriginLimiterTest {
       int number = i;
       callers.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      Permit permit = limiter.acquire(in(60_000));
-                      order.add(number);
-                      permit.succeeded();
-                    } catch (OriginException e) {
-                      throw new AssertionError(e);
-                    }
-                  }));
+              .start(() -> {
+                try {
+                  Permit permit = limiter.acquire(in(60_000));
+                  order.add(number);
+                  permit.succeeded();
+                } catch (OriginException e) {
+                  throw new AssertionError(e);
+                }
+              }));
       while (counters.waiting.sum() <= i) {
         Thread.yield();
       }
@@ -164,16 +163,15 @@ class OriginLimiterTest {
     CountDownLatch failed = new CountDownLatch(1);
     Thread caller =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  try {
-                    limiter.acquire(in(60_000));
-                  } catch (OriginException e) {
-                    if (e.kind() == Kind.UNAVAILABLE && Thread.currentThread().isInterrupted()) {
-                      failed.countDown();
-                    }
-                  }
-                });
+            .start(() -> {
+              try {
+                limiter.acquire(in(60_000));
+              } catch (OriginException e) {
+                if (e.kind() == Kind.UNAVAILABLE && Thread.currentThread().isInterrupted()) {
+                  failed.countDown();
+                }
+              }
+            });
     caller.interrupt();
     assertThat(failed.await(60, TimeUnit.SECONDS)).isTrue();
 
@@ -198,19 +196,18 @@ class OriginLimiterTest {
               .get(i % 3);
       callers.add(
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      Permit permit = limiter.acquire(in(60_000));
-                      most.accumulateAndGet(running.incrementAndGet(), Math::max);
-                      Thread.yield();
-                      running.decrementAndGet();
-                      end.accept(permit);
-                      done.incrementAndGet();
-                    } catch (OriginException e) {
-                      throw new AssertionError(e);
-                    }
-                  }));
+              .start(() -> {
+                try {
+                  Permit permit = limiter.acquire(in(60_000));
+                  most.accumulateAndGet(running.incrementAndGet(), Math::max);
+                  Thread.yield();
+                  running.decrementAndGet();
+                  end.accept(permit);
+                  done.incrementAndGet();
+                } catch (OriginException e) {
+                  throw new AssertionError(e);
+                }
+              }));
     }
     for (Thread caller : callers) {
       caller.join();

@@ -19,13 +19,12 @@ record MemberLoad(RingMember member, int slots, int cap, double exactShare) {
     int[] caps =
         owners.isEmpty() ? weights : Matching.caps(slots, ring.parameters().epsilonPpm(), weights);
     return ring.members().stream()
-        .map(
-            one ->
-                new MemberLoad(
-                    one,
-                    ring.loadOf(one.id()),
-                    one.weight() == 0 ? 0 : caps[owners.indexOf(one)],
-                    (double) slots * one.weight() / Math.max(1, total)))
+        .map(one ->
+            new MemberLoad(
+                one,
+                ring.loadOf(one.id()),
+                one.weight() == 0 ? 0 : caps[owners.indexOf(one)],
+                (double) slots * one.weight() / Math.max(1, total)))
         .toList();
   }
 }

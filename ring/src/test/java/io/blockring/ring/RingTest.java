@@ -137,11 +137,9 @@ final class RingTest {
 
   @Test
   void refuses_two_members_with_one_id() {
-    assertThatThrownBy(
-            () ->
-                Ring.of(
-                    SMALL,
-                    List.of(new RingMember("gpu-07", 1, "a"), new RingMember("gpu-07", 2, "b"))))
+    assertThatThrownBy(() ->
+            Ring.of(
+                SMALL, List.of(new RingMember("gpu-07", 1, "a"), new RingMember("gpu-07", 2, "b"))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("two members have one id")
         .hasMessageContaining("gpu-07")
@@ -151,11 +149,9 @@ final class RingTest {
   @Test
   void refuses_ids_with_one_key() {
     // Unpaired surrogates have the same UTF-8 form.
-    assertThatThrownBy(
-            () ->
-                Ring.of(
-                    SMALL,
-                    List.of(new RingMember("a\ud800", 1, ""), new RingMember("a\ud801", 1, ""))))
+    assertThatThrownBy(() ->
+            Ring.of(
+                SMALL, List.of(new RingMember("a\ud800", 1, ""), new RingMember("a\ud801", 1, ""))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("same 64-bit key");
   }

@@ -147,11 +147,10 @@ public final class GateChecks implements AutoCloseable {
     String ownersNow = owners.get();
     gate.running = run;
     remember(set, gate);
-    threads.execute(
-        () -> {
-          Result result = new Result(verdict(run.run(), view.excused()), now, ownersNow);
-          end(gate, permit, result, run.requests());
-        });
+    threads.execute(() -> {
+      Result result = new Result(verdict(run.run(), view.excused()), now, ownersNow);
+      end(gate, permit, result, run.requests());
+    });
   }
 
   /** A folder with only empty files, such as {@code .keep}, has no model yet. */

@@ -87,15 +87,14 @@ final class OwnerQueues<T> implements AutoCloseable {
     line.things = new ArrayList<>();
     line.weight = 0;
     waiting -= batch.size();
-    threads.submit(
-        () -> {
-          line.turns.acquire();
-          try {
-            sender.send(line.owner, batch);
-          } finally {
-            line.turns.release();
-          }
-        });
+    threads.submit(() -> {
+      line.turns.acquire();
+      try {
+        sender.send(line.owner, batch);
+      } finally {
+        line.turns.release();
+      }
+    });
   }
 
   @Override

@@ -156,14 +156,13 @@ public final class WarmSetRunner implements AutoCloseable {
       owners = ownersNow;
       ownersSinceEpochMillis = now;
     }
-    running.forEach(
-        (id, one) -> {
-          if (!one.entry().record().equals(wanted.get(id))
-              || !records.isMine(id)
-              || (one.isCheck() && !one.owners().equals(ownersNow))) {
-            one.run().cancel();
-          }
-        });
+    running.forEach((id, one) -> {
+      if (!one.entry().record().equals(wanted.get(id))
+          || !records.isMine(id)
+          || (one.isCheck() && !one.owners().equals(ownersNow))) {
+        one.run().cancel();
+      }
+    });
     return new WarmSetSchedule(owners, ownersSinceEpochMillis, now);
   }
 
@@ -294,13 +293,12 @@ public final class WarmSetRunner implements AutoCloseable {
         return;
       }
       end.getFirstFailuresList()
-          .forEach(
-              failure ->
-                  LOG.warn(
-                      "{} of warm set {} {}; cachectl unpin releases it",
-                      failure.getPath(),
-                      set.getName(),
-                      failure.getReason()));
+          .forEach(failure ->
+              LOG.warn(
+                  "{} of warm set {} {}; cachectl unpin releases it",
+                  failure.getPath(),
+                  set.getName(),
+                  failure.getReason()));
     }
     records.forget(entry);
   }

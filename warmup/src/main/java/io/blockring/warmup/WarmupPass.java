@@ -213,14 +213,13 @@ final class WarmupPass {
             Math.clamp(
                 entry.size() / Blocks.DEFAULT_BLOCK_BYTES, 1, blocksInFlight / MIN_CONCURRENT);
         turns.acquire(blocks);
-        threads.submit(
-            () -> {
-              try {
-                object(entry);
-              } finally {
-                turns.release(blocks);
-              }
-            });
+        threads.submit(() -> {
+          try {
+            object(entry);
+          } finally {
+            turns.release(blocks);
+          }
+        });
       } else {
         int weight = (int) Math.ceilDiv(version.size(), USUAL_OBJECT_BYTES);
         queues.add(cluster.owner(version, 0), new Small(entry, version), weight);

@@ -110,13 +110,12 @@ final class WarmupRun {
    * {@code isListed}, the bucket did not answer, and another attempt may find more.
    */
   Warmup unpin() {
-    return run(
-        () -> {
-          WarmupPass pass = pass(Kind.UNPIN);
-          isListed = pass.run(listing) || progress.has(Outcome.REFUSED);
-          pass.unpinOutdated(isPinnedBeside); // These versions are no longer listed.
-          return progress.hasFailures() ? State.INCOMPLETE : State.COMPLETE;
-        });
+    return run(() -> {
+      WarmupPass pass = pass(Kind.UNPIN);
+      isListed = pass.run(listing) || progress.has(Outcome.REFUSED);
+      pass.unpinOutdated(isPinnedBeside); // These versions are no longer listed.
+      return progress.hasFailures() ? State.INCOMPLETE : State.COMPLETE;
+    });
   }
 
   private Warmup run(Callable<State> work) {

@@ -759,11 +759,10 @@ class WarmupRunTest {
     AtomicReference<Boolean> isInterrupted = new AtomicReference<>();
     Thread runner =
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  end.set(run.run());
-                  isInterrupted.set(Thread.currentThread().isInterrupted());
-                });
+            .start(() -> {
+              end.set(run.run());
+              isInterrupted.set(Thread.currentThread().isInterrupted());
+            });
 
     filling.await();
     assertThat(run.now().getState()).isEqualTo(State.FETCHING);

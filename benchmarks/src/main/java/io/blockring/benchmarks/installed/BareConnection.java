@@ -94,14 +94,13 @@ final class BareConnection {
             head.encodedPath(),
             body);
     SIGNER
-        .sign(
-            signing ->
-                signing
-                    .identity(KEY)
-                    .request(head)
-                    .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
-                    .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
-                    .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, false))
+        .sign(signing ->
+            signing
+                .identity(KEY)
+                .request(head)
+                .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
+                .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, false))
         .request()
         .forEachHeader(request.headers()::add);
     request.headers().setInt("Content-Length", body.readableBytes());

@@ -55,14 +55,13 @@ final class BareTls {
   /** Waits for one caller, and starts its peer. */
   static void accept(ServerSocketChannel listener, SslContext tls, Peer peer) throws IOException {
     SocketChannel socket = listener.accept();
-    BareWork.start(
-        _ -> {
-          try (socket) {
-            TlsChannel caller = encrypted(socket, tls);
-            caller.handshake();
-            peer.serve(caller);
-          }
-        });
+    BareWork.start(_ -> {
+      try (socket) {
+        TlsChannel caller = encrypted(socket, tls);
+        caller.handshake();
+        peer.serve(caller);
+      }
+    });
   }
 
   /** Fills the front of a buffer with so many bytes, and returns it for reading. */

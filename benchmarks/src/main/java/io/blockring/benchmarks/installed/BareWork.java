@@ -184,34 +184,31 @@ public final class BareWork {
             file.write(
                 buffers.getLast().slice(0, CELL_BYTES), room + GIB); // Appends would take turns.
           }
-          return streams.submit(
-              () -> {
-                int stream = idle.take();
-                ByteBuffer part = buffers.get(stream);
-                expect(length, staged.read(part.clear().limit(length), offset));
-                ByteBuffer bytes = part.flip().duplicate().limit(padded(length));
-                boolean isOwn = peers.isEmpty() || room / PART_BYTES % NODES == 0;
-                Future<Integer> stored =
-                    disk.submit(
-                        () -> isOwn ? store(bytes, room) : push(peers.get(stream), bytes, room));
-                connections.get(stream).put(URI.create(parts + offset), part);
-                start(
-                    _ -> {
-                      expect(padded(length), stored.get());
-                      idle.add(stream);
-                    });
-                return stream;
-              });
+          return streams.submit(() -> {
+            int stream = idle.take();
+            ByteBuffer part = buffers.get(stream);
+            expect(length, staged.read(part.clear().limit(length), offset));
+            ByteBuffer bytes = part.flip().duplicate().limit(padded(length));
+            boolean isOwn = peers.isEmpty() || room / PART_BYTES % NODES == 0;
+            Future<Integer> stored =
+                disk.submit(
+                    () -> isOwn ? store(bytes, room) : push(peers.get(stream), bytes, room));
+            connections.get(stream).put(URI.create(parts + offset), part);
+            start(_ -> {
+              expect(padded(length), stored.get());
+              idle.add(stream);
+            });
+            return stream;
+          });
         };
     BareSave mount =
         new BareSave(FuseDevice.open(), Path.of(directory + ".staged"), sender, new HashSet<>());
     BareMount.mount(mount.device(), Files.createDirectory(directory), true);
-    start(
-        _ -> {
-          while (mount.serveOneFile()) {
-            // The next file follows.
-          }
-        });
+    start(_ -> {
+      while (mount.serveOneFile()) {
+        // The next file follows.
+      }
+    });
   }
 
   /** Spreads the saves over three nodes, so two thirds of the bytes cross TLS to their owners. */
@@ -257,15 +254,14 @@ public final class BareWork {
   static void start(Together work) {
     Thread.ofPlatform()
         .daemon()
-        .start(
-            () -> {
-              try {
-                work.work(0);
-              } catch (Exception e) {
-                System.err.println("the probe has failed: " + e + ", caused by " + e.getCause());
-                Runtime.getRuntime().halt(1);
-              }
-            });
+        .start(() -> {
+          try {
+            work.work(0);
+          } catch (Exception e) {
+            System.err.println("the probe has failed: " + e + ", caused by " + e.getCause());
+            Runtime.getRuntime().halt(1);
+          }
+        });
   }
 
   /**
@@ -278,29 +274,25 @@ public final class BareWork {
     file.write(buffers.getFirst().slice(0, CELL_BYTES), room + GIB); // Appends would take turns.
     List<CountDownLatch> sent = Stream.generate(() -> new CountDownLatch(1)).limit(blocks).toList();
     IntStream.range(0, FILL_STREAMS)
-        .forEach(
-            stream ->
-                start(
-                    _ -> {
-                      ByteBuffer block = buffers.get(stream);
-                      for (int i = stream; i < blocks; i += FILL_STREAMS) {
-                        long offset = (long) i * BLOCK_BYTES;
-                        if (i >= 4) {
-                          sent.get((i - 4) / 2).await();
-                        }
-                        connections
-                            .get(stream)
-                            .get(object, offset, block.clear().limit(BLOCK_BYTES));
-                        ByteBuffer bytes = block.flip().duplicate();
-                        Future<Integer> stored = disk.submit(() -> store(bytes, room + offset));
-                        if (i > 0) {
-                          sent.get(i - 1).await();
-                        }
-                        BareTls.send(socket, block);
-                        sent.get(i).countDown();
-                        expect(BLOCK_BYTES, stored.get());
-                      }
-                    }));
+        .forEach(stream ->
+            start(_ -> {
+              ByteBuffer block = buffers.get(stream);
+              for (int i = stream; i < blocks; i += FILL_STREAMS) {
+                long offset = (long) i * BLOCK_BYTES;
+                if (i >= 4) {
+                  sent.get((i - 4) / 2).await();
+                }
+                connections.get(stream).get(object, offset, block.clear().limit(BLOCK_BYTES));
+                ByteBuffer bytes = block.flip().duplicate();
+                Future<Integer> stored = disk.submit(() -> store(bytes, room + offset));
+                if (i > 0) {
+                  sent.get(i - 1).await();
+                }
+                BareTls.send(socket, block);
+                sent.get(i).countDown();
+                expect(BLOCK_BYTES, stored.get());
+              }
+            }));
   }
 
   private int store(ByteBuffer block, long offset) throws IOException {

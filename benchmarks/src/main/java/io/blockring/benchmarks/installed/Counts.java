@@ -68,12 +68,11 @@ final class Counts {
   /** Returns by how much the counts have grown, for each of so many bytes. */
   Map<Kind, Double> since(Counts before, long bytes) {
     Map<Kind, Double> grown = new EnumMap<>(Kind.class);
-    values.forEach(
-        (counter, value) ->
-            grown.merge(
-                counter.kind,
-                (double) (value - before.values.getOrDefault(counter, 0L)) / bytes,
-                Double::sum));
+    values.forEach((counter, value) ->
+        grown.merge(
+            counter.kind,
+            (double) (value - before.values.getOrDefault(counter, 0L)) / bytes,
+            Double::sum));
     return grown;
   }
 }

@@ -134,6 +134,7 @@ final class DistantBucket implements AutoCloseable {
   }
 
   /** Deletes the objects of {@link #putFiles}, and frees their memory. */
+  @SuppressWarnings("MustBeClosedChecker") // The next call closes the new arena.
   void forgetFiles() {
     files.keySet().forEach(bucket::delete);
     files.clear();

@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
 record FileCalls(long readBytes, long writtenBytes) {
   private static final String RECORD =
       """
-    exec perf record -q -a -m 16M -B -N --synth=no --no-bpf-event -o "$0" \
-    -e 'syscalls:sys_exit_pread*,syscalls:sys_exit_pwrite*,syscalls:sys_exit_sendfile*' -- sh -c 'echo; cat'
-    """;
+      exec perf record -q -a -m 16M -B -N --synth=no --no-bpf-event -o "$0" \
+      -e 'syscalls:sys_exit_pread*,syscalls:sys_exit_pwrite*,syscalls:sys_exit_sendfile*' -- sh -c 'echo; cat'
+      """;
   private static final Pattern CALL = Pattern.compile("(\\d+) +syscalls:sys_exit_(\\w+): 0x(\\w+)");
 
   static FileCalls of(List<Process> programs, Path trace, Cost.Read read)

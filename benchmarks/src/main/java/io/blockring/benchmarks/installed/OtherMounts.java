@@ -13,13 +13,13 @@ import java.util.Map;
 record OtherMounts(DistantBucket bucket, Installation installation) {
   private static final String FORMAT =
       """
-    cd "$0"; export jfs=sqlite3://$0/juicefs.db
-    juicefs format --storage file --bucket "$0/chunks/" --access-key any --secret-key any $jfs "$1" >log 2>&1
-    """;
+      cd "$0"; export jfs=sqlite3://$0/juicefs.db
+      juicefs format --storage file --bucket "$0/chunks/" --access-key any --secret-key any $jfs "$1" >log 2>&1
+      """;
   private static final String LOAD =
       """
-    juicefs sync --no-agent --inplace source/ jfs://jfs/ >log 2>&1
-    """;
+      juicefs sync --no-agent --inplace source/ jfs://jfs/ >log 2>&1
+      """;
   private static final String SIZES = "find chunks -type f -printf '%P %s\\n'; rm -r chunks source";
 
   static boolean hasJuicefs() throws IOException {

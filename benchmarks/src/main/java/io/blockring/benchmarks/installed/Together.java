@@ -19,13 +19,11 @@ interface Together {
     try (ExecutorService pool = Executors.newThreadPerTaskExecutor(kind.factory())) {
       List<Future<Integer>> all =
           IntStream.range(0, threads)
-              .mapToObj(
-                  thread ->
-                      pool.submit(
-                          () -> {
-                            each.work(thread);
-                            return thread;
-                          }))
+              .mapToObj(thread ->
+                  pool.submit(() -> {
+                    each.work(thread);
+                    return thread;
+                  }))
               .toList();
       for (Future<Integer> one : all) {
         one.get();

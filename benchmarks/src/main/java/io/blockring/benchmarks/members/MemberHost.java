@@ -138,11 +138,10 @@ public final class MemberHost {
             () -> false,
             System::nanoTime,
             System::currentTimeMillis);
-    cluster.onChange(
-        view ->
-            view.members().stream()
-                .filter(member -> !member.isAlive())
-                .forEach(member -> everAway.add(Integer.valueOf(member.id()))));
+    cluster.onChange(view ->
+        view.members().stream()
+            .filter(member -> !member.isAlive())
+            .forEach(member -> everAway.add(Integer.valueOf(member.id()))));
     ControlService service =
         new ControlService(
             cluster,

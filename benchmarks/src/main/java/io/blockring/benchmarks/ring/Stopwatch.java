@@ -37,27 +37,25 @@ final class Stopwatch {
   /** Look-ups whose hashes are known in advance, so that their loads overlap. */
   static double throughputNanos(Ring ring) {
     long[] hashes = new SplittableRandom(1).longs(1 << 16).toArray();
-    return leastNanosPerLookup(
-        () -> {
-          long sum = 0;
-          for (int lookup = 0; lookup < LOOKUPS; lookup++) {
-            sum += ring.ownerIndex(ring.slotOf(hashes[lookup & (hashes.length - 1)]));
-          }
-          return sum;
-        });
+    return leastNanosPerLookup(() -> {
+      long sum = 0;
+      for (int lookup = 0; lookup < LOOKUPS; lookup++) {
+        sum += ring.ownerIndex(ring.slotOf(hashes[lookup & (hashes.length - 1)]));
+      }
+      return sum;
+    });
   }
 
   /** Each hash is mixed from the last result, which costs some 4 ns of its own, included. */
   static double dependentNanos(Ring ring) {
-    return leastNanosPerLookup(
-        () -> {
-          long hash = 1;
-          for (int lookup = 0; lookup < LOOKUPS; lookup++) {
-            int owner = ring.ownerIndex(ring.slotOf(hash));
-            hash = mix(hash + 0x9E3779B97F4A7C15L * (1 + owner));
-          }
-          return hash;
-        });
+    return leastNanosPerLookup(() -> {
+      long hash = 1;
+      for (int lookup = 0; lookup < LOOKUPS; lookup++) {
+        int owner = ring.ownerIndex(ring.slotOf(hash));
+        hash = mix(hash + 0x9E3779B97F4A7C15L * (1 + owner));
+      }
+      return hash;
+    });
   }
 
   /** SplitMix64's finalizer. */

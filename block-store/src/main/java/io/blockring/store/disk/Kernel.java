@@ -152,11 +152,10 @@ final class Kernel {
   static MemorySegment allocate(long bytes, long alignment) {
     long mapped = bytes + alignment;
     long address =
-        result(
-            state ->
-                (long)
-                    MMAP.invokeExact(
-                        state, 0L, mapped, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0L));
+        result(state ->
+            (long)
+                MMAP.invokeExact(
+                    state, 0L, mapped, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0L));
     if (address < 0) {
       throw new OutOfMemoryError("mmap of " + bytes + " bytes: errno " + -address);
     }

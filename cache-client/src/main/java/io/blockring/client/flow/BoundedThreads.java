@@ -88,16 +88,15 @@ public final class BoundedThreads implements AutoCloseable {
   /** Waits for a free thread, and starts the task on it. The task reports its own failures. */
   public void submit(PeriodicTask.Step task) throws InterruptedException {
     free.acquire();
-    threads.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // The thread ends here.
-          } finally {
-            free.release();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        task.run();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // The thread ends here.
+      } finally {
+        free.release();
+      }
+    });
   }
 
   /** Waits until every task has ended. */

@@ -82,7 +82,7 @@ public final class TimerWheel {
   /** Waits for a future, and returns whether it has ended in time. */
   public static boolean await(CompletableFuture<?> future, long nanos) throws InterruptedException {
     Thread waiter = Thread.currentThread();
-    var unused = future.whenComplete((result, failure) -> LockSupport.unpark(waiter));
+    future.whenComplete((_, _) -> LockSupport.unpark(waiter));
     long end = System.nanoTime() + nanos;
     for (long left = nanos; left > 0 && !future.isDone(); left = end - System.nanoTime()) {
       if (Thread.interrupted()) {

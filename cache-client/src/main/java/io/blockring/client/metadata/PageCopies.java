@@ -208,11 +208,10 @@ final class PageCopies {
     List<Integer> stripes = List.of(stripe(folder, key), stripe(folder, ""));
     stripes.forEach(writesRunning::incrementAndGet);
     return () ->
-        stripes.forEach(
-            stripe -> {
-              writesEnded.accumulateAndGet(stripe, nanoTime.getAsLong() - startNanos, Math::max);
-              writesRunning.decrementAndGet(stripe);
-            });
+        stripes.forEach(stripe -> {
+          writesEnded.accumulateAndGet(stripe, nanoTime.getAsLong() - startNanos, Math::max);
+          writesRunning.decrementAndGet(stripe);
+        });
   }
 
   /** Whether nothing that this process has heard since speaks against a copy. */

@@ -255,14 +255,13 @@ public final class PeerClient implements AutoCloseable {
     Question peek = new Question(peer, BlockWire.Kind.PEEK, List.of(), "");
     Thread.ofVirtual()
         .name("probe-" + peer)
-        .start(
-            () -> {
-              try {
-                new BlockExchange(this, peek, part, unread(bytes), scope).run();
-              } catch (IOException e) {
-                throw new IllegalStateException("bytes that nobody reads are never refused", e);
-              }
-            });
+        .start(() -> {
+          try {
+            new BlockExchange(this, peek, part, unread(bytes), scope).run();
+          } catch (IOException e) {
+            throw new IllegalStateException("bytes that nobody reads are never refused", e);
+          }
+        });
   }
 
   /**

@@ -113,15 +113,14 @@ public final class PeerHealth {
   public List<LeftAlone> leftAlone() {
     long now = nanoTime.getAsLong();
     List<LeftAlone> all = new ArrayList<>();
-    troubled.forEach(
-        (peer, faults) -> {
-          Breaker breaker = faults.breaker;
-          if (breaker.isOpen() && now - breaker.nextProbeNanos() < UNASKED_NANOS) {
-            all.add(
-                new LeftAlone(
-                    peer, breaker.reason(), now - faults.sinceNanos, now - faults.lastFaultNanos));
-          }
-        });
+    troubled.forEach((peer, faults) -> {
+      Breaker breaker = faults.breaker;
+      if (breaker.isOpen() && now - breaker.nextProbeNanos() < UNASKED_NANOS) {
+        all.add(
+            new LeftAlone(
+                peer, breaker.reason(), now - faults.sinceNanos, now - faults.lastFaultNanos));
+      }
+    });
     return all;
   }
 

@@ -45,7 +45,7 @@ final class BufferedPrefetch extends ArrivingBlock implements Prefetch {
   @Override
   public void close() {
     isAbandoned = true;
-    var unused = fetched.thenRun(loan::close);
+    fetched.thenRun(loan::close);
   }
 
   private void fetch(BlockSource readPath, ReadScope scope) {

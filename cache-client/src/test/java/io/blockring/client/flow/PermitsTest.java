@@ -173,12 +173,11 @@ class PermitsTest {
   void a_caller_that_need_not_wait_takes_no_lock() throws Exception {
     Permits shared = new Permits("shared", 8);
     FutureTask<Integer> hit =
-        new FutureTask<>(
-            () -> {
-              try (Permits.Permit _ = shared.request(new Permits.Holder("key", "host"), 2)) {
-                return shared.inUse();
-              }
-            });
+        new FutureTask<>(() -> {
+          try (Permits.Permit _ = shared.request(new Permits.Holder("key", "host"), 2)) {
+            return shared.inUse();
+          }
+        });
     synchronized (shared) {
       new Thread(hit).start();
       assertThat(hit.get(1, TimeUnit.MINUTES)).isEqualTo(2);
@@ -194,17 +193,16 @@ class PermitsTest {
     List<Callable<Boolean>> callers = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       Permits.Holder holder = new Permits.Holder("key " + i % 2, "host " + i % 3);
-      callers.add(
-          () -> {
-            for (int round = 0; round < 20_000; round++) {
-              try (Permits.Permit _ = shared.acquire(holder, 1, Duration.ofMinutes(1))) {
-                most.accumulateAndGet(inside.incrementAndGet(), Math::max);
-                Thread.onSpinWait();
-                inside.decrementAndGet();
-              }
-            }
-            return true;
-          });
+      callers.add(() -> {
+        for (int round = 0; round < 20_000; round++) {
+          try (Permits.Permit _ = shared.acquire(holder, 1, Duration.ofMinutes(1))) {
+            most.accumulateAndGet(inside.incrementAndGet(), Math::max);
+            Thread.onSpinWait();
+            inside.decrementAndGet();
+          }
+        }
+        return true;
+      });
     }
     try (ExecutorService threads = Executors.newFixedThreadPool(callers.size())) {
       for (Future<Boolean> caller : threads.invokeAll(callers)) {

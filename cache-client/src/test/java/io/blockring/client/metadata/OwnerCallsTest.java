@@ -82,14 +82,13 @@ class OwnerCallsTest {
       MetadataClient client = client(List.of(slow, self), control);
       Thread reader =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      open(client);
-                    } catch (Exception e) {
-                      end.set(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  open(client);
+                } catch (Exception e) {
+                  end.set(e);
+                }
+              });
       Socket connection = silent.accept();
       reader.interrupt();
       reader.join();

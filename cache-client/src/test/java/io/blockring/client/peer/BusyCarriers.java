@@ -14,13 +14,12 @@ public final class BusyCarriers implements AutoCloseable {
     CountDownLatch taken = new CountDownLatch(scheduler.getParallelism());
     for (int i = 0; i < scheduler.getParallelism(); i++) {
       Thread.ofVirtual()
-          .start(
-              () -> {
-                taken.countDown();
-                while (isBusy) {
-                  Thread.onSpinWait();
-                }
-              });
+          .start(() -> {
+            taken.countDown();
+            while (isBusy) {
+              Thread.onSpinWait();
+            }
+          });
     }
     taken.await();
   }

@@ -72,15 +72,14 @@ class LatePeerTest {
             new PeerClient(
                 PeerSettings.defaults(), PeerCredentials.none(), (peer, fingerprint) -> {});
         ScriptedPeer owner =
-            new ScriptedPeer(
-                (request, socket) -> {
-                  for (int signs = 0; signs < 3; signs++) {
-                    send(socket.getOutputStream(), "HTTP/1.1 102 Processing\r\n\r\n");
-                    await(testOver, 100);
-                  }
-                  socket.getOutputStream().write(WireReplies.filling(WHOLE, CONTENT));
-                  return false;
-                });
+            new ScriptedPeer((request, socket) -> {
+              for (int signs = 0; signs < 3; signs++) {
+                send(socket.getOutputStream(), "HTTP/1.1 102 Processing\r\n\r\n");
+                await(testOver, 100);
+              }
+              socket.getOutputStream().write(WireReplies.filling(WHOLE, CONTENT));
+              return false;
+            });
         ScriptedPeer other = withBlock()) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       assertThat(read(fresh, owner, other, sink)).isEqualTo(new Answer.Complete());
@@ -93,19 +92,17 @@ class LatePeerTest {
     CountDownLatch asked = new CountDownLatch(1);
     byte[] absent = WireReplies.refusal(WHOLE, 404, "absent", "");
     try (ScriptedPeer late =
-            new ScriptedPeer(
-                (request, socket) -> {
-                  await(asked, 10_000);
-                  socket.getOutputStream().write(WireReplies.resident(WHOLE, CONTENT));
-                  return false;
-                });
+            new ScriptedPeer((request, socket) -> {
+              await(asked, 10_000);
+              socket.getOutputStream().write(WireReplies.resident(WHOLE, CONTENT));
+              return false;
+            });
         ScriptedPeer other =
-            new ScriptedPeer(
-                (request, socket) -> {
-                  socket.getOutputStream().write(absent);
-                  asked.countDown();
-                  return false;
-                })) {
+            new ScriptedPeer((request, socket) -> {
+              socket.getOutputStream().write(absent);
+              asked.countDown();
+              return false;
+            })) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       assertThat(read(client, late, other, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
@@ -136,15 +133,14 @@ class LatePeerTest {
 
   /** Sends a piece every 30 ms. Pieces of 30,000 bytes would always be fast enough. */
   private ScriptedPeer trickling(int pieceBytes) throws IOException {
-    return new ScriptedPeer(
-        (request, socket) -> {
-          byte[] reply = WireReplies.resident(WHOLE, CONTENT);
-          for (int at = 0; at < reply.length; at += pieceBytes) {
-            socket.getOutputStream().write(reply, at, Math.min(pieceBytes, reply.length - at));
-            await(testOver, 30);
-          }
-          return false;
-        });
+    return new ScriptedPeer((request, socket) -> {
+      byte[] reply = WireReplies.resident(WHOLE, CONTENT);
+      for (int at = 0; at < reply.length; at += pieceBytes) {
+        socket.getOutputStream().write(reply, at, Math.min(pieceBytes, reply.length - at));
+        await(testOver, 30);
+      }
+      return false;
+    });
   }
 
   private Answer ask(ScriptedPeer only, Kind kind, Sinks.Collecting sink) throws IOException {
@@ -192,26 +188,24 @@ class LatePeerTest {
   }
 
   private ScriptedPeer saying(String first) throws IOException {
-    return new ScriptedPeer(
-        (request, socket) -> {
-          send(socket.getOutputStream(), first);
-          await(testOver, 30_000);
-          return false;
-        });
+    return new ScriptedPeer((request, socket) -> {
+      send(socket.getOutputStream(), first);
+      await(testOver, 30_000);
+      return false;
+    });
   }
 
   /** Answers with the head only when that is asked. */
   private static ScriptedPeer withBlock() throws IOException {
     ScriptedPeer[] self = new ScriptedPeer[1];
     self[0] =
-        new ScriptedPeer(
-            (request, socket) -> {
-              byte[] reply = WireReplies.resident(WHOLE, CONTENT);
-              boolean isHead = self[0].requests.getLast().startsWith("HEAD");
-              int end = new String(reply, StandardCharsets.ISO_8859_1).indexOf("\r\n\r\n") + 4;
-              socket.getOutputStream().write(reply, 0, isHead ? end : reply.length);
-              return true;
-            });
+        new ScriptedPeer((request, socket) -> {
+          byte[] reply = WireReplies.resident(WHOLE, CONTENT);
+          boolean isHead = self[0].requests.getLast().startsWith("HEAD");
+          int end = new String(reply, StandardCharsets.ISO_8859_1).indexOf("\r\n\r\n") + 4;
+          socket.getOutputStream().write(reply, 0, isHead ? end : reply.length);
+          return true;
+        });
     return self[0];
   }
 

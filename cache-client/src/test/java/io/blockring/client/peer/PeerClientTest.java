@@ -126,12 +126,11 @@ class PeerClientTest {
   }
 
   private static void expectRightChecksums(Sinks.Collecting sink) {
-    sink.checksums.forEach(
-        (cell, checksum) -> {
-          int at = cell * Blocks.CELL_BYTES;
-          int bytes = Math.min(Blocks.CELL_BYTES, CONTENT.length - at);
-          assertThat(checksum).isEqualTo(Crcs.of(ByteBuffer.wrap(CONTENT, at, bytes)));
-        });
+    sink.checksums.forEach((cell, checksum) -> {
+      int at = cell * Blocks.CELL_BYTES;
+      int bytes = Math.min(Blocks.CELL_BYTES, CONTENT.length - at);
+      assertThat(checksum).isEqualTo(Crcs.of(ByteBuffer.wrap(CONTENT, at, bytes)));
+    });
   }
 
   /** Complete only with all bytes right; otherwise failed with a right beginning. */
@@ -164,14 +163,13 @@ class PeerClientTest {
     wrong[wrong.length - 5_000] ^= 1;
     int committedFirst = 256 * 1024;
     try (ScriptedPeer peer =
-        new ScriptedPeer(
-            (request, socket) -> {
-              BlockRange rest = WHOLE.after(committedFirst);
-              socket
-                  .getOutputStream()
-                  .write(request == 0 ? wrong : WireReplies.resident(rest, CONTENT));
-              return true;
-            })) {
+        new ScriptedPeer((request, socket) -> {
+          BlockRange rest = WHOLE.after(committedFirst);
+          socket
+              .getOutputStream()
+              .write(request == 0 ? wrong : WireReplies.resident(rest, CONTENT));
+          return true;
+        })) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       assertThat(read(peer, WHOLE, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
@@ -284,14 +282,13 @@ class PeerClientTest {
   void keeps_connections_and_replaces_a_dead_one_without_a_failure() throws Exception {
     byte[] reply = WireReplies.resident(WHOLE, CONTENT);
     try (ScriptedPeer peer =
-        new ScriptedPeer(
-            (request, socket) -> {
-              socket.getOutputStream().write(reply);
-              if (request == 1) {
-                socket.shutdownOutput();
-              }
-              return request != 1;
-            })) {
+        new ScriptedPeer((request, socket) -> {
+          socket.getOutputStream().write(reply);
+          if (request == 1) {
+            socket.shutdownOutput();
+          }
+          return request != 1;
+        })) {
       for (int i = 0; i < 2; i++) {
         assertThat(read(peer, WHOLE, new Sinks.Collecting(1 << 20, true)))
             .isEqualTo(new Answer.Complete());
@@ -340,17 +337,14 @@ class PeerClientTest {
     bearSilenceOf(2_000);
     byte[] reply = WireReplies.filling(WHOLE, CONTENT);
     try (ScriptedPeer peer =
-        new ScriptedPeer(
-            (request, socket) -> {
-              for (int sign = 0; sign < 25; sign++) {
-                socket
-                    .getOutputStream()
-                    .write(WireReplies.ascii("HTTP/1.1 102 Processing\r\n\r\n"));
-                awaitMillis(100);
-              }
-              socket.getOutputStream().write(reply);
-              return true;
-            })) {
+        new ScriptedPeer((request, socket) -> {
+          for (int sign = 0; sign < 25; sign++) {
+            socket.getOutputStream().write(WireReplies.ascii("HTTP/1.1 102 Processing\r\n\r\n"));
+            awaitMillis(100);
+          }
+          socket.getOutputStream().write(reply);
+          return true;
+        })) {
       Sinks.Collecting sink = new Sinks.Collecting(1 << 20, true);
       assertThat(read(peer, WHOLE, sink)).isEqualTo(new Answer.Complete());
       assertThat(sink.bytes()).isEqualTo(CONTENT);
@@ -361,15 +355,12 @@ class PeerClientTest {
   @Test
   void the_readers_own_deadline_ends_it_and_says_nothing_about_the_peer() throws Exception {
     try (ScriptedPeer peer =
-        new ScriptedPeer(
-            (request, socket) -> {
-              while (true) {
-                socket
-                    .getOutputStream()
-                    .write(WireReplies.ascii("HTTP/1.1 102 Processing\r\n\r\n"));
-                awaitMillis(50);
-              }
-            })) {
+        new ScriptedPeer((request, socket) -> {
+          while (true) {
+            socket.getOutputStream().write(WireReplies.ascii("HTTP/1.1 102 Processing\r\n\r\n"));
+            awaitMillis(50);
+          }
+        })) {
       Answer answer =
           client.read(
               new PeerClient.Question(peer.address(), Kind.READ, List.of(), ""),
@@ -421,17 +412,16 @@ class PeerClientTest {
     try (PeerClient patient =
             new PeerClient(settings(10_000, 2), PeerCredentials.none(), (from, ring) -> {});
         ScriptedPeer peer =
-            new ScriptedPeer(
-                (request, socket) -> {
-                  asked.countDown();
-                  if (request >= 2) { // On a slow machine, the third reader peeks first.
-                    socket.getOutputStream().write(WireReplies.refusal(WHOLE, 404, "absent", ""));
-                    return true;
-                  }
-                  awaits(release);
-                  socket.getOutputStream().write(reply);
-                  return true;
-                })) {
+            new ScriptedPeer((request, socket) -> {
+              asked.countDown();
+              if (request >= 2) { // On a slow machine, the third reader peeks first.
+                socket.getOutputStream().write(WireReplies.refusal(WHOLE, 404, "absent", ""));
+                return true;
+              }
+              awaits(release);
+              socket.getOutputStream().write(reply);
+              return true;
+            })) {
       List<CompletableFuture<Answer>> readers = new ArrayList<>();
       for (int i = 0; i < 2; i++) {
         CompletableFuture<Answer> reader = new CompletableFuture<>();
@@ -457,15 +447,14 @@ class PeerClientTest {
     try (PeerClient patient =
             new PeerClient(settings(10_000, 1), PeerCredentials.none(), (from, ring) -> {});
         ScriptedPeer peer =
-            new ScriptedPeer(
-                (request, socket) -> {
-                  if (request == 0) {
-                    asked.countDown();
-                    awaits(bucket);
-                  }
-                  socket.getOutputStream().write(request == 1 ? absent : stored);
-                  return true;
-                })) {
+            new ScriptedPeer((request, socket) -> {
+              if (request == 0) {
+                asked.countDown();
+                awaits(bucket);
+              }
+              socket.getOutputStream().write(request == 1 ? absent : stored);
+              return true;
+            })) {
       Thread.startVirtualThread(() -> readWith(patient, peer));
       assertThat(asked.await(60, TimeUnit.SECONDS)).isTrue();
       while (peer.requests.size() < 2) {
@@ -485,11 +474,10 @@ class PeerClientTest {
   @Test
   void what_the_sink_throws_is_passed_on_and_the_connection_is_not_kept() throws Exception {
     try (ScriptedPeer peer =
-        new ScriptedPeer(
-            (request, socket) -> {
-              socket.getOutputStream().write(WireReplies.resident(WHOLE, CONTENT));
-              return true;
-            })) {
+        new ScriptedPeer((request, socket) -> {
+          socket.getOutputStream().write(WireReplies.resident(WHOLE, CONTENT));
+          return true;
+        })) {
       Sinks.Collecting broken = new Sinks.Collecting(8_192, true);
       broken.failAfterBytes = 20_000;
       assertThatThrownBy(() -> read(peer, WHOLE, broken)).hasMessage("the reader is gone");
@@ -505,22 +493,20 @@ class PeerClientTest {
     CountDownLatch asked = new CountDownLatch(1);
     CountDownLatch never = new CountDownLatch(1);
     try (ScriptedPeer peer =
-        new ScriptedPeer(
-            (request, socket) -> {
-              asked.countDown();
-              return awaits(never);
-            })) {
+        new ScriptedPeer((request, socket) -> {
+          asked.countDown();
+          return awaits(never);
+        })) {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
       CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
       try (PeerClient patient =
           new PeerClient(settings(10_000, 2), PeerCredentials.none(), (from, ring) -> {})) {
         Thread reader =
             Thread.ofVirtual()
-                .start(
-                    () -> {
-                      answer.complete(readWith(patient, peer));
-                      interrupted.complete(Thread.currentThread().isInterrupted());
-                    });
+                .start(() -> {
+                  answer.complete(readWith(patient, peer));
+                  interrupted.complete(Thread.currentThread().isInterrupted());
+                });
         assertThat(asked.await(60, TimeUnit.SECONDS)).isTrue();
         reader.interrupt();
         assertThat(((Answer.Failed) answer.get(60, TimeUnit.SECONDS)).reason())
@@ -644,10 +630,9 @@ class PeerClientTest {
 
   private static ScriptedPeer answeringHints(String head) throws Exception {
     byte[] reply = ("HTTP/1.1 " + head + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII);
-    return new ScriptedPeer(
-        (request, socket) -> {
-          socket.getOutputStream().write(reply);
-          return true;
-        });
+    return new ScriptedPeer((request, socket) -> {
+      socket.getOutputStream().write(reply);
+      return true;
+    });
   }
 }

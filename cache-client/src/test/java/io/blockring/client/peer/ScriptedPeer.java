@@ -37,11 +37,10 @@ final class ScriptedPeer implements AutoCloseable {
 
   /** One that sends these bytes to every request and closes. */
   static ScriptedPeer sending(byte[] reply) throws IOException {
-    return new ScriptedPeer(
-        (request, socket) -> {
-          socket.getOutputStream().write(reply);
-          return false;
-        });
+    return new ScriptedPeer((request, socket) -> {
+      socket.getOutputStream().write(reply);
+      return false;
+    });
   }
 
   PeerAddress address() {

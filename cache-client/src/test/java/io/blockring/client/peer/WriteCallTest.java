@@ -88,15 +88,14 @@ class WriteCallTest {
   private static ServerSocket answering(String said) throws IOException {
     ServerSocket node = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     Thread.startVirtualThread(
-        new FutureTask<>(
-            () -> {
-              while (true) {
-                try (Socket socket = node.accept()) {
-                  socket.getOutputStream().write(said.getBytes(StandardCharsets.US_ASCII));
-                  socket.getInputStream().readAllBytes();
-                }
-              }
-            }));
+        new FutureTask<>(() -> {
+          while (true) {
+            try (Socket socket = node.accept()) {
+              socket.getOutputStream().write(said.getBytes(StandardCharsets.US_ASCII));
+              socket.getInputStream().readAllBytes();
+            }
+          }
+        }));
     return node;
   }
 

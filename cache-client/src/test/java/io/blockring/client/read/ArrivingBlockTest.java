@@ -66,15 +66,14 @@ class ArrivingBlockTest {
     Thread writer =
         Thread.ofPlatform()
             .daemon()
-            .start(
-                () -> {
-                  while (block.arrived() < 100) {
-                    while (read.get() < block.availableFrom(0)) {
-                      LockSupport.parkNanos(1_000_000);
-                    }
-                    block.commit(10, TierName.ORIGIN);
-                  }
-                });
+            .start(() -> {
+              while (block.arrived() < 100) {
+                while (read.get() < block.availableFrom(0)) {
+                  LockSupport.parkNanos(1_000_000);
+                }
+                block.commit(10, TierName.ORIGIN);
+              }
+            });
 
     while (read.get() < 100) {
       read.set(block.await(read.get(), 100, false, ReadScope.forReader(600_000)));
@@ -144,13 +143,12 @@ class ArrivingBlockTest {
     ArrivingBlock block = new ArrivingBlock(100, 0);
     block.begin(ByteBuffer.allocate(100));
     Thread reader = Thread.currentThread();
-    Thread.startVirtualThread(
-        () -> {
-          while (reader.getState() != Thread.State.TIMED_WAITING) {
-            LockSupport.parkNanos(1_000_000);
-          }
-          block.commit(1, TierName.ORIGIN);
-        });
+    Thread.startVirtualThread(() -> {
+      while (reader.getState() != Thread.State.TIMED_WAITING) {
+        LockSupport.parkNanos(1_000_000);
+      }
+      block.commit(1, TierName.ORIGIN);
+    });
 
     assertThat(block.await(0, 1, false, ReadScope.forReader(600_000))).isOne();
   }

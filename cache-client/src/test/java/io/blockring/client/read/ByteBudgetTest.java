@@ -188,11 +188,10 @@ class ByteBudgetTest {
     assertThat(pausedMillis).isBetween(15_000L, 15_010 + refilledMillis);
 
     AtomicInteger tries = new AtomicInteger();
-    four.borrowSoon(
-        () -> {
-          tries.incrementAndGet();
-          return null;
-        });
+    four.borrowSoon(() -> {
+      tries.incrementAndGet();
+      return null;
+    });
     long refilledPauses = (System.nanoTime() - began) / 50_000_000;
     assertThat(tries.get() - 1L).isBetween(0L, 1 + refilledPauses);
   }

@@ -86,16 +86,15 @@ class MemoryTierTest {
       SplittableRandom random = new SplittableRandom(seed + i);
       readers[i] =
           Thread.ofVirtual()
-              .start(
-                  () -> {
-                    try {
-                      for (int n = 0; n < 400; n++) {
-                        readSomewhere(memory, random);
-                      }
-                    } catch (Throwable e) {
-                      failures.add(e);
-                    }
-                  });
+              .start(() -> {
+                try {
+                  for (int n = 0; n < 400; n++) {
+                    readSomewhere(memory, random);
+                  }
+                } catch (Throwable e) {
+                  failures.add(e);
+                }
+              });
     }
     for (Thread reader : readers) {
       reader.join();

@@ -60,11 +60,10 @@ final class CsiVolumes {
         hosts.stream()
             .filter(one -> one.isWritable() == isWritable)
             .findAny()
-            .orElseThrow(
-                () ->
-                    failure(
-                        Status.FAILED_PRECONDITION,
-                        "this host has no writable mount: set mount.writable.enabled in the chart, or --writable-mount"));
+            .orElseThrow(() ->
+                failure(
+                    Status.FAILED_PRECONDITION,
+                    "this host has no writable mount: set mount.writable.enabled in the chart, or --writable-mount"));
     Path folder = lookUp(host, path);
     MountPoint volume = pointAt(directory);
     change(

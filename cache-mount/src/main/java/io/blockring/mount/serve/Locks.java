@@ -135,9 +135,8 @@ final class Locks {
   /** Ends the locks that a process has on a file, because it closes a descriptor of that file. */
   synchronized void close(FuseRequest.Flush asked, String path) {
     if (held.keySet()
-        .removeIf(
-            one ->
-                one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) {
+        .removeIf(one ->
+            one.lock.owner() == asked.lockOwner() && one.isOn(asked.header().inode(), path))) {
       grant();
     }
   }

@@ -178,14 +178,13 @@ final class Lookups {
    */
   void listAhead(VolumeInfo volume, String prefix, String after) {
     if (volume.freshness().isPositive() && listsAhead.tryAcquire()) {
-      Thread.startVirtualThread(
-          () -> {
-            try {
-              tryToList(volume, prefix, after, ReadScope.of(TrafficClass.READ_AHEAD, deadline));
-            } finally {
-              listsAhead.release();
-            }
-          });
+      Thread.startVirtualThread(() -> {
+        try {
+          tryToList(volume, prefix, after, ReadScope.of(TrafficClass.READ_AHEAD, deadline));
+        } finally {
+          listsAhead.release();
+        }
+      });
     }
   }
 

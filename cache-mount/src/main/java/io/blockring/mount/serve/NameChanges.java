@@ -442,14 +442,10 @@ final class NameChanges {
     Map<String, String> etags = new HashMap<>();
     present.forEach(object -> etags.put(object.name(), object.etag()));
     List<Move> moves = new ArrayList<>();
-    newKeys.forEach(
-        (old, key) ->
-            moves.add(
-                new Move(
-                    Objects.requireNonNull(moved.get(old)),
-                    key,
-                    etags.getOrDefault(key, ""),
-                    false)));
+    newKeys.forEach((old, key) ->
+        moves.add(
+            new Move(
+                Objects.requireNonNull(moved.get(old)), key, etags.getOrDefault(key, ""), false)));
     commits.move(user, moves, null);
     commits.endFailures(user.getUid(), volume.name(), to);
     if (marker != null) {

@@ -257,20 +257,19 @@ final class SmallFiles {
     }
     fetchesAhead.incrementAndGet();
     own.earns = EARNED_BY_HIT;
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            OpenObject object = given != null ? given : versions.current(volume, name.key(), scope);
-            if (isReadableAs(own.stamp, object)) {
-              fetch(object, own, scope);
-            }
-          } catch (ReadException | IOException e) {
-            // A program that opens the file asks again, and gets the error.
-          } finally {
-            own.ended.countDown();
-            fetchesAhead.decrementAndGet();
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        OpenObject object = given != null ? given : versions.current(volume, name.key(), scope);
+        if (isReadableAs(own.stamp, object)) {
+          fetch(object, own, scope);
+        }
+      } catch (ReadException | IOException e) {
+        // A program that opens the file asks again, and gets the error.
+      } finally {
+        own.ended.countDown();
+        fetchesAhead.decrementAndGet();
+      }
+    });
     return true;
   }
 

@@ -194,16 +194,15 @@ final class Windows {
   private void start(Window window, ReadScope scope) {
     Thread.ofVirtual()
         .name("window-" + scope.traceId())
-        .start(
-            () -> {
-              try {
-                window.fetch(cluster, scope);
-              } catch (ErrnoException e) {
-                // A reader that waits for the window asks once more by itself.
-              } finally {
-                window.release();
-              }
-            });
+        .start(() -> {
+          try {
+            window.fetch(cluster, scope);
+          } catch (ErrnoException e) {
+            // A reader that waits for the window asks once more by itself.
+          } finally {
+            window.release();
+          }
+        });
   }
 
   private ByteBudget.@Nullable Loan borrow(ByteBudget pool, long waitMillis) {

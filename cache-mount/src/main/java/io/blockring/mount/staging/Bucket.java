@@ -90,14 +90,13 @@ public final class Bucket {
   public void reportRefusal(User user, VolumeInfo volume, String action, String key, String to) {
     Change.Builder report =
         asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), key, to);
-    reports.tryExecute(
-        () -> {
-          try {
-            send(report.setRefusedAction(action), null, 0, () -> false);
-          } catch (ErrnoException e) {
-            LoggerFactory.getLogger(Bucket.class).debug("the node refuses too, or is away", e);
-          }
-        });
+    reports.tryExecute(() -> {
+      try {
+        send(report.setRefusedAction(action), null, 0, () -> false);
+      } catch (ErrnoException e) {
+        LoggerFactory.getLogger(Bucket.class).debug("the node refuses too, or is away", e);
+      }
+    });
   }
 
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */

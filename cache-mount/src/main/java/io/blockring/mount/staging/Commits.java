@@ -370,12 +370,11 @@ public final class Commits {
 
   /** Waits for the commits below a folder that no program waits for. */
   public void awaitClosing(String folder) {
-    closing.forEach(
-        (one, end) -> {
-          if (one.file.folder().startsWith(folder)) {
-            end.join();
-          }
-        });
+    closing.forEach((one, end) -> {
+      if (one.file.folder().startsWith(folder)) {
+        end.join();
+      }
+    });
   }
 
   /**

@@ -108,11 +108,10 @@ public final class FailedSaves {
             "this change is held back, because %s could not be made. Save a file in %s, or wait %d s"
                 .formatted(folder, near, afterFolder.toSeconds()));
       }
-      awaitNone(
-          file ->
-              file.user == user
-                  && !file.equals(renamed)
-                  && near(file.volume, file.key, isRemoval).equals(near));
+      awaitNone(file ->
+          file.user == user
+              && !file.equals(renamed)
+              && near(file.volume, file.key, isRemoval).equals(near));
     }
   }
 

@@ -99,17 +99,16 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
 
   private static List<Entry> entries(Stream<StagedFile> listed) {
     return listed
-        .map(
-            file ->
-                new Entry(
-                    file.name,
-                    file.state.name().toLowerCase(Locale.ROOT).replace('_', '-'),
-                    file.size,
-                    file.toString(),
-                    file.hasBytes ? file.path().toString() : "",
-                    file.state.isFailed()
-                        ? file.failure
-                        : "it is saved when it is closed and the bucket answers"))
+        .map(file ->
+            new Entry(
+                file.name,
+                file.state.name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                file.size,
+                file.toString(),
+                file.hasBytes ? file.path().toString() : "",
+                file.state.isFailed()
+                    ? file.failure
+                    : "it is saved when it is closed and the bucket answers"))
         .toList();
   }
 
@@ -125,10 +124,8 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
     if (report.getStagingMicros() > 0) {
       long since = System.nanoTime() - PAUSE.toNanos();
       files.all().stream()
-          .filter(
-              file ->
-                  (file.state == State.CHANGED && !file.changes.isLog())
-                      || file.usedNanos - since > 0)
+          .filter(file ->
+              (file.state == State.CHANGED && !file.changes.isLog()) || file.usedNanos - since > 0)
           .limit(REPORTED_PATHS)
           .forEach(file -> report.addStagedPaths(file.toString()));
     }

@@ -176,11 +176,10 @@ public final class Patience {
       if (!upload.isEmpty()) {
         running.stream()
             .filter(other -> other.change.getUploadId().equals(upload))
-            .forEach(
-                other -> {
-                  other.renew();
-                  other.isOvertaken = true;
-                });
+            .forEach(other -> {
+              other.renew();
+              other.isOvertaken = true;
+            });
       }
     }
 

@@ -158,15 +158,14 @@ final class StagedBytes implements Source {
   }
 
   private <T> T with(Lock held, Work<T> work) throws ErrnoException {
-    return directory.onDisk(
-        () -> {
-          held.lock();
-          try {
-            return work.on(channels());
-          } finally {
-            held.unlock();
-          }
-        });
+    return directory.onDisk(() -> {
+      held.lock();
+      try {
+        return work.on(channels());
+      } finally {
+        held.unlock();
+      }
+    });
   }
 
   private synchronized Channels channels() throws IOException {

@@ -127,12 +127,11 @@ public final class StagingDirectory implements AutoCloseable {
   }
 
   boolean hasRenames() throws ErrnoException {
-    return onDisk(
-        () -> {
-          try (var found = Files.newDirectoryStream(path, RENAME + "*")) {
-            return found.iterator().hasNext();
-          }
-        });
+    return onDisk(() -> {
+      try (var found = Files.newDirectoryStream(path, RENAME + "*")) {
+        return found.iterator().hasNext();
+      }
+    });
   }
 
   /**
@@ -180,28 +179,27 @@ public final class StagingDirectory implements AutoCloseable {
    */
   void save(String name, Properties state, boolean isDurable, boolean mayOverwrite)
       throws ErrnoException {
-    onDisk(
-        () -> {
-          byte[] block = encode(state);
-          if (mayOverwrite && overwrite(state(name), block)) {
-            return true;
-          }
-          Path next = path.resolve(name + ".next");
-          try {
-            Files.write(next, block);
-          } catch (IOException e) {
-            Files.deleteIfExists(next);
-            if (!overwrite(state(name), block)) { // A full disk has no room for a second state.
-              throw e;
-            }
-            return isDurable && force(state(name));
-          }
-          if (isDurable) {
-            force(next);
-          }
-          Files.move(next, state(name), StandardCopyOption.ATOMIC_MOVE);
-          return isDurable && force(path);
-        });
+    onDisk(() -> {
+      byte[] block = encode(state);
+      if (mayOverwrite && overwrite(state(name), block)) {
+        return true;
+      }
+      Path next = path.resolve(name + ".next");
+      try {
+        Files.write(next, block);
+      } catch (IOException e) {
+        Files.deleteIfExists(next);
+        if (!overwrite(state(name), block)) { // A full disk has no room for a second state.
+          throw e;
+        }
+        return isDurable && force(state(name));
+      }
+      if (isDurable) {
+        force(next);
+      }
+      Files.move(next, state(name), StandardCopyOption.ATOMIC_MOVE);
+      return isDurable && force(path);
+    });
   }
 
   private static boolean overwrite(Path state, byte[] block) throws IOException {
@@ -237,13 +235,12 @@ public final class StagingDirectory implements AutoCloseable {
 
   void delete(Path... files) {
     try {
-      onDisk(
-          () -> {
-            for (Path file : files) {
-              Files.deleteIfExists(file);
-            }
-            return files;
-          });
+      onDisk(() -> {
+        for (Path file : files) {
+          Files.deleteIfExists(file);
+        }
+        return files;
+      });
     } catch (ErrnoException e) {
       log.warn("{} stays: {}", files[0], e.getMessage());
     }

@@ -175,20 +175,19 @@ final class Upload {
     file.runningParts.incrementAndGet();
     Thread.ofVirtual()
         .name("upload-part")
-        .start(
-            () -> {
-              Patience.beginCall(new Patience.Call(System.nanoTime()));
-              places.acquireUninterruptibly();
-              try {
-                part.etag.complete(sendInTurn(part, index));
-              } catch (Exception | Error e) {
-                failure = ErrnoException.of(e);
-                part.etag.completeExceptionally(e);
-              } finally {
-                places.release();
-                file.runningParts.decrementAndGet();
-              }
-            });
+        .start(() -> {
+          Patience.beginCall(new Patience.Call(System.nanoTime()));
+          places.acquireUninterruptibly();
+          try {
+            part.etag.complete(sendInTurn(part, index));
+          } catch (Exception | Error e) {
+            failure = ErrnoException.of(e);
+            part.etag.completeExceptionally(e);
+          } finally {
+            places.release();
+            file.runningParts.decrementAndGet();
+          }
+        });
     return part;
   }
 

@@ -46,13 +46,12 @@ final class RecordFile {
       addChunk();
     }
     slots()
-        .forEach(
-            address -> {
-              end = address + slot(address).getShort(0);
-              if (!isUsed(address)) {
-                remove(address);
-              }
-            });
+        .forEach(address -> {
+          end = address + slot(address).getShort(0);
+          if (!isUsed(address)) {
+            remove(address);
+          }
+        });
   }
 
   /** Returns the address of a new record of 1 to 32,767 bytes. */

@@ -54,13 +54,12 @@ class BucketTest {
 
   @Test
   void the_object_of_another_writer_is_no_success() {
-    assertThatThrownBy(
-            () ->
-                put(
-                    "file",
-                    UNANSWERED,
-                    reply(Status.CONFLICT).setWriteId("theirs"),
-                    reply(Status.DENIED)))
+    assertThatThrownBy(() ->
+            put(
+                "file",
+                UNANSWERED,
+                reply(Status.CONFLICT).setWriteId("theirs"),
+                reply(Status.DENIED)))
         .isInstanceOf(ErrnoException.class);
   }
 
@@ -92,11 +91,9 @@ class BucketTest {
         };
     Change.Builder put =
         Bucket.change(User.getDefaultInstance(), Change.Kind.PUT, "", "key").setLength(2 << 20);
-    assertThatThrownBy(
-            () ->
-                new Bucket(
-                        refusing, User.getDefaultInstance(), Duration.ofMinutes(1), Duration.ZERO)
-                    .send(put, damaged, 0, () -> true))
+    assertThatThrownBy(() ->
+            new Bucket(refusing, User.getDefaultInstance(), Duration.ofMinutes(1), Duration.ZERO)
+                .send(put, damaged, 0, () -> true))
         .hasMessageContaining("the disk has damaged");
     assertThat(refused).hasValue(1);
   }

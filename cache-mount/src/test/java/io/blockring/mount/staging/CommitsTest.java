@@ -253,11 +253,10 @@ class CommitsTest extends TwoHosts {
       throws Exception {
     Host.Handle log = here.open(1, "run/file", Mode.APPEND).write("a");
     FutureTask<String> atEnd =
-        new FutureTask<>(
-            () -> {
-              here.journal.publishLogs();
-              return bucket.text("run/file");
-            });
+        new FutureTask<>(() -> {
+          here.journal.publishLogs();
+          return bucket.text("run/file");
+        });
     bucket.duringPut =
         () -> {
           bucket.duringPut = () -> {};

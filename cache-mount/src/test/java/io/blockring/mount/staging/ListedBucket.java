@@ -68,15 +68,14 @@ public final class ListedBucket extends FakeBucket implements Folders {
         objects.entrySet().stream()
             .filter(one -> one.getKey().startsWith(prefix))
             .sorted(Map.Entry.comparingByKey(KeyOrder.UTF_8))
-            .map(
-                one -> {
-                  int slash = delimiter.isEmpty() ? -1 : one.getKey().indexOf('/', prefix.length());
-                  Stored object = one.getValue();
-                  return slash < 0
-                      ? new ListPage.Entry(
-                          one.getKey(), false, object.text().length(), object.etag(), 1)
-                      : new ListPage.Entry(one.getKey().substring(0, slash + 1), true, 0, "", 0);
-                })
+            .map(one -> {
+              int slash = delimiter.isEmpty() ? -1 : one.getKey().indexOf('/', prefix.length());
+              Stored object = one.getValue();
+              return slash < 0
+                  ? new ListPage.Entry(
+                      one.getKey(), false, object.text().length(), object.etag(), 1)
+                  : new ListPage.Entry(one.getKey().substring(0, slash + 1), true, 0, "", 0);
+            })
             .filter(entry -> KeyOrder.UTF_8.compare(entry.name(), after) > 0)
             .distinct()
             .toList(),

@@ -60,11 +60,10 @@ class PatienceTest {
 
   private long leftOfCallAt(int second) throws Exception {
     FutureTask<Long> call =
-        new FutureTask<>(
-            () -> {
-              Patience.beginCall(new Patience.Call(second * SECOND));
-              return patience.leftNanos() / SECOND;
-            });
+        new FutureTask<>(() -> {
+          Patience.beginCall(new Patience.Call(second * SECOND));
+          return patience.leftNanos() / SECOND;
+        });
     Thread.startVirtualThread(call);
     return call.get();
   }

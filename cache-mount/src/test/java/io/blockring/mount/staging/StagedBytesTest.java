@@ -156,11 +156,10 @@ class StagedBytesTest {
       id = directory.id;
       assertThat(directory.takeWorkedMicros()).isZero();
       long micros =
-          directory.onDisk(
-              () -> {
-                StagingDirectory.force(other);
-                return directory.takeWorkedMicros();
-              });
+          directory.onDisk(() -> {
+            StagingDirectory.force(other);
+            return directory.takeWorkedMicros();
+          });
       assertThat(micros).isPositive();
       directory.takeWorkedMicros();
       assertThat(directory.takeWorkedMicros()).isZero();

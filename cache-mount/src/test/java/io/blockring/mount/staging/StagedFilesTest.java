@@ -359,10 +359,9 @@ class StagedFilesTest extends TwoHosts {
     assertFails(
         errno,
         () ->
-            here.directory.onDisk(
-                () -> {
-                  throw new IOException(message);
-                }));
+            here.directory.onDisk(() -> {
+              throw new IOException(message);
+            }));
   }
 
   @Test

@@ -134,9 +134,8 @@ public final class MemberClient extends ControlClient {
         scope.remaining(),
         stub -> {
           Iterator<FillResult> results = stub.fill(request);
-          results.forEachRemaining(
-              one ->
-                  (one.getBatchCount() > 0 ? one.getBatchList() : List.of(one)).forEach(onBlock));
+          results.forEachRemaining(one ->
+              (one.getBatchCount() > 0 ? one.getBatchList() : List.of(one)).forEach(onBlock));
           return results;
         });
   }

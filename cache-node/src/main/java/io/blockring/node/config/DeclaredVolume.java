@@ -71,15 +71,14 @@ public final class DeclaredVolume {
     return Stream.concat(old.keySet().stream(), after.keySet().stream())
         .distinct()
         .sorted()
-        .map(
-            key -> {
-              String otherwise = defaults.apply(key);
-              return Difference.newBuilder()
-                  .setKey(key)
-                  .setBefore(old.getOrDefault(key, otherwise))
-                  .setAfter(after.getOrDefault(key, otherwise))
-                  .build();
-            })
+        .map(key -> {
+          String otherwise = defaults.apply(key);
+          return Difference.newBuilder()
+              .setKey(key)
+              .setBefore(old.getOrDefault(key, otherwise))
+              .setAfter(after.getOrDefault(key, otherwise))
+              .build();
+        })
         .filter(one -> !one.getBefore().equals(one.getAfter()))
         .toList();
   }

@@ -272,15 +272,14 @@ final class GivenSettings {
     if (bytes > MAX_DECLARED_BYTES) {
       report(name, "declared", " has " + bytes + " bytes, must have at most " + MAX_DECLARED_BYTES);
     }
-    texts.forEach(
-        (below, text) -> {
-          List<String> key = append(name, below.split("\\."));
-          if (takesValue(at(key))) {
-            put(key, text, "\n", "declared");
-          } else {
-            refuseKey(key, "declared");
-          }
-        });
+    texts.forEach((below, text) -> {
+      List<String> key = append(name, below.split("\\."));
+      if (takesValue(at(key))) {
+        put(key, text, "\n", "declared");
+      } else {
+        refuseKey(key, "declared");
+      }
+    });
   }
 
   /**

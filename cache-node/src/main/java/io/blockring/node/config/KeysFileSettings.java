@@ -64,13 +64,12 @@ public record KeysFileSettings(Map<String, Key> keys) {
   public KeysFileSettings {
     Map<String, String> names = new HashMap<>();
     new TreeMap<>(keys)
-        .forEach(
-            (name, key) -> {
-              boolean isName = name.matches("[A-Za-z0-9._-]{1,64}");
-              check(isName, "keys." + name, "'" + name + "'", "1 to 64 of A-Z a-z 0-9 . _ -");
-              checkOnce(name, "accessKeyId", key.accessKeyId(), names);
-              checkOnce(name, "token", key.token().reveal(), names);
-            });
+        .forEach((name, key) -> {
+          boolean isName = name.matches("[A-Za-z0-9._-]{1,64}");
+          check(isName, "keys." + name, "'" + name + "'", "1 to 64 of A-Z a-z 0-9 . _ -");
+          checkOnce(name, "accessKeyId", key.accessKeyId(), names);
+          checkOnce(name, "token", key.token().reveal(), names);
+        });
   }
 
   private static void checkOnce(String name, String key, String value, Map<String, String> names) {

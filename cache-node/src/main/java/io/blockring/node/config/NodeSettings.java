@@ -98,13 +98,12 @@ public record NodeSettings(
       throw new IllegalArgumentException(
           "ports.host: is 0.0.0.0, so set node.host to what others reach this node by");
     }
-    credentials.forEach(
-        (name, entry) ->
-            check(
-                entry.entry().isEmpty() || entry.anonymous(),
-                "credentials." + name + ".entry",
-                "'" + entry.entry() + "'",
-                "allowed: name that entry where you name '" + name + "'"));
+    credentials.forEach((name, entry) ->
+        check(
+            entry.entry().isEmpty() || entry.anonymous(),
+            "credentials." + name + ".entry",
+            "'" + entry.entry() + "'",
+            "allowed: name that entry where you name '" + name + "'"));
     checkVolumes(volumes, store.budgetBytes(node));
   }
 

@@ -107,10 +107,8 @@ public final class Settings {
   }
 
   private static ObjectNode merged(ObjectNode into, JsonNode more) {
-    more.forEachEntry(
-        (name, value) ->
-            into.set(
-                name, value.isObject() ? merged(into.withObjectProperty(name), value) : value));
+    more.forEachEntry((name, value) ->
+        into.set(name, value.isObject() ? merged(into.withObjectProperty(name), value) : value));
     return into;
   }
 
@@ -126,10 +124,9 @@ public final class Settings {
   static String yaml() {
     return PROVIDER_KEYS
         .matcher(resource("settings.yaml"))
-        .replaceAll(
-            line ->
-                Matcher.quoteReplacement(
-                    Origins.yaml(line.group(2)).replaceAll("(?m)^(?=.)", line.group(1))));
+        .replaceAll(line ->
+            Matcher.quoteReplacement(
+                Origins.yaml(line.group(2)).replaceAll("(?m)^(?=.)", line.group(1))));
   }
 
   /**
@@ -224,9 +221,8 @@ public final class Settings {
     problems.forEach(given::problem);
     given.retire().stream()
         .filter(WARNED::add)
-        .forEach(
-            warning ->
-                LoggerFactory.getLogger(Settings.class).warn("declaration {}: {}", name, warning));
+        .forEach(warning ->
+            LoggerFactory.getLogger(Settings.class).warn("declaration {}: {}", name, warning));
     return bind(given, type);
   }
 

@@ -69,19 +69,17 @@ final class Evidence {
     }
     String end = end(prefix, listed);
     List<Page> pages = new ArrayList<>();
-    facts.forEach(
-        (folder, own) -> {
-          String after = folder.start(prefix, startAfter);
-          String through = folder.bound(end);
-          if (Folder.isBefore(after, through)) {
-            List<Fact> inside =
-                own.stream().filter(one -> Folder.isBefore(after, one.name())).toList();
-            pages.add(Page.of(folder, after, through, span, inside));
-          }
-          if (!own.isEmpty() && !Folder.isBefore(after, own.getFirst().name())) {
-            pages.add(Page.ofFacts(folder, own.subList(0, 1))); // The listing began inside it.
-          }
-        });
+    facts.forEach((folder, own) -> {
+      String after = folder.start(prefix, startAfter);
+      String through = folder.bound(end);
+      if (Folder.isBefore(after, through)) {
+        List<Fact> inside = own.stream().filter(one -> Folder.isBefore(after, one.name())).toList();
+        pages.add(Page.of(folder, after, through, span, inside));
+      }
+      if (!own.isEmpty() && !Folder.isBefore(after, own.getFirst().name())) {
+        pages.add(Page.ofFacts(folder, own.subList(0, 1))); // The listing began inside it.
+      }
+    });
     pages.addAll(ofExistence(pages.stream().filter(page -> page.folder().equals(top)).toList()));
     return pages;
   }

@@ -83,14 +83,13 @@ public final class FirstBlocks {
     }
     ObjectName name = new ObjectName(volume.id(), key);
     FutureTask<Fact> own =
-        new FutureTask<>(
-            () -> {
-              try {
-                return ask(volume, name, expected, scope);
-              } finally {
-                running.remove(name);
-              }
-            });
+        new FutureTask<>(() -> {
+          try {
+            return ask(volume, name, expected, scope);
+          } finally {
+            running.remove(name);
+          }
+        });
     FutureTask<Fact> other = running.putIfAbsent(name, own);
     if (other == null) {
       thread.execute(own);

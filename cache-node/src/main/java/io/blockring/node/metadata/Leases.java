@@ -138,16 +138,14 @@ public final class Leases {
       held.addAll(byFolder.getOrDefault(folder, Map.of()).values());
     }
     held.removeIf(lease -> now >= lease.until);
-    held.removeIf(
-        lease ->
-            lease.isForMarker
-                && keys.stream().noneMatch(name -> name.key().equals(lease.folder.prefix())));
-    held.removeIf(
-        lease ->
-            lease.holder == spared.getHolder()
-                && lease.folder.equals(
-                    Folder.ofKey(
-                        VolumeId.parse(spared.getKey().getVolumeId()), spared.getKey().getKey())));
+    held.removeIf(lease ->
+        lease.isForMarker
+            && keys.stream().noneMatch(name -> name.key().equals(lease.folder.prefix())));
+    held.removeIf(lease ->
+        lease.holder == spared.getHolder()
+            && lease.folder.equals(
+                Folder.ofKey(
+                    VolumeId.parse(spared.getKey().getVolumeId()), spared.getKey().getKey())));
     for (Lease lease : held) {
       if (!lease.isRevoked) {
         lease.isRevoked = true;

@@ -558,14 +558,13 @@ public final class PageStore implements AutoCloseable {
   Map<String, StoredMark> marks() {
     Map<String, StoredMark> marks = new HashMap<>();
     run(Map.<String, byte[]>of(), null, now -> Map.copyOf(now.marks()))
-        .forEach(
-            (id, bytes) -> {
-              try {
-                marks.put(id, StoredMark.parseFrom(bytes));
-              } catch (InvalidProtocolBufferException e) {
-                commitMark(id, null);
-              }
-            });
+        .forEach((id, bytes) -> {
+          try {
+            marks.put(id, StoredMark.parseFrom(bytes));
+          } catch (InvalidProtocolBufferException e) {
+            commitMark(id, null);
+          }
+        });
     return marks;
   }
 

@@ -327,11 +327,10 @@ final class Refresher implements AutoCloseable {
   @GuardedBy("this")
   private void markDataSets() {
     Map<Folder, List<Use>> neighbours = new HashMap<>();
-    uses.forEach(
-        (folder, ofFolder) ->
-            neighbours
-                .computeIfAbsent(folder.isRoot() ? folder : folder.parent(), _ -> new ArrayList<>())
-                .addAll(ofFolder.values()));
+    uses.forEach((folder, ofFolder) ->
+        neighbours
+            .computeIfAbsent(folder.isRoot() ? folder : folder.parent(), _ -> new ArrayList<>())
+            .addAll(ofFolder.values()));
     for (List<Use> near : neighbours.values()) {
       List<Use> busy = near.stream().filter(Use::isBusy).toList();
       if (busy.size() >= BUSY_PAGES_OF_DATA_SET) {

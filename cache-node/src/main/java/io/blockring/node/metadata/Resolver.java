@@ -453,13 +453,12 @@ public final class Resolver {
     private Future<Outcome> start(Known before, boolean isFirst) {
       boolean mayJoin = isFirst && !request.getAnew() && before.validity().freshness(name) > 0;
       FutureTask<Outcome> own =
-          new FutureTask<>(
-              () -> {
-                // Another request may have ended since the caller looked.
-                boolean isAnswered =
-                    mayJoin && !isFresh(before) && (isFresh(known()) || isFreshAfterSweep(before));
-                return new Outcome(isAnswered ? null : ask(before, isFirst), null);
-              });
+          new FutureTask<>(() -> {
+            // Another request may have ended since the caller looked.
+            boolean isAnswered =
+                mayJoin && !isFresh(before) && (isFresh(known()) || isFreshAfterSweep(before));
+            return new Outcome(isAnswered ? null : ask(before, isFirst), null);
+          });
       Subject subject = new Subject(folder, name, isListing ? request.getPrefix() : null, maxNames);
       Future<Outcome> running =
           mayJoin ? asking.merge(subject, own, (old, _) -> old.isDone() ? own : old) : own;

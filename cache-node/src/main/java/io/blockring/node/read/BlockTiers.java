@@ -121,7 +121,7 @@ public final class BlockTiers implements FillTiers {
     List<Routes.Member> fillers = peers.inOrder(ahead, 1, block);
     int count = Math.min(Math.max(MAX_FILLERS, replicas + 1), fillers.size());
     tiers.addAll(members(fillers.subList(0, count), Kind.FILL));
-    return tiers;
+    return List.copyOf(tiers);
   }
 
   /**

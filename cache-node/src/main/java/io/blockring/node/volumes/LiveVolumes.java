@@ -119,16 +119,15 @@ public final class LiveVolumes implements AutoCloseable {
       }
     }
     Map<String, Problem> found = new TreeMap<>();
-    wanted.forEach(
-        (name, given) -> {
-          Problem problem = problemOf(name, given);
-          if (problem != null) {
-            found.put(name, problem);
-            if (!problem.equals(problems.get(name))) {
-              log.warn("volume /{}: {}", name, problem.getMessage());
-            }
-          }
-        });
+    wanted.forEach((name, given) -> {
+      Problem problem = problemOf(name, given);
+      if (problem != null) {
+        found.put(name, problem);
+        if (!problem.equals(problems.get(name))) {
+          log.warn("volume /{}: {}", name, problem.getMessage());
+        }
+      }
+    });
     problems = Map.copyOf(found);
     table.closeRetired(false);
   }

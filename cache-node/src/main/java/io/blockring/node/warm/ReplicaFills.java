@@ -36,21 +36,20 @@ final class ReplicaFills {
       List<FillResult> filled, Map<String, List<Integer>> copies, MemberFill call) {
     Map<Integer, FillResult> worst = new HashMap<>();
     filled.forEach(result -> worst.put(result.getBlock(), result));
-    copies.forEach(
-        (member, blocks) -> {
-          Map<Integer, FillResult> results = new HashMap<>();
-          String silence = "no result came";
-          try {
-            call.fill(member, blocks).forEach(result -> results.put(result.getBlock(), result));
-          } catch (ReadException e) {
-            silence = String.valueOf(e.getMessage());
-          }
-          for (int block : blocks) {
-            FillResult copy =
-                results.getOrDefault(block, ControlWire.filled(block, Outcome.FAILED, silence));
-            worst.computeIfPresent(block, (_, before) -> worse(before, member, copy));
-          }
-        });
+    copies.forEach((member, blocks) -> {
+      Map<Integer, FillResult> results = new HashMap<>();
+      String silence = "no result came";
+      try {
+        call.fill(member, blocks).forEach(result -> results.put(result.getBlock(), result));
+      } catch (ReadException e) {
+        silence = String.valueOf(e.getMessage());
+      }
+      for (int block : blocks) {
+        FillResult copy =
+            results.getOrDefault(block, ControlWire.filled(block, Outcome.FAILED, silence));
+        worst.computeIfPresent(block, (_, before) -> worse(before, member, copy));
+      }
+    });
     return List.copyOf(worst.values());
   }
 

@@ -190,15 +190,14 @@ public final class CacheOnWrite implements AutoCloseable {
   private void run(Duration wait, Task task) {
     try {
       queue
-          .submit(
-              () -> {
-                try {
-                  task.run();
-                } catch (ReadException | InterruptedException | RuntimeException e) {
-                  failures.increment();
-                  LOG.info("a written object is not cached: {}", e.toString());
-                }
-              })
+          .submit(() -> {
+            try {
+              task.run();
+            } catch (ReadException | InterruptedException | RuntimeException e) {
+              failures.increment();
+              LOG.info("a written object is not cached: {}", e.toString());
+            }
+          })
           .get(wait.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException | ExecutionException e) {
       failures.increment();
@@ -327,12 +326,11 @@ public final class CacheOnWrite implements AutoCloseable {
     private void tell(Member owner, Set<SentPart> parts, WriteEnd.Builder message) {
       parts.stream()
           .sorted(Comparator.comparingLong(SentPart::getOffset))
-          .forEach(
-              part ->
-                  (kept.contains(part) ? message.addKeptBuilder() : message.addDroppedBuilder())
-                      .mergeFrom(part)
-                      .clearEtag()
-                      .clearHolders());
+          .forEach(part ->
+              (kept.contains(part) ? message.addKeptBuilder() : message.addDroppedBuilder())
+                  .mergeFrom(part)
+                  .clearEtag()
+                  .clearHolders());
       try {
         missing.add(
             -(owner.isSelf()

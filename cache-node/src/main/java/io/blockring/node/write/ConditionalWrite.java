@@ -247,7 +247,7 @@ final class ConditionalWrite {
     }
   }
 
-  /** S3Proxy gives a marker no ETag, and takes its chmod only as the put of a new key. */
+  /** S3Proxy 4.1 gives a marker no ETag, and takes its chmod only as the put of a new key. */
   private String expectedByStore() throws OriginException {
     String expected = change.getExpectedEtag();
     Stored marker =
@@ -278,11 +278,10 @@ final class ConditionalWrite {
           if (isMarker || !expected.isEmpty()) {
             long sendBy = progress.renewLease(bytes);
             ScopedValue.where(OriginWriter.IS_WANTED, () -> System.nanoTime() - sendBy <= 0)
-                .call(
-                    () -> {
-                      origin.delete(key, isConditional ? expected : null);
-                      return true;
-                    });
+                .call(() -> {
+                  origin.delete(key, isConditional ? expected : null);
+                  return true;
+                });
           }
           return null;
         };

@@ -302,15 +302,14 @@ public final class WriteMarks {
 
   private static void uninterrupted(Step step) throws IOException {
     CompletableFuture<@Nullable Throwable> failure = new CompletableFuture<>();
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            step.run();
-            failure.complete(null);
-          } catch (Exception | Error e) {
-            failure.complete(e);
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        step.run();
+        failure.complete(null);
+      } catch (Exception | Error e) {
+        failure.complete(e);
+      }
+    });
     Throwable cause = failure.join();
     if (cause != null) {
       throw new IOException(cause.getMessage(), cause);

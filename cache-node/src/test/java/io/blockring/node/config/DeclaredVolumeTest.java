@@ -33,11 +33,10 @@ class DeclaredVolumeTest {
                     "replicas", "9",
                     "blockBytes", "5 apples")))
         .hasSize(4)
-        .anySatisfy(
-            one ->
-                assertThat(one)
-                    .contains("volumes.Models.origin.ulr")
-                    .endsWith("is volumes.Models.origin.url"))
+        .anySatisfy(one ->
+            assertThat(one)
+                .contains("volumes.Models.origin.ulr")
+                .endsWith("is volumes.Models.origin.url"))
         .anySatisfy(one -> assertThat(one).contains("replicas: 9").contains("between 1 and 3"))
         .anySatisfy(one -> assertThat(one).contains("blockBytes").contains("'5 apples'"))
         .anySatisfy(one -> assertThat(one).contains("volumes.Models: the name is not 1 to 63"));
@@ -53,12 +52,11 @@ class DeclaredVolumeTest {
                     "origin.credentials.file", "/etc/shadow",
                     "origin.credentials.secretAccessKey", "hunter2")))
         .hasSize(2)
-        .allSatisfy(
-            one ->
-                assertThat(one)
-                    .contains("stays with the nodes")
-                    .contains("origin.credentials.entry")
-                    .doesNotContain("hunter2"));
+        .allSatisfy(one ->
+            assertThat(one)
+                .contains("stays with the nodes")
+                .contains("origin.credentials.entry")
+                .doesNotContain("hunter2"));
     String endpoint = "https://key:hunter2@minio:9000";
     assertThat(problems("m", Map.of("origin.url", "s3://acme", "origin.endpoint", endpoint)))
         .singleElement()

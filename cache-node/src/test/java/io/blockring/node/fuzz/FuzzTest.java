@@ -101,12 +101,12 @@ class FuzzTest {
           Files.writeString(
               folder.resolve("node.yaml"),
               """
-        ports: {hub: %d}
-        store: {disks: [{path: %s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
-        volumes:
-          saves: {origin: {url: 's3://bucket', endpoint: '%s', pathStyle: true, credentials: {anonymous: true}}, writable: true}
-          hf: {origin: {url: 'hf://', endpoint: '%s'}}
-        """
+              ports: {hub: %d}
+              store: {disks: [{path: %s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
+              volumes:
+                saves: {origin: {url: 's3://bucket', endpoint: '%s', pathStyle: true, credentials: {anonymous: true}}, writable: true}
+                hf: {origin: {url: 'hf://', endpoint: '%s'}}
+              """
                   .formatted(hubPort, folder, bucket.url(), hub.url()));
       try (TestedNode node = new TestedNode(folder, "--config=" + settings)) {
         ManagedChannel channel = connect(node);
@@ -237,10 +237,8 @@ class FuzzTest {
     }
     System.out.printf(
         "fuzz: %d inputs of seed %d, %d findings%n", sent.sum(), SEED, findings.size());
-    findings.forEach(
-        (what, example) ->
-            System.out.printf(
-                "finding: %s <- %.900s%n", what, example.replaceAll("\\p{Cntrl}+", "|")));
+    findings.forEach((what, example) ->
+        System.out.printf("finding: %s <- %.900s%n", what, example.replaceAll("\\p{Cntrl}+", "|")));
     assertThat(findings.keySet()).as("seed %d", SEED).isEmpty();
   }
 

@@ -52,16 +52,14 @@ class DeadVersionsTest {
     }
     return caches.keepRequests.stream()
         .filter(request -> request.getAction() == KeepBlocksRequest.Action.DEMOTE)
-        .flatMap(
-            request ->
-                ControlWire.blocks(request.getBlocks()).stream()
-                    .mapToObj(
-                        block ->
-                            ControlWire.version(request.getVersion()).name().key()
-                                + " "
-                                + request.getVersion().getSize()
-                                + " "
-                                + block))
+        .flatMap(request ->
+            ControlWire.blocks(request.getBlocks()).stream()
+                .mapToObj(block ->
+                    ControlWire.version(request.getVersion()).name().key()
+                        + " "
+                        + request.getVersion().getSize()
+                        + " "
+                        + block))
         .distinct()
         .sorted()
         .toList();

@@ -87,12 +87,11 @@ class FolderChangesTest {
   void a_folder_comes_back_that_was_deleted_during_a_read(boolean isDoubted) throws Exception {
     bucket.objects.put(folder + "old", 1);
     Runnable delete =
-        unchecked(
-            () -> {
-              caches.beforeOffer = _ -> {};
-              bucket.objects.clear();
-              load("", "/", "");
-            });
+        unchecked(() -> {
+          caches.beforeOffer = _ -> {};
+          bucket.objects.clear();
+          load("", "/", "");
+        });
     if (isDoubted) {
       bucket.afterNext.set(delete);
     } else {
@@ -109,12 +108,11 @@ class FolderChangesTest {
     bucket.objects.put(folder + "old", 1);
     caches.open(owner, folder + "old");
     bucket.beforeNext.set(
-        unchecked(
-            () -> {
-              bucket.objects.clear();
-              load("", "/", "");
-              bucket.objects.put(folder + "new", 1);
-            }));
+        unchecked(() -> {
+          bucket.objects.clear();
+          load("", "/", "");
+          bucket.objects.put(folder + "new", 1);
+        }));
 
     assertThatListingFollowsRead();
   }
@@ -128,10 +126,9 @@ class FolderChangesTest {
     MetadataClient other = caches.nodes.getFirst().newClient();
     Queue<Boolean> wasSeen = new ConcurrentLinkedQueue<>();
     Runnable look =
-        unchecked(
-            () ->
-                wasSeen.add(
-                    other.findKnown(caches.volume, folder + "new", TestedCaches.scope()) != null));
+        unchecked(() ->
+            wasSeen.add(
+                other.findKnown(caches.volume, folder + "new", TestedCaches.scope()) != null));
     caches.beforeOffer = _ -> look.run();
 
     if (isListed) {
@@ -149,16 +146,15 @@ class FolderChangesTest {
     readAndDelete(folder + "old");
     MetadataCache parent = caches.nodes.get(1 - owner).cache;
     FutureTask<Integer> read =
-        new FutureTask<>(
-            () -> {
-              if (bringsListing) {
-                Span span = new Span(parent.clock.now(), parent.clock.now());
-                parent.pages.apply(List.of(Page.of(root(), "", Folder.END, span, List.of())));
-              } else {
-                assertThat(caches.names(1 - owner, "", "/")).isEmpty();
-              }
-              return caches.open(1 - owner, folder + "old");
-            });
+        new FutureTask<>(() -> {
+          if (bringsListing) {
+            Span span = new Span(parent.clock.now(), parent.clock.now());
+            parent.pages.apply(List.of(Page.of(root(), "", Folder.END, span, List.of())));
+          } else {
+            assertThat(caches.names(1 - owner, "", "/")).isEmpty();
+          }
+          return caches.open(1 - owner, folder + "old");
+        });
     Thread reader = new Thread(read);
     caches.isPatient = true;
     caches.limitedWaits.clear();
@@ -181,11 +177,10 @@ class FolderChangesTest {
   void a_folder_that_is_filled_again_during_the_listing_of_its_parent_stays() throws Exception {
     readAndDelete(folder + "old");
     bucket.afterNext.set(
-        unchecked(
-            () -> {
-              bucket.objects.put(folder + "new", 1);
-              assertThat(caches.open(owner, folder + "new")).isOne();
-            }));
+        unchecked(() -> {
+          bucket.objects.put(folder + "new", 1);
+          assertThat(caches.open(owner, folder + "new")).isOne();
+        }));
 
     load("", "/", "");
 
@@ -219,11 +214,10 @@ class FolderChangesTest {
     readAndDelete(folder + "old");
     MetadataCache cache = caches.nodes.get(owner).cache;
     long sent = cache.clock.now();
-    bucket.afterNext.set(
-        () -> {
-          Fact late = Fact.folder(folder, new Span(sent, cache.clock.now()));
-          cache.pages.offer(List.of(Page.ofFacts(root(), List.of(late))));
-        });
+    bucket.afterNext.set(() -> {
+      Fact late = Fact.folder(folder, new Span(sent, cache.clock.now()));
+      cache.pages.offer(List.of(Page.ofFacts(root(), List.of(late))));
+    });
 
     assertThat(caches.names(owner, "", "/")).isEmpty();
 

@@ -190,11 +190,10 @@ class OneTruthTest {
     start(1, "freshness", "immutable");
     put("k");
     // The listing is sent first, but sees a later state than the HEAD that overtakes it.
-    bucket.beforeNext.set(
-        () -> {
-          assertThatCode(() -> assertThat(caches.open(0, "k")).isOne()).doesNotThrowAnyException();
-          bucket.objects.put("k", 2);
-        });
+    bucket.beforeNext.set(() -> {
+      assertThatCode(() -> assertThat(caches.open(0, "k")).isOne()).doesNotThrowAnyException();
+      bucket.objects.put("k", 2);
+    });
 
     assertThat(caches.list(0, "", "", 10).getFirst().size()).isEqualTo(2);
 
@@ -205,11 +204,10 @@ class OneTruthTest {
   void an_event_during_a_request_causes_a_new_question() throws Exception {
     start(2, "freshness", "immutable");
     put("k");
-    bucket.afterNext.set(
-        () -> {
-          bucket.objects.put("k", 2);
-          caches.nodes.getLast().cache.question(List.of(new ObjectName(caches.volume.id(), "k")));
-        });
+    bucket.afterNext.set(() -> {
+      bucket.objects.put("k", 2);
+      caches.nodes.getLast().cache.question(List.of(new ObjectName(caches.volume.id(), "k")));
+    });
 
     assertThat(caches.open(0, "k")).isOne();
 

@@ -328,10 +328,9 @@ class OwnersTest {
         .isEqualTo("scripted THROTTLED");
     assertThat(caches.bucket.requests()).containsExactly(1, 0, 0);
     caches.bucket.refusal = null;
-    caches.bucket.beforeNext.set(
-        () -> {
-          throw new StackOverflowError();
-        });
+    caches.bucket.beforeNext.set(() -> {
+      throw new StackOverflowError();
+    });
     assertThat(first.answer(volume, "k", null, scope).hasTrouble()).isTrue();
     assertThat(first.answer(volume, "k", null, scope).hasVersion())
         .as("an error leaves no request that hangs")
@@ -361,10 +360,9 @@ class OwnersTest {
     assertThat(caches.calls).hasSize(4);
 
     node.cluster.edit(node.id, its -> its.setDraining(true));
-    caches.awaitRings(
-        () ->
-            caches.nodes.stream()
-                .allMatch(one -> one.cluster.view().ring().owningMembers().size() == 2));
+    caches.awaitRings(() ->
+        caches.nodes.stream()
+            .allMatch(one -> one.cluster.view().ring().owningMembers().size() == 2));
     caches.nodes.forEach(one -> one.refused = Set.of("OfferPages"));
     caches.handOff();
     assertThat(stored(node, "k").size()).as("nobody has taken it").isOne();

@@ -131,9 +131,8 @@ class QuorumTest {
     assertThat(node.cache.quorum.trouble()).isNull();
     assertThat(
             Stream.of(1, 2, 3, 4, 20)
-                .map(
-                    count ->
-                        new Roster(new Placement(Views.of(count, 0), Map.of()), _ -> true, false))
+                .map(count ->
+                    new Roster(new Placement(Views.of(count, 0), Map.of()), _ -> true, false))
                 .map(roster -> roster.majority() + "/" + roster.half()))
         .containsExactly("1/1", "2/1", "2/2", "3/2", "4/4");
     assertThat(new Roster(node.cache.pages.placement(), _ -> true, true).majority())

@@ -157,14 +157,12 @@ final class TestedCaches implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       nodes.add(new Node("n" + nodes.size()));
     }
-    awaitRings(
-        () ->
-            nodes.stream()
-                .map(node -> node.cluster.view())
-                .allMatch(
-                    view ->
-                        view.asked().size() == nodes.size()
-                            && view.ring().owningMembers().size() == nodes.size()));
+    awaitRings(() ->
+        nodes.stream()
+            .map(node -> node.cluster.view())
+            .allMatch(view ->
+                view.asked().size() == nodes.size()
+                    && view.ring().owningMembers().size() == nodes.size()));
     if (settings.writable()) {
       vote();
     }

@@ -144,13 +144,12 @@ class WriteLeasesTest {
     caches.beginOutage();
 
     assertThat(caches.open(0, "ann/")).isEqualTo(1);
-    assertThatThrownBy(
-            () ->
-                caches
-                    .ownerOf(KEY)
-                    .cache
-                    .markers
-                    .openSettled(caches.volume, "ann/", TestedCaches.scope()))
+    assertThatThrownBy(() ->
+            caches
+                .ownerOf(KEY)
+                .cache
+                .markers
+                .openSettled(caches.volume, "ann/", TestedCaches.scope()))
         .isInstanceOf(ReadException.class);
   }
 

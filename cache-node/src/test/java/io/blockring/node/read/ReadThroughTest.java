@@ -59,21 +59,19 @@ class ReadThroughTest {
       assertThat(bytes.array()).asString().isEqualTo("irst");
       assertThat(counters.originBytesForReaders(new TierCounts())).isEqualTo(4);
 
-      assertThatThrownBy(
-              () ->
-                  NodeNamespace.readThrough(
-                      bound,
-                      object,
-                      Integer.MAX_VALUE,
-                      1,
-                      new ByteSink.IntoBuffer(bytes),
-                      scope,
-                      counters))
+      assertThatThrownBy(() ->
+              NodeNamespace.readThrough(
+                  bound,
+                  object,
+                  Integer.MAX_VALUE,
+                  1,
+                  new ByteSink.IntoBuffer(bytes),
+                  scope,
+                  counters))
           .hasMessageContaining("byte 2147483648 lies beyond");
-      assertThatThrownBy(
-              () ->
-                  NodeNamespace.readThrough(
-                      bound, object, 4, 2, new ByteSink.IntoBuffer(bytes.clear()), scope, counters))
+      assertThatThrownBy(() ->
+              NodeNamespace.readThrough(
+                  bound, object, 4, 2, new ByteSink.IntoBuffer(bytes.clear()), scope, counters))
           .hasMessageContaining("is shorter");
 
       Files.setLastModifiedTime(Files.writeString(file, "other"), FileTime.fromMillis(1_000));

@@ -130,13 +130,12 @@ class OwnerClientTest {
   /** Objects so named that a is the first of a block's two owners. */
   private List<Version> ownedFirstByA(int block, long size) {
     return IntStream.iterate(0, i -> i + 1)
-        .mapToObj(
-            i ->
-                new Version(
-                    new ObjectName(MODELS.id(), "sd/" + i),
-                    new Identity(Identity.Kind.ETAG, "\"1\""),
-                    size,
-                    BLOCK))
+        .mapToObj(i ->
+            new Version(
+                new ObjectName(MODELS.id(), "sd/" + i),
+                new Identity(Identity.Kind.ETAG, "\"1\""),
+                size,
+                BLOCK))
         .filter(version -> calls.owner(version, block).equals("a"))
         .limit(2)
         .toList();

@@ -25,11 +25,10 @@ class ReplicaFillsTest {
             Map.of("next-1", List.of(0, 1), "next-2", List.of(2)),
             (member, blocks) ->
                 blocks.stream()
-                    .map(
-                        block ->
-                            block == 1
-                                ? ControlWire.filled(block, Outcome.NO_SPACE, "full")
-                                : ControlWire.filled(block, Outcome.FETCHED, ""))
+                    .map(block ->
+                        block == 1
+                            ? ControlWire.filled(block, Outcome.NO_SPACE, "full")
+                            : ControlWire.filled(block, Outcome.FETCHED, ""))
                     .toList());
     assertThat(sorted(results))
         .containsExactly(

@@ -24,14 +24,13 @@ class ChangeEntriesTest {
             .build();
     ApiKey key = new ApiKey("k", role, "", new Secret(""), new Secret(""), List.of());
     return ChangeEntries.of(change, "v", key, "", status)
-        .map(
-            one ->
-                String.join(
-                    " ",
-                    one.hasUser() ? "" + one.getUser() : "-",
-                    one.getAction(),
-                    one.getPath() + one.getTo(),
-                    one.getOutcome()))
+        .map(one ->
+            String.join(
+                " ",
+                one.hasUser() ? "" + one.getUser() : "-",
+                one.getAction(),
+                one.getPath() + one.getTo(),
+                one.getOutcome()))
         .orElse("");
   }
 

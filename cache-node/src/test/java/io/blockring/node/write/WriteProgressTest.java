@@ -13,12 +13,11 @@ class WriteProgressTest {
     AtomicInteger questions = new AtomicInteger();
     progress.askedNanos = System.nanoTime() - 1_100_000_000;
 
-    progress.renewLease(
-        _ -> {
-          assertThat(questions.incrementAndGet()).isLessThan(10);
-          long millis = questions.get() == 1 ? 10_000 : 1_100;
-          progress.askedNanos = System.nanoTime() - millis * 1_000_000;
-        });
+    progress.renewLease(_ -> {
+      assertThat(questions.incrementAndGet()).isLessThan(10);
+      long millis = questions.get() == 1 ? 10_000 : 1_100;
+      progress.askedNanos = System.nanoTime() - millis * 1_000_000;
+    });
 
     assertThat(questions).hasValueGreaterThan(1);
   }

@@ -158,12 +158,11 @@ public final class Cachectl {
     line.getCommandSpec().version("blockring " + (version == null ? "development" : version));
     List<String> given = Arrays.asList(arguments);
     boolean isAll = COMMANDS.keySet().stream().noneMatch(given::contains);
-    COMMANDS.forEach(
-        (name, command) -> {
-          if (isAll || given.contains(name)) {
-            line.addSubcommand(command.get());
-          }
-        });
+    COMMANDS.forEach((name, command) -> {
+      if (isAll || given.contains(name)) {
+        line.addSubcommand(command.get());
+      }
+    });
     CommandLine node = line.getSubcommands().get("node");
     if (node != null) {
       node.addSubcommand(new DrainCommand());

@@ -108,9 +108,8 @@ abstract sealed class KeepCommand extends Subcommand {
         "%s: %s %d blocks, %s, of %d objects%n",
         named(), done, all.blocks(), Human.bytes(all.bytes()), objects);
     if (this instanceof Purge) {
-      byNode.forEach(
-          (node, one) ->
-              out.printf("  %s: %d blocks, %s%n", node, one.blocks(), Human.bytes(one.bytes())));
+      byNode.forEach((node, one) ->
+          out.printf("  %s: %d blocks, %s%n", node, one.blocks(), Human.bytes(one.bytes())));
     }
     refused.forEach((node, why) -> out.printf("refused by %s: %s%n", node, why));
     unanswered.forEach((node, why) -> out.printf("without %s: %s%n", node, why));
@@ -158,7 +157,8 @@ abstract sealed class KeepCommand extends Subcommand {
         All nodes would forget everything below %s, pinned or not.
         The bucket must send it again, so it is unreadable while the bucket is down.
         Check its size with cachectl du, and the bucket with cachectl status.
-        To free room only, use cachectl evict: it keeps pinned blocks.""";
+        To free room only, use cachectl evict: it keeps pinned blocks.\
+        """;
 
     @Option(names = "--yes", description = "Do not ask; needed where nobody can be asked.")
     private boolean isCertain;

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -139,7 +140,7 @@ record Document(String file, String owner, List<Declared> things) {
           throw wrong(tuple.getKeyNode(), key + " is given twice");
         }
       }
-      return entries;
+      return Collections.unmodifiableMap(entries);
     }
 
     /** Returns a value as text. A list becomes one line for each element. */

@@ -60,10 +60,8 @@ public record ChartFiles(String namespace) implements InitDirectory.Launch {
   private static String values(Installation installation) {
     List<String> disks =
         installation.disks().stream()
-            .map(
-                disk ->
-                    "{path: %s, budget: %s}"
-                        .formatted(Path.of(disk.path()).getParent(), disk.budget()))
+            .map(disk ->
+                "{path: %s, budget: %s}".formatted(Path.of(disk.path()).getParent(), disk.budget()))
             .toList();
     Installation.Bucket bucket = installation.bucket();
     return "# Written by cachectl init; holds no secret. All keys: packaging/helm/values.yaml.\n"

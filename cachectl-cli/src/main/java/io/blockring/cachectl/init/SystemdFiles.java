@@ -122,11 +122,11 @@ public final class SystemdFiles implements InitDirectory.Launch {
 
   private static String s3Variables(Installation installation, String secret) {
     return """
-        # Leads all S3 tools of a shell to this server's node. The profile in aws-config leaves your own credentials in place.
-        unset AWS_PROFILE AWS_SESSION_TOKEN
-        export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s AWS_REGION=us-east-1
-        export AWS_ENDPOINT_URL=%3$s AWS_ENDPOINT_URL_S3=%3$s
-        """
+    # Leads all S3 tools of a shell to this server's node. The profile in aws-config leaves your own credentials in place.
+    unset AWS_PROFILE AWS_SESSION_TOKEN
+    export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s AWS_REGION=us-east-1
+    export AWS_ENDPOINT_URL=%3$s AWS_ENDPOINT_URL_S3=%3$s
+    """
             .formatted(installation.jobKey(), secret, s3Endpoint(installation))
         + (installation.isEncrypted()
             ? "export AWS_CA_BUNDLE=%1$s SSL_CERT_FILE=%1$s CURL_CA_BUNDLE=%1$s\n"
@@ -137,12 +137,12 @@ public final class SystemdFiles implements InitDirectory.Launch {
   private static String awsProfile(Installation installation, String secret) {
     return """
 
-        [profile blockring]
-        aws_access_key_id = %s
-        aws_secret_access_key = %s
-        region = us-east-1
-        endpoint_url = %s
-        """
+    [profile blockring]
+    aws_access_key_id = %s
+    aws_secret_access_key = %s
+    region = us-east-1
+    endpoint_url = %s
+    """
             .formatted(installation.jobKey(), secret, s3Endpoint(installation))
         + (installation.isEncrypted() ? "ca_bundle = " + Installation.ETC + "/ca.pem\n" : "");
   }

@@ -20,7 +20,8 @@ class PathNamesTest {
   private static final String VOLUMES =
       """
       {"volumes": [{"name": "models", "location": "s3://acme/prod/"}, {"name": "sd", "location": "s3://acme/prod/sd/"},
-                   {"name": "data", "location": "az://account/data/"}]}""";
+                   {"name": "data", "location": "az://account/data/"}]}\
+      """;
   private static final String MOUNTS =
       """
       20 1 8:1 / / rw - ext4 /dev/sda1 rw
@@ -57,20 +58,17 @@ class PathNamesTest {
   @ValueSource(strings = {"/models/sd", "/", "/pods/x", "/models/a://b", "hf://org/model@main", ""})
   void other_names_stay_and_cost_no_request(String name) throws Exception {
     PathNames names =
-        names(
-            () -> {
-              throw new AssertionError("the cluster was asked");
-            });
+        names(() -> {
+          throw new AssertionError("the cluster was asked");
+        });
 
     assertThat(names.inCluster(name)).isEqualTo(name);
   }
 
   @Test
   void a_url_outside_of_all_volumes_names_them() {
-    assertThatThrownBy(
-            () ->
-                names(() -> Json.parse(VOLUMES).objects("volumes"))
-                    .inCluster("s3://acme/production"))
+    assertThatThrownBy(() ->
+            names(() -> Json.parse(VOLUMES).objects("volumes")).inCluster("s3://acme/production"))
         .hasMessageStartingWith("s3://acme/production is in no volume: /models is s3://acme/prod/");
   }
 }

@@ -233,15 +233,14 @@ final class AzureOrigin extends CloudOrigin {
   private static Map<String, String> forAzure(Map<String, String> headers, @Nullable String etag)
       throws OriginException {
     Map<String, String> all = condition(etag);
-    headers.forEach(
-        (name, value) -> {
-          if (STANDARD.contains(name)) {
-            all.put("x-ms-blob-" + name, value);
-          } else if (name.startsWith(USER)) {
-            String identifier = name.substring(USER.length()).replaceAll("\\W|^(?=\\d)", "_");
-            all.put("x-ms-meta-" + identifier, value);
-          }
-        });
+    headers.forEach((name, value) -> {
+      if (STANDARD.contains(name)) {
+        all.put("x-ms-blob-" + name, value);
+      } else if (name.startsWith(USER)) {
+        String identifier = name.substring(USER.length()).replaceAll("\\W|^(?=\\d)", "_");
+        all.put("x-ms-meta-" + identifier, value);
+      }
+    });
     return all;
   }
 

@@ -75,7 +75,7 @@ record FileListing(DirectoryRoot root, TreePage page, Deque<Path> above) {
       if (directoryKey.isEmpty()) {
         throw e;
       }
-      return Map.of(); // deleted while the tree was walked
+      children.clear(); // deleted while the tree was walked
     }
     return children;
   }

@@ -389,14 +389,13 @@ final class GcsOrigin extends CloudOrigin {
   private static ObjectNode resource(Map<String, String> headers) {
     ObjectNode resource = JSON.createObjectNode().put("contentType", "application/octet-stream");
     ObjectNode user = resource.putObject("metadata");
-    headers.forEach(
-        (name, value) -> {
-          if (STANDARD.contains(name)) { // The field of content-type is contentType.
-            resource.put(CaseFormat.LOWER_HYPHEN.to(CaseFormat.LOWER_CAMEL, name), value);
-          } else if (name.startsWith(USER)) {
-            user.put(name.substring(USER.length()), value);
-          }
-        });
+    headers.forEach((name, value) -> {
+      if (STANDARD.contains(name)) { // The field of content-type is contentType.
+        resource.put(CaseFormat.LOWER_HYPHEN.to(CaseFormat.LOWER_CAMEL, name), value);
+      } else if (name.startsWith(USER)) {
+        user.put(name.substring(USER.length()), value);
+      }
+    });
     return resource;
   }
 

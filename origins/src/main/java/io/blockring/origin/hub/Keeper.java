@@ -434,14 +434,13 @@ final class Keeper {
   @SuppressWarnings("unchecked") // Each kind of load has its own type of keys.
   private <V> Future<@Nullable V> start(Object key, Load<V> load) {
     FutureTask<@Nullable V> own =
-        new FutureTask<>(
-            () -> {
-              try {
-                return load.until(System.nanoTime() + LOAD_TIMEOUT.toNanos());
-              } finally {
-                loading.remove(key);
-              }
-            });
+        new FutureTask<>(() -> {
+          try {
+            return load.until(System.nanoTime() + LOAD_TIMEOUT.toNanos());
+          } finally {
+            loading.remove(key);
+          }
+        });
     Future<?> other = loading.putIfAbsent(key, own);
     if (other == null) {
       Thread.ofVirtual().name("hub-load").start(own);

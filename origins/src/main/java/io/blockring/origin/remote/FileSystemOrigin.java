@@ -157,12 +157,11 @@ public abstract class FileSystemOrigin<F extends FileSystemOrigin.File> implemen
       throw e.getCause() instanceof Exception thrown ? thrown : e;
     } catch (InterruptedException e) {
       running.cancel(true);
-      result.thenAccept(
-          late -> {
-            if (late instanceof Download<?> download) {
-              download.close();
-            }
-          });
+      result.thenAccept(late -> {
+        if (late instanceof Download<?> download) {
+          download.close();
+        }
+      });
       throw e;
     }
   }

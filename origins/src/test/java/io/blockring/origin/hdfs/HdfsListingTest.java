@@ -49,11 +49,10 @@ class HdfsListingTest {
       List<String> plain =
           keys.stream()
               .filter(key -> key.startsWith(prefix))
-              .map(
-                  key -> {
-                    int at = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
-                    return at < 0 ? key : key.substring(0, at + 1);
-                  })
+              .map(key -> {
+                int at = delimiter.isEmpty() ? -1 : key.indexOf(delimiter, prefix.length());
+                return at < 0 ? key : key.substring(0, at + 1);
+              })
               .filter(name -> KeyOrder.UTF_8.compare(name, after) > 0)
               .distinct()
               .toList();

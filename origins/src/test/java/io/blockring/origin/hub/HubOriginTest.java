@@ -266,17 +266,16 @@ class HubOriginTest extends OriginContract {
       return List.of();
     }
     return files.entrySet().stream()
-        .map(
-            one ->
-                Map.of(
-                    "type",
-                    "file",
-                    "path",
-                    one.getKey(),
-                    "size",
-                    one.getValue().bytes().length,
-                    "oid",
-                    one.getValue().hash()))
+        .map(one ->
+            Map.of(
+                "type",
+                "file",
+                "path",
+                one.getKey(),
+                "size",
+                one.getValue().bytes().length,
+                "oid",
+                one.getValue().hash()))
         .toList();
   }
 

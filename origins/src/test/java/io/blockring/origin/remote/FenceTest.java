@@ -48,10 +48,9 @@ class FenceTest {
               "without TLS",
               "https://8.8.8.8",
               "nothing listens")
-          .forEach(
-              (uri, why) ->
-                  assertThatThrownBy(() -> http.send("GET", URI.create(uri), Map.of(), null))
-                      .hasMessageContaining(why));
+          .forEach((uri, why) ->
+              assertThatThrownBy(() -> http.send("GET", URI.create(uri), Map.of(), null))
+                  .hasMessageContaining(why));
     }
   }
 

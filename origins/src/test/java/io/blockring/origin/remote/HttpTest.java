@@ -215,10 +215,9 @@ class HttpTest {
   @Test
   void connections_are_spread_over_the_addresses() throws Exception {
     addresses.addAll(List.of("127.0.0.2", "127.0.0.3"));
-    addresses.forEach(
-        _ -> {
-          var _ = get(store());
-        });
+    addresses.forEach(_ -> {
+      var _ = get(store());
+    });
     assertThat(List.of(accept(), accept(), accept()))
         .map(socket -> socket.getLocalAddress().getHostAddress())
         .hasSameElementsAs(addresses);
@@ -341,12 +340,11 @@ class HttpTest {
     var answer = get(store().replace("http", "https"));
     String body = "0123456".repeat(300_000);
     Future<String> served =
-        start(
-            () -> {
-              try (Socket store = encrypted(accept())) {
-                return reply(store, "HTTP/1.1 200 OK\r\nContent-Length: 2100000\r\n\r\n" + body);
-              }
-            });
+        start(() -> {
+          try (Socket store = encrypted(accept())) {
+            return reply(store, "HTTP/1.1 200 OK\r\nContent-Length: 2100000\r\n\r\n" + body);
+          }
+        });
     InputStream in = answer.get().stream();
     for (int at = 0; at < body.length(); at += 700) {
       assertThat(new String(in.readNBytes(700), UTF_8)).isEqualTo(body.substring(0, 700));
@@ -378,17 +376,16 @@ class HttpTest {
             + (isChunked ? "Transfer-Encoding: chunked" : "Content-Length: " + length)
             + "\r\n\r\n");
     var _ =
-        start(
-            () -> {
-              for (int at = 0; at < body.length; at += 1_000_000) {
-                store.getOutputStream().write((isChunked ? "f4240\r\n" : "").getBytes(UTF_8));
-                store.getOutputStream().write(body, at, 1_000_000);
-                store.getOutputStream().write((isChunked ? "\r\n" : "").getBytes(UTF_8));
-                store.startHandshake();
-              }
-              store.getOutputStream().write((isChunked ? "0\r\n\r\n" : "").getBytes(UTF_8));
-              return store;
-            });
+        start(() -> {
+          for (int at = 0; at < body.length; at += 1_000_000) {
+            store.getOutputStream().write((isChunked ? "f4240\r\n" : "").getBytes(UTF_8));
+            store.getOutputStream().write(body, at, 1_000_000);
+            store.getOutputStream().write((isChunked ? "\r\n" : "").getBytes(UTF_8));
+            store.startHandshake();
+          }
+          store.getOutputStream().write((isChunked ? "0\r\n\r\n" : "").getBytes(UTF_8));
+          return store;
+        });
 
     ByteBuffer all = ByteBuffer.allocateDirect(2 * body.length);
     Download.Source source = answer.get().source();

@@ -16,25 +16,25 @@ class ProxiesTest {
       delimiter = '|',
       textBlock =
           """
-      https://s3.example.com | '' | true
-      https://s3.example.com | example.com | false
-      https://s3.example.com | a.org, .example.com | false
-      https://s3.example.com | *.EXAMPLE.com | false
-      https://example.com | .example.com | false
-      https://notexample.com | example.com | true
-      https://s3.example.com | * | false
-      https://minio:9000 | minio:9000 | false
-      https://minio:9001 | minio:9000 | true
-      https://10.1.2.3 | 10.0.0.0/8 | false
-      https://11.1.2.3 | 10.0.0.0/8 | true
-      https://110.1.2.3 | 10.1.2.3,2.3 | true
-      https://[fd12::1]:9000 | fd00::/8 | false
-      https://[fd12::1]:9000 | [fd12::1]:9000 | false
-      https://localhost:9000 | '' | false
-      https://127.0.0.1 | '' | false
-      https://169.254.169.254 | '' | false
-      http://s3.example.com | '' | false
-      """)
+          https://s3.example.com | '' | true
+          https://s3.example.com | example.com | false
+          https://s3.example.com | a.org, .example.com | false
+          https://s3.example.com | *.EXAMPLE.com | false
+          https://example.com | .example.com | false
+          https://notexample.com | example.com | true
+          https://s3.example.com | * | false
+          https://minio:9000 | minio:9000 | false
+          https://minio:9001 | minio:9000 | true
+          https://10.1.2.3 | 10.0.0.0/8 | false
+          https://11.1.2.3 | 10.0.0.0/8 | true
+          https://110.1.2.3 | 10.1.2.3,2.3 | true
+          https://[fd12::1]:9000 | fd00::/8 | false
+          https://[fd12::1]:9000 | [fd12::1]:9000 | false
+          https://localhost:9000 | '' | false
+          https://127.0.0.1 | '' | false
+          https://169.254.169.254 | '' | false
+          http://s3.example.com | '' | false
+          """)
   void exceptions_are_read_as_other_tools_read_them(
       URI target, String exceptions, boolean isProxied) {
     Proxies proxies = new Proxies(Map.of("HTTPS_PROXY", "proxy:3128", "no_proxy", exceptions));

@@ -59,13 +59,12 @@ class HedgedRequestsTest extends ScriptedBucketTests {
   void a_slow_answer_counts_although_its_hedge_was_refused() throws Exception {
     hedgeImmediately(2);
     bucket
-        .then(
-            (request, out) -> {
-              while (counters.failed(Kind.THROTTLED).sum() == 0) {
-                LockSupport.parkNanos(5_000_000);
-              }
-              return found().write(request, out);
-            })
+        .then((request, out) -> {
+          while (counters.failed(Kind.THROTTLED).sum() == 0) {
+            LockSupport.parkNanos(5_000_000);
+          }
+          return found().write(request, out);
+        })
         .then(error(503, "SlowDown", Map.of()));
     assertThat(origin.head("key", in(LONG.toMillis())).size()).isEqualTo(9);
   }

@@ -268,15 +268,14 @@ class S3BodiesTest extends ScriptedBucketTests {
     // On a busy host an attempt may stall instead, which says nothing about the link.
     for (long end = in(60_000); counters.concurrencyLimit.get() == 64; ) {
       assertThat(end - System.nanoTime()).as("time left").isPositive();
-      bucket.then(
-          (request, out) -> {
-            head.write(request, out);
-            while (true) {
-              out.write(0);
-              out.flush();
-              LockSupport.parkNanos(20_000_000);
-            }
-          });
+      bucket.then((request, out) -> {
+        head.write(request, out);
+        while (true) {
+          out.write(0);
+          out.flush();
+          LockSupport.parkNanos(20_000_000);
+        }
+      });
       assertFails(
           Kind.UNAVAILABLE,
           () -> {
@@ -294,11 +293,10 @@ class S3BodiesTest extends ScriptedBucketTests {
   void an_interrupted_caller_is_let_go_and_stays_interrupted() throws Exception {
     Thread caller = Thread.currentThread();
     ScriptedBucket.Reply hang = bucket.hang();
-    bucket.then(
-        (request, out) -> {
-          caller.interrupt();
-          return hang.write(request, out);
-        });
+    bucket.then((request, out) -> {
+      caller.interrupt();
+      return hang.write(request, out);
+    });
 
     assertFails(Kind.UNAVAILABLE, () -> origin.head("key", in(60_000)), "interrupted");
     assertThat(Thread.interrupted()).isTrue();

@@ -96,13 +96,12 @@ class S3CopiesTest extends ScriptedBucketTests {
   void a_completion_may_take_longer_than_the_timeout_of_a_request() throws Exception {
     Duration timeout = Duration.ofMillis(500);
     var done = ScriptedBucket.text(200, "<R><UploadId>u</UploadId><ETag>e</ETag></R>");
-    bucket.then(
-        (request, out) -> {
-          if (request.headers().containsValue("application/xml")) {
-            LockSupport.parkNanos(2 * timeout.toNanos());
-          }
-          return done.write(request, out);
-        });
+    bucket.then((request, out) -> {
+      if (request.headers().containsValue("application/xml")) {
+        LockSupport.parkNanos(2 * timeout.toNanos());
+      }
+      return done.write(request, out);
+    });
     OriginLimits limits = PATIENT.withTimeouts(Duration.ofMinutes(1), timeout, timeout);
     try (Copies copies = copies("s3://far/prod", "", limits)) {
 

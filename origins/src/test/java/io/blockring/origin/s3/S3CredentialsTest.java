@@ -99,17 +99,16 @@ class S3CredentialsTest {
   @Test
   void a_role_that_may_not_be_assumed_is_denied_with_stss_code() throws Exception {
     try (ScriptedBucket sts = new ScriptedBucket()) {
-      sts.then(
-          (request, out) ->
-              ScriptedBucket.text(
-                      403,
-                      """
-                      <ErrorResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><Error>
-                      <Type>Sender</Type><Code>AccessDenied</Code>
-                      <Message>not authorized to perform sts:AssumeRole</Message>
-                      </Error></ErrorResponse>\
-                      """)
-                  .write(request, out));
+      sts.then((request, out) ->
+          ScriptedBucket.text(
+                  403,
+                  """
+                  <ErrorResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><Error>
+                  <Type>Sender</Type><Code>AccessDenied</Code>
+                  <Message>not authorized to perform sts:AssumeRole</Message>
+                  </Error></ErrorResponse>\
+                  """)
+              .write(request, out));
       System.setProperty("aws.endpointUrlSts", sts.endpoint());
       try {
         assertNoKeys(Kind.DENIED, role(), "profile 'models'", "sts:AssumeRole");
@@ -155,12 +154,11 @@ class S3CredentialsTest {
     try (Origin origin = open(credentials)) {
       assertThatThrownBy(() -> origin.head("key", in(10_000)))
           .isInstanceOf(OriginException.class)
-          .satisfies(
-              e -> {
-                for (Throwable t = e; t != null; t = t.getCause()) {
-                  assertThat(String.valueOf(t)).doesNotContain(SECRET);
-                }
-              });
+          .satisfies(e -> {
+            for (Throwable t = e; t != null; t = t.getCause()) {
+              assertThat(String.valueOf(t)).doesNotContain(SECRET);
+            }
+          });
     }
   }
 
@@ -204,9 +202,9 @@ class S3CredentialsTest {
         "{\"accessToken\": \"bearer\", \"expiresAt\": \"2999-01-01T00:00:00Z\"}");
     String keys =
         """
-    {"roleCredentials": {"accessKeyId": "ASIAROLE", "secretAccessKey": "s",
-     "sessionToken": "role-token", "expiration": 32472144000000}}
-    """;
+        {"roleCredentials": {"accessKeyId": "ASIAROLE", "secretAccessKey": "s",
+         "sessionToken": "role-token", "expiration": 32472144000000}}
+        """;
     String profile =
         "sso_account_id = 1\nsso_role_name = r\nsso_region = eu-test-1\nsso_start_url = " + start;
     assertThat(signIn(profile, ScriptedBucket.text(200, keys)).header("x-amz-sso_bearer_token"))

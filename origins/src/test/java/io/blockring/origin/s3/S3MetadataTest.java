@@ -114,12 +114,11 @@ class S3MetadataTest extends ScriptedBucketTests {
 
   @Test
   void a_416_for_an_object_with_bytes_is_broken() {
-    bucket.then(
-        (request, out) ->
-            request.method().equals("HEAD")
-                ? answer(200, Map.of("ETag", ETAG, "Content-Length", "9"), new byte[0])
-                    .write(request, out)
-                : error(416, "InvalidRange", Map.of()).write(request, out));
+    bucket.then((request, out) ->
+        request.method().equals("HEAD")
+            ? answer(200, Map.of("ETag", ETAG, "Content-Length", "9"), new byte[0])
+                .write(request, out)
+            : error(416, "InvalidRange", Map.of()).write(request, out));
 
     assertFails(Kind.BROKEN, () -> origin.getFirst("key", 4096, in(60_000)), "416", "9 bytes");
   }

@@ -32,10 +32,9 @@ class S3WriteChecksumsTest extends ScriptedBucketTests {
       int status, String code, boolean isTrusted) throws Exception {
     ScriptedBucket.Reply toWrong =
         status == 200 ? STORED : ScriptedBucket.error(status, code, Map.of());
-    bucket.then(
-        (request, out) ->
-            (request.header("x-amz-checksum-crc32c").equals("AAAAAA==") ? toWrong : STORED)
-                .write(request, out));
+    bucket.then((request, out) ->
+        (request.header("x-amz-checksum-crc32c").equals("AAAAAA==") ? toWrong : STORED)
+            .write(request, out));
     var withCrc = new OriginWriter.Conditional(OriginWriter.Operation.PUT_WITH_CRC, false);
 
     assertThat(writer().honours(withCrc, "probe")).isEqualTo(isTrusted);

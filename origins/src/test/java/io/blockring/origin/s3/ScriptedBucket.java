@@ -101,7 +101,8 @@ final class ScriptedBucket implements AutoCloseable {
               ? new byte[0]
               : """
               <?xml version="1.0" encoding="UTF-8"?>
-              <Error><Code>%s</Code><Message>Told by a script.</Message></Error>"""
+              <Error><Code>%s</Code><Message>Told by a script.</Message></Error>\
+              """
                   .formatted(code)
                   .getBytes(StandardCharsets.UTF_8);
       Map<String, String> all = new TreeMap<>(headers);

@@ -41,10 +41,8 @@ class StorageTest extends ScriptedBucketTests {
     writer().honours(new OriginWriter.Conditional(OriginWriter.Operation.COMPLETE, true), "probe");
 
     assertThat(bucket.requests().subList(0, 4))
-        .map(
-            one ->
-                String.join(" ", one.header(ENCRYPTION), one.header(KEY), one.header(CLASS))
-                    .strip())
+        .map(one ->
+            String.join(" ", one.header(ENCRYPTION), one.header(KEY), one.header(CLASS)).strip())
         .containsExactly("aws:kms team COLD", "aws:kms team COLD", "", "");
     assertThat(bucket.requests())
         .filteredOn(one -> one.method().equals("PUT"))

@@ -131,18 +131,16 @@ public record BlocksHandler(
     Tally tally = new Tally();
     Map<String, RoaringBitmap> byNode = new ConcurrentSkipListMap<>();
     Question<RoaringBitmap> residency = node -> control.residency(node, version, scope.remaining());
-    onAllMembers(
-        one ->
-            Optional.ofNullable(tally.ask(one, residency))
-                .ifPresent(held -> byNode.put(one.id(), held)));
-    byNode.forEach(
-        (node, held) ->
-            status
-                .addNodesBuilder()
-                .setNode(node)
-                .setBlocks(held.getCardinality())
-                .setBytes(bytes(version, held))
-                .setPercent(Percent.of(bytes(version, held), version.size())));
+    onAllMembers(one ->
+        Optional.ofNullable(tally.ask(one, residency))
+            .ifPresent(held -> byNode.put(one.id(), held)));
+    byNode.forEach((node, held) ->
+        status
+            .addNodesBuilder()
+            .setNode(node)
+            .setBlocks(held.getCardinality())
+            .setBytes(bytes(version, held))
+            .setPercent(Percent.of(bytes(version, held), version.size())));
     RoaringBitmap anywhere = RoaringBitmap.or(byNode.values().iterator());
     long bytes = bytes(version, anywhere);
     status
@@ -278,10 +276,8 @@ public record BlocksHandler(
       return;
     }
     RoaringBitmap all = RoaringBitmap.bitmapOfRange(0, version.blockCount());
-    onAllMembers(
-        one ->
-            tally.keep(
-                one, node -> control.keepBlocks(node, version, all, action, scope.remaining())));
+    onAllMembers(one ->
+        tally.keep(one, node -> control.keepBlocks(node, version, all, action, scope.remaining())));
   }
 
   /** Returns null when the object is gone, or cannot be cached. */

@@ -95,19 +95,18 @@ public record DeclaredObjects(ClusterState clusterState, Map<Kind, Declarable> k
   /** Returns all objects by kind and name, those that were removed by hand included. */
   public List<DeclaredObject> all() {
     List<DeclaredObject> all = new ArrayList<>();
-    kinds.forEach(
-        (kind, things) -> {
-          SortedMap<String, Map<String, String>> now = things.all();
+    kinds.forEach((kind, things) -> {
+      SortedMap<String, Map<String, String>> now = things.all();
 
-          SortedSet<String> names = new TreeSet<>(now.keySet());
-          String prefix = key(kind, "").id();
-          for (StateRecord record : clusterState.living(APPLIED)) {
-            if (record.key().id().startsWith(prefix)) {
-              names.add(record.key().id().substring(prefix.length()));
-            }
-          }
-          names.forEach(name -> all.add(object(kind, name, applied(kind, name), now.get(name))));
-        });
+      SortedSet<String> names = new TreeSet<>(now.keySet());
+      String prefix = key(kind, "").id();
+      for (StateRecord record : clusterState.living(APPLIED)) {
+        if (record.key().id().startsWith(prefix)) {
+          names.add(record.key().id().substring(prefix.length()));
+        }
+      }
+      names.forEach(name -> all.add(object(kind, name, applied(kind, name), now.get(name))));
+    });
     return all;
   }
 

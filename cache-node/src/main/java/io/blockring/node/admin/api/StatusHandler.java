@@ -135,18 +135,17 @@ public record StatusHandler(
   /** One problem for each code and subject, in the words of the first node that reports it. */
   static List<Problem> merged(Map<String, Stats> byNode) {
     Map<List<String>, Problem.Builder> merged = new LinkedHashMap<>();
-    byNode.forEach(
-        (node, stats) -> {
-          for (Problem one : stats.getProblemsList()) {
-            List<String> key = List.of(one.getCode(), one.getSubject());
-            Problem.Builder first = merged.get(key);
-            if (first == null) {
-              merged.put(key, one.toBuilder().addNodes(node));
-            } else {
-              add(first, one, node);
-            }
-          }
-        });
+    byNode.forEach((node, stats) -> {
+      for (Problem one : stats.getProblemsList()) {
+        List<String> key = List.of(one.getCode(), one.getSubject());
+        Problem.Builder first = merged.get(key);
+        if (first == null) {
+          merged.put(key, one.toBuilder().addNodes(node));
+        } else {
+          add(first, one, node);
+        }
+      }
+    });
     return new ArrayList<>(merged.values().stream().map(Problem.Builder::build).toList());
   }
 

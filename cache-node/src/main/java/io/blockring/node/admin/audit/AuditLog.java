@@ -159,12 +159,11 @@ public final class AuditLog implements AutoCloseable {
         try (Stream<String> lines = Files.lines(series.file(age), ISO_8859_1)) {
           lines
               .filter(matches)
-              .forEach(
-                  line -> {
-                    if (newest.add(line) && newest.size() > query.getLimit()) {
-                      newest.pollFirst();
-                    }
-                  });
+              .forEach(line -> {
+                if (newest.add(line) && newest.size() > query.getLimit()) {
+                  newest.pollFirst();
+                }
+              });
         } catch (NoSuchFileException e) {
           // The series has fewer files.
         }

@@ -91,7 +91,7 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node, Supplier<Stri
           .finding(Diagnosis.CLOCK_DIFFERS_FROM_BUCKET, store(place))
           .ifPresent(findings::add);
     }
-    return findings;
+    return List.copyOf(findings);
   }
 
   /**

@@ -92,7 +92,7 @@ public final class PortChecks {
             finding(port.whenClosed, port.name, id, host + ":" + port.number, errors.get(i)));
       }
     }
-    return findings;
+    return List.copyOf(findings);
   }
 
   private static Finding finding(

@@ -212,22 +212,20 @@ final class AdminExchange {
   }
 
   private void readBody(Runnable whenWhole) {
-    request.handler(
-        part -> {
-          if (body.length() + part.length() > AdminLimits.MAX_BODY_BYTES) {
-            response.putHeader("connection", "close");
-            String why = "the body is longer than " + AdminLimits.MAX_BODY_BYTES + " bytes";
-            send(error(Kind.TOO_LARGE, why));
-          } else {
-            body.appendBuffer(part);
-          }
-        });
-    request.endHandler(
-        ended -> {
-          if (!isAnswered) {
-            whenWhole.run();
-          }
-        });
+    request.handler(part -> {
+      if (body.length() + part.length() > AdminLimits.MAX_BODY_BYTES) {
+        response.putHeader("connection", "close");
+        String why = "the body is longer than " + AdminLimits.MAX_BODY_BYTES + " bytes";
+        send(error(Kind.TOO_LARGE, why));
+      } else {
+        body.appendBuffer(part);
+      }
+    });
+    request.endHandler(ended -> {
+      if (!isAnswered) {
+        whenWhole.run();
+      }
+    });
   }
 
   private void run(Found found, ApiKey asker, Permits pool, long deadlineNanos) {

@@ -126,15 +126,14 @@ final class ObjectStream implements ObjectResponse.Transport {
     isBegun = true;
     TierName tier = deepest;
     lastWrite =
-        onLoop(
-            () -> {
-              if (isFirst && !writeHead(tier)) {
-                return Future.failedFuture("the deadline was answered already");
-              }
-              return exchange
-                  .response()
-                  .write(Buffer.buffer(Arrays.copyOf(filled.array(), filled.limit())));
-            });
+        onLoop(() -> {
+          if (isFirst && !writeHead(tier)) {
+            return Future.failedFuture("the deadline was answered already");
+          }
+          return exchange
+              .response()
+              .write(Buffer.buffer(Arrays.copyOf(filled.array(), filled.limit())));
+        });
   }
 
   private boolean writeHead(TierName tier) {

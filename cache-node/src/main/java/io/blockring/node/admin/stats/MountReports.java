@@ -163,14 +163,13 @@ public final class MountReports {
         .filter(failure -> now - failure.atMillis < RECENT_MILLIS)
         .sorted(Comparator.comparingLong(Failure::atMillis).reversed())
         .limit(MAX_PROBLEMS)
-        .map(
-            failure ->
-                Problems.affectingReaders(
-                    "mount_failing",
-                    failure.mount.client,
-                    "its mount of %s gave a program an error %d s ago: %s"
-                        .formatted(
-                            failure.mount.path, (now - failure.atMillis) / 1_000, failure.message)))
+        .map(failure ->
+            Problems.affectingReaders(
+                "mount_failing",
+                failure.mount.client,
+                "its mount of %s gave a program an error %d s ago: %s"
+                    .formatted(
+                        failure.mount.path, (now - failure.atMillis) / 1_000, failure.message)))
         .toList();
   }
 }

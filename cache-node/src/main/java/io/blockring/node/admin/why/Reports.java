@@ -75,15 +75,14 @@ final class Reports {
     List<NodeTraffic> nodes = new ArrayList<>();
     List<BlockRead> blocks = new ArrayList<>();
     Map<String, Long> bytesByPath = new HashMap<>();
-    byNode.forEach(
-        (node, stats) -> {
-          SampledReads reads = stats.getReads();
-          nodes.add(traffic(node, reads));
-          blocks.addAll(reads.getBlocksList());
-          reads
-              .getPathsList()
-              .forEach(path -> bytesByPath.merge(path.getPath(), path.getBytes(), Long::sum));
-        });
+    byNode.forEach((node, stats) -> {
+      SampledReads reads = stats.getReads();
+      nodes.add(traffic(node, reads));
+      blocks.addAll(reads.getBlocksList());
+      reads
+          .getPathsList()
+          .forEach(path -> bytesByPath.merge(path.getPath(), path.getBytes(), Long::sum));
+    });
     nodes.sort(Comparator.comparingLong(NodeTraffic::getBytes).reversed());
     blocks.sort(Comparator.comparingLong(BlockRead::getBegunEpochMillis).reversed());
     report
@@ -160,14 +159,11 @@ final class Reports {
     byNode.values().stream()
         .flatMap(stats -> stats.getProblemsList().stream())
         .filter(problem -> !problem.getCode().equals(OverBudget.CODE))
-        .filter(
-            problem ->
-                problem.getSubject().equals(node)
-                    || problem.getSeverity() == Problem.Health.READERS_AFFECTED)
-        .map(
-            problem ->
-                "%s: %s (%s)"
-                    .formatted(problem.getSubject(), problem.getMessage(), problem.getCode()))
+        .filter(problem ->
+            problem.getSubject().equals(node)
+                || problem.getSeverity() == Problem.Health.READERS_AFFECTED)
+        .map(problem ->
+            "%s: %s (%s)".formatted(problem.getSubject(), problem.getMessage(), problem.getCode()))
         .distinct()
         .limit(MAX_PROBLEMS)
         .forEach(report::addEvidence);
@@ -183,13 +179,12 @@ final class Reports {
         .flatMap(stats -> stats.getReads().getFoldersOverBudgetList().stream())
         .min(Comparator.naturalOrder())
         .map(OverBudget::new)
-        .ifPresent(
-            folder -> {
-              String other = report.getCause() == ReadCause.SLOW_OPENS ? "" : report.getNextStep();
-              report
-                  .addEvidence("Some " + folder.finding() + ".")
-                  .setNextStep((other + " " + folder.advice() + ".").strip());
-            });
+        .ifPresent(folder -> {
+          String other = report.getCause() == ReadCause.SLOW_OPENS ? "" : report.getNextStep();
+          report
+              .addEvidence("Some " + folder.finding() + ".")
+              .setNextStep((other + " " + folder.advice() + ".").strip());
+        });
   }
 
   private static Words words(

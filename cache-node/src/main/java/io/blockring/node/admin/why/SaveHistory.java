@@ -70,9 +70,8 @@ public final class SaveHistory {
     if (millis >= Window.TICK_MILLIS) {
       report.getStagedPathsList().stream()
           .limit(MAX_STAGED_PATHS)
-          .forEach(
-              path ->
-                  add(nowMillis, millis - Window.TICK_MILLIS, client, path, ReadCause.SAVE_DISK));
+          .forEach(path ->
+              add(nowMillis, millis - Window.TICK_MILLIS, client, path, ReadCause.SAVE_DISK));
     }
   }
 
@@ -112,12 +111,11 @@ public final class SaveHistory {
     double all = ticks.values().stream().mapToDouble(Double::doubleValue).sum();
     List<TimeShare> shares =
         ticks.entrySet().stream()
-            .map(
-                one ->
-                    TimeShare.newBuilder()
-                        .setCause(one.getKey())
-                        .setPercent(Math.round(1_000 * one.getValue() / all) / 10.0)
-                        .build())
+            .map(one ->
+                TimeShare.newBuilder()
+                    .setCause(one.getKey())
+                    .setPercent(Math.round(1_000 * one.getValue() / all) / 10.0)
+                    .build())
             .sorted(Comparator.comparingDouble(TimeShare::getPercent).reversed())
             .toList();
     long millis = Math.round(all) * Window.TICK_MILLIS;

@@ -73,20 +73,19 @@ final class Verdicts {
   private Verdicts(Map<String, Stats> byNode, long ageMillis) {
     this.isRecent = ageMillis < Window.MILLIS;
     this.byNode = byNode;
-    byNode.forEach(
-        (node, stats) -> {
-          for (SampledReader reader : stats.getReads().getReadersList()) {
-            var readers = reader.getIsMember() ? members : clients;
-            readers.computeIfAbsent(reader.getClient(), _ -> new TreeMap<>()).put(node, reader);
-          }
-          for (SampledMount mount : stats.getReads().getMountsList()) {
-            mounts.computeIfAbsent(mount.getClient(), _ -> new ArrayList<>()).add(mount);
-            // A mount does not say which of its paths it waited for.
-            if (mount.getIsCovered() && !busyTicks(List.of(mount)).isEmpty()) {
-              clients.computeIfAbsent(mount.getClient(), _ -> new TreeMap<>());
-            }
-          }
-        });
+    byNode.forEach((node, stats) -> {
+      for (SampledReader reader : stats.getReads().getReadersList()) {
+        var readers = reader.getIsMember() ? members : clients;
+        readers.computeIfAbsent(reader.getClient(), _ -> new TreeMap<>()).put(node, reader);
+      }
+      for (SampledMount mount : stats.getReads().getMountsList()) {
+        mounts.computeIfAbsent(mount.getClient(), _ -> new ArrayList<>()).add(mount);
+        // A mount does not say which of its paths it waited for.
+        if (mount.getIsCovered() && !busyTicks(List.of(mount)).isEmpty()) {
+          clients.computeIfAbsent(mount.getClient(), _ -> new TreeMap<>());
+        }
+      }
+    });
   }
 
   /**

@@ -241,13 +241,12 @@ public final class Handoff implements AutoCloseable {
   BlockWalk walk(boolean ofCopies, SlotTest test) {
     Set<Integer> replicas = new HashSet<>(volumes.replicated().values());
     replicas.add(1);
-    return store.walk(
-        (first, last, isCopy) -> {
-          ClusterView view = view();
-          return isCopy == ofCopies
-              && IntStream.rangeClosed(view.ring().slotOf(first), view.ring().slotOf(last))
-                  .anyMatch(slot -> replicas.stream().anyMatch(n -> test.holds(view, slot, n)));
-        });
+    return store.walk((first, last, isCopy) -> {
+      ClusterView view = view();
+      return isCopy == ofCopies
+          && IntStream.rangeClosed(view.ring().slotOf(first), view.ring().slotOf(last))
+              .anyMatch(slot -> replicas.stream().anyMatch(n -> test.holds(view, slot, n)));
+    });
   }
 
   private boolean isWork(Situation now) {

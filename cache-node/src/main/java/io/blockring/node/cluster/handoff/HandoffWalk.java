@@ -176,21 +176,20 @@ final class HandoffWalk {
 
   private void send(Batch batch) throws InterruptedException {
     handoff.throttle(batch.bytes());
-    offers.submit(
-        () -> {
-          long moved = 0;
-          try {
-            moved = settle(batch);
-          } catch (ControlException | RuntimeException e) {
-            if (e instanceof RuntimeException) {
-              LOG.error("an offer to {} broke", batch.target.id(), e);
-            }
-            failing.add(batch.target.id());
-            batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
-          } finally {
-            handoff.rate.giveBack(batch.bytes() - moved);
-          }
-        });
+    offers.submit(() -> {
+      long moved = 0;
+      try {
+        moved = settle(batch);
+      } catch (ControlException | RuntimeException e) {
+        if (e instanceof RuntimeException) {
+          LOG.error("an offer to {} broke", batch.target.id(), e);
+        }
+        failing.add(batch.target.id());
+        batch.blocks.forEach(block -> left(block, true, String.valueOf(e.getMessage())));
+      } finally {
+        handoff.rate.giveBack(batch.bytes() - moved);
+      }
+    });
   }
 
   /** Returns the bytes that moved. */

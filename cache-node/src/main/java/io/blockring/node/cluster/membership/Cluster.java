@@ -411,12 +411,11 @@ public final class Cluster implements AutoCloseable {
     SortedMap<String, MemberRecord> living = records.living();
     Set<String> present = membership.present();
     Map<String, ControlAddress> unreported = new HashMap<>();
-    living.forEach(
-        (id, record) -> {
-          if (!present.contains(id) && !id.equals(nodeId)) {
-            unreported.put(id, MemberRecords.address(record).control());
-          }
-        });
+    living.forEach((id, record) -> {
+      if (!present.contains(id) && !id.equals(nodeId)) {
+        unreported.put(id, MemberRecords.address(record).control());
+      }
+    });
     probes.follow(present, unreported);
     List<Presence.Sighting> sightings = new ArrayList<>();
     living.forEach((id, record) -> sightings.add(sighting(id, record, present.contains(id))));

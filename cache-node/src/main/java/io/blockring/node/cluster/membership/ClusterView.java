@@ -155,12 +155,11 @@ public record ClusterView(
   public List<Member> previousOwners(long placementHash) {
     Set<Member> previousOwners = new LinkedHashSet<>();
     int slot = ring.slotOf(placementHash);
-    heldSlots.forEach(
-        (id, slots) -> {
-          if (slots.contains(slot)) {
-            addIfAsked(id, previousOwners);
-          }
-        });
+    heldSlots.forEach((id, slots) -> {
+      if (slots.contains(slot)) {
+        addIfAsked(id, previousOwners);
+      }
+    });
     for (Ring previous : previousRings) {
       previous.ownerOf(slot).ifPresent(owner -> addIfAsked(owner.id(), previousOwners));
     }

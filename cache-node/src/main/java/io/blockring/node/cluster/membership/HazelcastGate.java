@@ -103,16 +103,15 @@ final class HazelcastGate implements MemberSocketInterceptor {
       CompletableFuture<Boolean> verdict, Socket socket) {
     return verdict
         .completeOnTimeout(false, DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
-        .thenAccept(
-            isAdmitted -> {
-              try {
-                if (!isAdmitted) {
-                  socket.shutdownInput();
-                }
-              } catch (IOException e) {
-                // The socket is closed, so it has no input either.
-              }
-            });
+        .thenAccept(isAdmitted -> {
+          try {
+            if (!isAdmitted) {
+              socket.shutdownInput();
+            }
+          } catch (IOException e) {
+            // The socket is closed, so it has no input either.
+          }
+        });
   }
 
   private synchronized CompletableFuture<Boolean> enqueue(String challenge) {

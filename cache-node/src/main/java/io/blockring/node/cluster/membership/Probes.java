@@ -132,9 +132,8 @@ final class Probes {
         targets.values().stream()
             .filter(target -> !target.isCalled && now - target.dueNanos >= 0)
             .sorted(
-                Comparator.comparingLong(
-                    target ->
-                        target.dueNanos - now + (target.failures > 0 ? SILENCE.toNanos() : 0)))
+                Comparator.comparingLong(target ->
+                    target.dueNanos - now + (target.failures > 0 ? SILENCE.toNanos() : 0)))
             .toList();
     List<Call> calls = new ArrayList<>();
     for (Target target : waiting) {

@@ -225,12 +225,11 @@ public final class ClusterState implements AutoCloseable {
 
   /** Calls back after each change of a record of this kind, on the thread that made the change. */
   public void onChange(String kind, Runnable listener) {
-    onChange(
-        changed -> {
-          if (changed.stream().anyMatch(key -> key.kind().equals(kind))) {
-            listener.run();
-          }
-        });
+    onChange(changed -> {
+      if (changed.stream().anyMatch(key -> key.kind().equals(kind))) {
+        listener.run();
+      }
+    });
   }
 
   /**
@@ -507,11 +506,10 @@ public final class ClusterState implements AutoCloseable {
   /** Returns the records in these buckets that a peer with these stamps lacks. */
   List<StateRecord> lackedBy(Map<RecordKey, RecordStamp> theirs, BitSet buckets) {
     return in(contents.records, buckets)
-        .filter(
-            record -> {
-              RecordStamp their = theirs.get(record.key());
-              return their == null || record.compareWith(their) > 0;
-            })
+        .filter(record -> {
+          RecordStamp their = theirs.get(record.key());
+          return their == null || record.compareWith(their) > 0;
+        })
         .toList();
   }
 

@@ -108,7 +108,7 @@ final class GossipRounds {
     for (int i = 0; i < perTurn && (isNextTurn || !isLarge()); i++) {
       called.add(others.get((turn + i) % others.size()));
     }
-    return called;
+    return List.copyOf(called);
   }
 
   @GuardedBy("this")

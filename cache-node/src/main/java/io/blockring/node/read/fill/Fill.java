@@ -229,12 +229,11 @@ final class Fill {
 
     @Override
     public void leaveToExtent() {
-      end.thenAccept(
-          ended -> {
-            if (ended.isResident() && followers.get() > 0) {
-              TimerWheel.after(lag, this::close);
-            }
-          });
+      end.thenAccept(ended -> {
+        if (ended.isResident() && followers.get() > 0) {
+          TimerWheel.after(lag, this::close);
+        }
+      });
     }
 
     @Override

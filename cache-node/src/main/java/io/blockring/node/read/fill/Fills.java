@@ -507,11 +507,10 @@ public final class Fills {
     awaitingReaders.add(fill);
     TimerWheel.after(
         Duration.ofMillis(limits.lag().toMillis() / 2), () -> fill.joined.complete(false));
-    fill.joined.thenRun(
-        () -> {
-          awaitingReaders.remove(fill);
-          keep(fill, answer);
-        });
+    fill.joined.thenRun(() -> {
+      awaitingReaders.remove(fill);
+      keep(fill, answer);
+    });
   }
 
   /** Returns false when no buffer came free. */
@@ -633,19 +632,17 @@ public final class Fills {
     reservation
         .commit(
             fill.arriving.bytes(0, fill.block.length()), fill.checksums, fill.needsNoPageCache())
-        .whenComplete(
-            (isKept, error) -> {
-              if (error != null || !isKept) {
-                counters.unstored.increment();
-              } else {
-                // Only now is the source known, and the ring may have changed meanwhile.
-                store.setCopy(
-                    fill.block.key(),
-                    fill.ownTier() == TierName.PEER && !tiers.isOwner(fill.block));
-              }
-              reservation.close();
-              end(fill, answer);
-            });
+        .whenComplete((isKept, error) -> {
+          if (error != null || !isKept) {
+            counters.unstored.increment();
+          } else {
+            // Only now is the source known, and the ring may have changed meanwhile.
+            store.setCopy(
+                fill.block.key(), fill.ownTier() == TierName.PEER && !tiers.isOwner(fill.block));
+          }
+          reservation.close();
+          end(fill, answer);
+        });
   }
 
   private void end(Fill fill, Answer answer) {

@@ -50,11 +50,10 @@ final class FillingReply extends Reply {
   /** Any thread may call this. */
   private void progressed() {
     if (isPumpDue.compareAndSet(false, true)) {
-      connection.onLoop(
-          () -> {
-            isPumpDue.set(false);
-            pump();
-          });
+      connection.onLoop(() -> {
+        isPumpDue.set(false);
+        pump();
+      });
     }
   }
 

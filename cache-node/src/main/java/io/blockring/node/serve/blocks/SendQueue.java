@@ -112,11 +112,10 @@ final class SendQueue {
       long half = (scope.deadlineNanos() - System.nanoTime()) / 2;
       timer =
           connection.later(this::startWithoutPermit, Math.min(half, LONGEST_WAIT * timeoutNanos));
-      permit.afterWait(
-          () -> {
-            queued.decrement();
-            connection.onLoop(this::start);
-          });
+      permit.afterWait(() -> {
+        queued.decrement();
+        connection.onLoop(this::start);
+      });
     }
 
     boolean isWaiting() {

@@ -49,20 +49,18 @@ final class WriteExchange implements HttpConnection.Exchange {
     this.worker =
         Thread.ofVirtual()
             .name("write")
-            .unstarted(
-                () -> {
-                  WriteReply reply = service.write(caller, this::receive, progress);
-                  progress.end(reply);
-                  connection.onLoop(() -> end(reply));
-                });
+            .unstarted(() -> {
+              WriteReply reply = service.write(caller, this::receive, progress);
+              progress.end(reply);
+              connection.onLoop(() -> end(reply));
+            });
     if (request.hasRemaining()) {
       ask(request, new CompletableFuture<>());
     }
-    isFilled.thenAccept(
-        isWhole -> {
-          request.rewind().limit(isWhole ? request.capacity() : 0);
-          worker.start();
-        });
+    isFilled.thenAccept(isWhole -> {
+      request.rewind().limit(isWhole ? request.capacity() : 0);
+      worker.start();
+    });
   }
 
   private void receive(ByteBuffer target) throws IOException {

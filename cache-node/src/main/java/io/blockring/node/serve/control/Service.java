@@ -36,9 +36,8 @@ public class Service implements BindableService {
     methods.addMethod(
         method,
         CallCheck.KEEP_ALIVES.containsKey(method.getFullMethodName())
-            ? ServerCalls.asyncServerStreamingCall(
-                (request, reply) ->
-                    answer(reply, () -> OpenCall.withKeepAlives(() -> handler.answer(request))))
+            ? ServerCalls.asyncServerStreamingCall((request, reply) ->
+                answer(reply, () -> OpenCall.withKeepAlives(() -> handler.answer(request))))
             : ServerCalls.asyncUnaryCall(
                 (request, reply) -> answer(reply, () -> handler.answer(request))));
     return this;

@@ -219,13 +219,12 @@ public final class ConnectionLimit {
     try {
       channel
           .eventLoop()
-          .execute(
-              () -> {
-                if (channel.isOpen()) {
-                  channel.config().setOption(ChannelOption.SO_LINGER, 0);
-                  channel.unsafe().close(channel.voidPromise());
-                }
-              });
+          .execute(() -> {
+            if (channel.isOpen()) {
+              channel.config().setOption(ChannelOption.SO_LINGER, 0);
+              channel.unsafe().close(channel.voidPromise());
+            }
+          });
     } catch (RejectedExecutionException e) {
       // The loop has ended, and closed its channels before.
     }

@@ -311,11 +311,10 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
     if (isCorked) {
       cork(false);
     }
-    written.addListener(
-        done -> {
-          hasWritten = true;
-          end.accept(done.isSuccess());
-        });
+    written.addListener(done -> {
+      hasWritten = true;
+      end.accept(done.isSuccess());
+    });
   }
 
   /**
@@ -372,12 +371,11 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
    */
   final void nextTurn(Runnable step, Consumer<Boolean> end) {
     later(step, 0)
-        .addListener(
-            turn -> {
-              if (turn.isCancelled()) {
-                end.accept(false);
-              }
-            });
+        .addListener(turn -> {
+          if (turn.isCancelled()) {
+            end.accept(false);
+          }
+        });
   }
 
   /** Runs a step on the event loop, from any thread. After the loop has ended, runs it here. */

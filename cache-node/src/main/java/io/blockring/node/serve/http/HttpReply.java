@@ -117,11 +117,10 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
 
   /** Like {@link #continueWithoutPermit}, but the step waits for its turn in the pool of reads. */
   public void continueOnThread(Step step) {
-    continueWithoutPermit(
-        () -> {
-          acquire(port.pool, 1);
-          step.run();
-        });
+    continueWithoutPermit(() -> {
+      acquire(port.pool, 1);
+      step.run();
+    });
   }
 
   /**
@@ -503,13 +502,11 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
 
     boolean areLast = committed + bytes == length;
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    connection.onLoop(
-        () ->
-            send.accept(
-                isWhole -> {
-                  isSent = isWhole && areLast;
-                  ended.complete(isWhole);
-                }));
+    connection.onLoop(() ->
+        send.accept(isWhole -> {
+          isSent = isWhole && areLast;
+          ended.complete(isWhole);
+        }));
     return ended.join();
   }
 
@@ -556,13 +553,12 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
     awaitReader();
     ByteBuf head = isBegun ? null : head();
 
-    connection.onLoop(
-        () -> {
-          if (head != null) {
-            connection.writeHead(head);
-          }
-          connection.write(piece, true, isWritten -> written(isWritten, isEnd, lent));
-        });
+    connection.onLoop(() -> {
+      if (head != null) {
+        connection.writeHead(head);
+      }
+      connection.write(piece, true, isWritten -> written(isWritten, isEnd, lent));
+    });
   }
 
   private void written(boolean isWritten, boolean isEnd, @Nullable ByteBuffer lent) {

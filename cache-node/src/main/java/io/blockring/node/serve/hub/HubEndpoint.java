@@ -96,11 +96,10 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
     // Anybody can make up tokens, so the shares are those of the addresses.
     reply.askedBy(ApiKey.ANYONE.name());
     reply.connection().admit(Role.READER, ApiKey.ANYONE.name());
-    reply.continueWithoutPermit(
-        () -> {
-          answerOnThread(line, head, reply);
-          reply.count(Outcome.OK);
-        });
+    reply.continueWithoutPermit(() -> {
+      answerOnThread(line, head, reply);
+      reply.count(Outcome.OK);
+    });
   }
 
   private void answerOnThread(HttpHead.RequestLine line, HttpHead head, HubReply reply)

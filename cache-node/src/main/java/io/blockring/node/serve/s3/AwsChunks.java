@@ -82,9 +82,8 @@ final class AwsChunks {
     }
     String given = Objects.toString(trailers.remove(TRAILER_SIGNATURE), "");
     if (signatures != null && !trailers.isEmpty()) {
-      trailers.forEach(
-          (name, value) ->
-              sha256.update((name + ":" + value + "\n").getBytes(StandardCharsets.ISO_8859_1)));
+      trailers.forEach((name, value) ->
+          sha256.update((name + ":" + value + "\n").getBytes(StandardCharsets.ISO_8859_1)));
       signatures.checkTrailers(sha256.digest(), given);
     }
     return trailers;

@@ -140,10 +140,9 @@ enum WriteOperation {
   private static boolean isPlaceholder(S3Request.Parameter parameter, S3Request request) {
     return request.parameter("x-amz-sdk-checksum-algorithm") != null
         && Stream.of(ObjectChecksum.Algorithm.values())
-            .anyMatch(
-                algorithm ->
-                    algorithm.header().equalsIgnoreCase(parameter.name())
-                        && algorithm.begin().value().equals(parameter.value()));
+            .anyMatch(algorithm ->
+                algorithm.header().equalsIgnoreCase(parameter.name())
+                    && algorithm.begin().value().equals(parameter.value()));
   }
 
   private static void add(String given, String value, Map<String, String> headers)

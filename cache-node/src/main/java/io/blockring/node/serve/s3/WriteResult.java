@@ -71,12 +71,11 @@ record WriteResult(int status, Map<String, String> headers, Element document) {
   /** Sets the status and the headers of the client's answer. */
   void begin(S3Reply reply) {
     reply.begin(status).header("ETag", headers.getOrDefault("etag", ""));
-    headers.forEach(
-        (name, value) -> {
-          if (PASSED.matcher(name).matches()) {
-            reply.header(name, value);
-          }
-        });
+    headers.forEach((name, value) -> {
+      if (PASSED.matcher(name).matches()) {
+        reply.header(name, value);
+      }
+    });
   }
 
   /** Gives this answer to the client, with the volume's names in place of the bucket's. */

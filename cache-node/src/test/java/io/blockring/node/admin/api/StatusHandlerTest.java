@@ -26,11 +26,9 @@ class StatusHandlerTest {
 
   private List<String> lines() {
     return StatusHandler.causes(StatusHandler.merged(byNode)).stream()
-        .map(
-            one ->
-                "%s %s %s %s"
-                    .formatted(
-                        one.getSeverity(), one.getCode(), one.getSubject(), one.getNodesList()))
+        .map(one ->
+            "%s %s %s %s"
+                .formatted(one.getSeverity(), one.getCode(), one.getSubject(), one.getNodesList()))
         .toList();
   }
 

@@ -559,10 +559,9 @@ class AdminServerTest {
   void requests_beyond_a_share_wait_until_their_deadline_and_metrics_do_not() throws Exception {
     var waiting =
         java.util.stream.IntStream.range(0, RequestKind.REQUESTS.limit)
-            .mapToObj(
-                i ->
-                    client.sendAsync(
-                        request("/api/v1/stuck").build(), HttpResponse.BodyHandlers.ofString()))
+            .mapToObj(i ->
+                client.sendAsync(
+                    request("/api/v1/stuck").build(), HttpResponse.BodyHandlers.ofString()))
             .toList();
     Permits requests = server.pools().getFirst();
     Eventually.within(
@@ -607,9 +606,8 @@ class AdminServerTest {
   void a_port_in_use_is_named() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       try (AdminServer blocked = node.server()) {
-        assertThatThrownBy(
-                () ->
-                    blocked.start("127.0.0.1", taken.getLocalPort(), new ReadHealth(Runnable::run)))
+        assertThatThrownBy(() ->
+                blocked.start("127.0.0.1", taken.getLocalPort(), new ReadHealth(Runnable::run)))
             .isInstanceOf(IOException.class)
             .hasMessageStartingWith(
                 "admin port " + taken.getLocalPort() + " on 127.0.0.1 cannot be opened: ");

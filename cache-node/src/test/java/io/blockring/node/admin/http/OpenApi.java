@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.networknt.schema.InputFormat;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import java.io.IOException;
@@ -80,7 +81,13 @@ public final class OpenApi {
     // The file lets answers gain fields, for the sake of clients. Here it must name every field.
     JsonNode strict = schema.deepCopy();
     close(strict);
-    return SCHEMAS.getSchema(strict).validate(value).stream().map(Object::toString).toList();
+    // The validator has a Jackson of its own, so it gets texts.
+    return SCHEMAS
+        .getSchema(strict.toString(), InputFormat.JSON)
+        .validate(value.toString(), InputFormat.JSON)
+        .stream()
+        .map(Object::toString)
+        .toList();
   }
 
   private static void close(JsonNode schema) {

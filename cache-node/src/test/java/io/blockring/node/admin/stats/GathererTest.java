@@ -120,17 +120,15 @@ class GathererTest {
     List<Gatherer.Gathered> answers = new java.util.concurrent.CopyOnWriteArrayList<>();
     List<Thread> threads =
         IntStream.range(0, 20)
-            .mapToObj(
-                i ->
-                    Thread.ofVirtual()
-                        .start(
-                            () -> {
-                              try {
-                                answers.add(gatherer.recent());
-                              } catch (InterruptedException e) {
-                                Thread.currentThread().interrupt();
-                              }
-                            }))
+            .mapToObj(i ->
+                Thread.ofVirtual()
+                    .start(() -> {
+                      try {
+                        answers.add(gatherer.recent());
+                      } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                      }
+                    }))
             .toList();
     while (asked.get() == 0) {
       Thread.onSpinWait();

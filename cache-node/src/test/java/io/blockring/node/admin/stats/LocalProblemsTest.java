@@ -125,14 +125,13 @@ class LocalProblemsTest {
     try (BlockStore store = store(floor)) {
       assertThat(of(store).at(now))
           .singleElement()
-          .satisfies(
-              problem -> {
-                assertThat(problem.getCode()).isEqualTo("disk_full");
-                assertThat(problem.getSeverity()).isEqualTo(Health.DEGRADED);
-                assertThat(problem.getSubject()).isEqualTo("gpu-01");
-                assertThat(problem.getMessage())
-                    .contains(directory + " is full", "iB free", "freeSpaceFloor is 1.0 EiB");
-              });
+          .satisfies(problem -> {
+            assertThat(problem.getCode()).isEqualTo("disk_full");
+            assertThat(problem.getSeverity()).isEqualTo(Health.DEGRADED);
+            assertThat(problem.getSubject()).isEqualTo("gpu-01");
+            assertThat(problem.getMessage())
+                .contains(directory + " is full", "iB free", "freeSpaceFloor is 1.0 EiB");
+          });
     }
   }
 
@@ -142,12 +141,11 @@ class LocalProblemsTest {
     try (BlockStore store = store(0)) {
       assertThat(of(store).at(now))
           .singleElement()
-          .satisfies(
-              problem -> {
-                assertThat(problem.getCode()).isEqualTo("budget_spent");
-                assertThat(problem.getSeverity()).isEqualTo(Health.READERS_AFFECTED);
-                assertThat(problem.getMessage()).isEqualTo(spent.getFirst());
-              });
+          .satisfies(problem -> {
+            assertThat(problem.getCode()).isEqualTo("budget_spent");
+            assertThat(problem.getSeverity()).isEqualTo(Health.READERS_AFFECTED);
+            assertThat(problem.getMessage()).isEqualTo(spent.getFirst());
+          });
     }
   }
 

@@ -456,12 +456,11 @@ class HandoffTest {
     Map<Block, List<HandoffNode>> kept = fillReplicas(16);
     nodes.get(1).cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving) && isOneRing());
-    kept.forEach(
-        (block, before) -> {
-          if (before.contains(leaving)) {
-            assertThat(owners(block)).hasSize(2).doesNotContain(leaving).allMatch(block::isAt);
-          }
-        });
+    kept.forEach((block, before) -> {
+      if (before.contains(leaving)) {
+        assertThat(owners(block)).hasSize(2).doesNotContain(leaving).allMatch(block::isAt);
+      }
+    });
     awaitAllReplicated(kept.keySet());
   }
 

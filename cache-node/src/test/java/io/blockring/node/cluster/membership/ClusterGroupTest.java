@@ -87,9 +87,8 @@ class ClusterGroupTest {
     String ring = nodes.get(0).cluster().view().ring().fingerprint();
     nodes.get(0).cluster().setBypass("models", Long.MAX_VALUE);
     Duration bypass =
-        await(
-            () ->
-                nodes.stream().allMatch(n -> n.cluster().view().bypasses().containsKey("models")));
+        await(() ->
+            nodes.stream().allMatch(n -> n.cluster().view().bypasses().containsKey("models")));
     System.out.printf("bypass on all nodes after %s%n", bypass);
 
     TestNode dead = nodes.remove(0);
@@ -157,13 +156,10 @@ class ClusterGroupTest {
             .config("evil", () -> List.of(target));
     config.setProperty("hazelcast.max.join.seconds", "1");
     // On a busy machine the intruder may give up before its first connection.
-    await(
-        () -> {
-          assertThat(membersMetBy(config, unproved))
-              .as("who would store the stranger's maps")
-              .isZero();
-          return !tries.isEmpty();
-        });
+    await(() -> {
+      assertThat(membersMetBy(config, unproved)).as("who would store the stranger's maps").isZero();
+      return !tries.isEmpty();
+    });
 
     for (Socket socket : silent) {
       try (socket) {

@@ -27,10 +27,9 @@ class HazelcastGroupTest {
     assertThat(config.getUserCodeDeploymentConfig().isEnabled()).isFalse();
     assertThat(config.getSerializationConfig().getJavaSerializationFilterConfig())
         .satisfies(filter -> assertThat(filter.isDefaultsDisabled()).isTrue())
-        .satisfies(
-            filter ->
-                assertThat(filter.getWhitelist().getPrefixes())
-                    .containsExactlyInAnyOrder("com.hazelcast.", "java.lang.", "java.util.", "["));
+        .satisfies(filter ->
+            assertThat(filter.getWhitelist().getPrefixes())
+                .containsExactlyInAnyOrder("com.hazelcast.", "java.lang.", "java.util.", "["));
 
     AdvancedNetworkConfig network = config.getAdvancedNetworkConfig();
     assertThat(network.isEnabled()).isTrue();

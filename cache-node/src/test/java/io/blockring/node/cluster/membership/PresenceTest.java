@@ -107,18 +107,11 @@ class PresenceTest {
 
   private static List<Presence.Sighting> lostButAwaitingOnlyThird(boolean wasHeard) {
     return IntStream.range(0, 20)
-        .mapToObj(
-            i ->
-                i < 3
-                    ? new Presence.Sighting(
-                        "n" + i,
-                        1,
-                        false,
-                        true,
-                        wasHeard ? Long.valueOf(at(-60)) : null,
-                        false,
-                        i == 2)
-                    : present("n" + i))
+        .mapToObj(i ->
+            i < 3
+                ? new Presence.Sighting(
+                    "n" + i, 1, false, true, wasHeard ? Long.valueOf(at(-60)) : null, false, i == 2)
+                : present("n" + i))
         .toList();
   }
 
@@ -147,12 +140,11 @@ class PresenceTest {
     }
     List<Presence.Sighting> sightings = new ArrayList<>();
     IntStream.range(0, all)
-        .forEach(
-            i ->
-                sightings.add(
-                    i < lost
-                        ? new Presence.Sighting("n" + i, 1, false, true, at(-60), false, true)
-                        : present("n" + i)));
+        .forEach(i ->
+            sightings.add(
+                i < lost
+                    ? new Presence.Sighting("n" + i, 1, false, true, at(-60), false, true)
+                    : present("n" + i)));
     update(second, sightings);
     return presence.of("n0", at(second));
   }

@@ -157,14 +157,13 @@ final class SimulatedFleet implements AutoCloseable {
 
   private void begin(Runnable talk) {
     running++;
-    threads.execute(
-        () -> {
-          try {
-            talk.run();
-          } finally {
-            pauses.release();
-          }
-        });
+    threads.execute(() -> {
+      try {
+        talk.run();
+      } finally {
+        pauses.release();
+      }
+    });
   }
 
   private void sleep(long ticks) throws IOException {

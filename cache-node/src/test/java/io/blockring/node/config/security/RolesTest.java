@@ -375,10 +375,9 @@ class RolesTest {
     if (isControl) {
       try (MemberClient client = new MemberClient(credentials, ControlClient.SILENCE)) {
         return String.valueOf(
-            catchThrowable(
-                () ->
-                    client.topology(
-                        new ControlAddress(HOST, port), Topology.getDefaultInstance(), DEADLINE)));
+            catchThrowable(() ->
+                client.topology(
+                    new ControlAddress(HOST, port), Topology.getDefaultInstance(), DEADLINE)));
       }
     }
     try (PeerClient client = new PeerClient(PeerSettings.of(DEADLINE), credentials, (_, _) -> {})) {

@@ -133,14 +133,13 @@ public final class FakeOrigin implements Origin {
             .filter(object -> object.getKey().startsWith(prefix))
             .sorted(Map.Entry.comparingByKey())
             .limit(maxKeys)
-            .map(
-                object ->
-                    new ListPage.Entry(
-                        object.getKey(),
-                        false,
-                        object.getValue().bytes().length,
-                        object.getValue().etag(),
-                        0))
+            .map(object ->
+                new ListPage.Entry(
+                    object.getKey(),
+                    false,
+                    object.getValue().bytes().length,
+                    object.getValue().etag(),
+                    0))
             .toList();
     return new ListPage(entries, "");
   }

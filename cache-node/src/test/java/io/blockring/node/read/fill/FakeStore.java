@@ -103,16 +103,15 @@ public final class FakeStore implements BlockStore {
           ByteBuffer block, CellChecksums cells, boolean isDirect) {
         directCommits.addAndGet(isDirect ? 1 : 0);
         commits.incrementAndGet();
-        return disk.thenApply(
-            isKept -> {
-              if (isKept) {
-                byte[] copy = new byte[block.remaining()];
-                block.get(block.position(), copy);
-                setCopy(key, isCopy);
-                blocks.put(key, copy);
-              }
-              return isKept;
-            });
+        return disk.thenApply(isKept -> {
+          if (isKept) {
+            byte[] copy = new byte[block.remaining()];
+            block.get(block.position(), copy);
+            setCopy(key, isCopy);
+            blocks.put(key, copy);
+          }
+          return isKept;
+        });
       }
 
       @Override

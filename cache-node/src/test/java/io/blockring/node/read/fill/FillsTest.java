@@ -239,12 +239,11 @@ class FillsTest {
     assertThat(read(0, 0, BLOCK)).isEqualTo(slice(0, BLOCK));
     gate.countDown();
     // Any one of the seven may be the fill that waits for another's buffer.
-    await(
-        () -> {
-          List<Filling> ended = waiting.stream().filter(one -> one.outcome() != null).toList();
-          ended.forEach(Filling::close);
-          return ended.size() == waiting.size();
-        });
+    await(() -> {
+      List<Filling> ended = waiting.stream().filter(one -> one.outcome() != null).toList();
+      ended.forEach(Filling::close);
+      return ended.size() == waiting.size();
+    });
     assertThat(waiting).allMatch(filling -> filling.outcome() instanceof Answer.Complete);
   }
 

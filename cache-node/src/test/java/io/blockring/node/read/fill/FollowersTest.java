@@ -338,14 +338,13 @@ class FollowersTest {
   private static CompletableFuture<Answer> later(Callable<Answer> read) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                answer.complete(read.call());
-              } catch (Exception e) {
-                answer.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            answer.complete(read.call());
+          } catch (Exception e) {
+            answer.completeExceptionally(e);
+          }
+        });
     return answer;
   }
 

@@ -71,11 +71,10 @@ class BlockPortLimitsTest {
         PortFixture.eventually("connected", () -> fixture.port.connections().size() == 1);
         Connection connection = (Connection) fixture.port.connections().getFirst();
         CountDownLatch standsStill = new CountDownLatch(1);
-        connection.onLoop(
-            () -> {
-              standsStill.countDown();
-              awaitQuietly(goesOn);
-            });
+        connection.onLoop(() -> {
+          standsStill.countDown();
+          awaitQuietly(goesOn);
+        });
         standsStill.await();
         reader.send(PortFixture.request(OBJECT, 0));
         reader.close();

@@ -466,14 +466,13 @@ class BlockPortReadTest {
   private CompletableFuture<Answer> readLater(BlockRange range, ByteSink sink) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     Thread.ofVirtual()
-        .start(
-            () -> {
-              try {
-                answer.complete(read(Kind.READ, range, sink));
-              } catch (IOException | RuntimeException e) {
-                answer.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            answer.complete(read(Kind.READ, range, sink));
+          } catch (IOException | RuntimeException e) {
+            answer.completeExceptionally(e);
+          }
+        });
     return answer;
   }
 

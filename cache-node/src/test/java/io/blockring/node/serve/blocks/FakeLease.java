@@ -112,19 +112,18 @@ final class FakeLease implements BlockLease {
       int offset, int length, boolean isVerified, ByteBudget.@Nullable Loan loan) {
     requireOpen();
     script.loadAsked.countDown();
-    return script.loading.thenCompose(
-        _ -> {
-          if (script.isCorrupt || script.isHeaderCorrupt) {
-            return CompletableFuture.failedFuture(corrupt());
-          }
-          int bytes = Math.min(length, script.loadBytes);
-          script.readBytes.addAndGet(bytes);
-          buffers.incrementAndGet();
-          return CompletableFuture.completedFuture(
-              new Loaded(
-                  ByteBuffer.allocateDirect(bytes).put(0, script.content, offset, bytes),
-                  buffers::decrementAndGet));
-        });
+    return script.loading.thenCompose(_ -> {
+      if (script.isCorrupt || script.isHeaderCorrupt) {
+        return CompletableFuture.failedFuture(corrupt());
+      }
+      int bytes = Math.min(length, script.loadBytes);
+      script.readBytes.addAndGet(bytes);
+      buffers.incrementAndGet();
+      return CompletableFuture.completedFuture(
+          new Loaded(
+              ByteBuffer.allocateDirect(bytes).put(0, script.content, offset, bytes),
+              buffers::decrementAndGet));
+    });
   }
 
   @Override

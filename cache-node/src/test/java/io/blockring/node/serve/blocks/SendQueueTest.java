@@ -244,18 +244,17 @@ class SendQueueTest {
             "",
             id -> copier.filter(member -> member.id().equals(id)));
     FutureTask<byte[]> read =
-        new FutureTask<>(
-            () -> {
-              ByteBuffer bytes = ByteBuffer.allocate(BLOCK.length());
-              assertThat(
-                      client.read(
-                          question,
-                          BLOCK,
-                          new ByteSink.IntoBuffer(bytes),
-                          ReadScope.forReader(600_000)))
-                  .isEqualTo(new Answer.Complete());
-              return bytes.array();
-            });
+        new FutureTask<>(() -> {
+          ByteBuffer bytes = ByteBuffer.allocate(BLOCK.length());
+          assertThat(
+                  client.read(
+                      question,
+                      BLOCK,
+                      new ByteSink.IntoBuffer(bytes),
+                      ReadScope.forReader(600_000)))
+              .isEqualTo(new Answer.Complete());
+          return bytes.array();
+        });
     Thread.ofVirtual().start(read);
     return read;
   }

@@ -440,12 +440,11 @@ class ControlPortTest {
     CountDownLatch gate = new CountDownLatch(1);
     origin.gate = gate;
     Thread.ofVirtual()
-        .start(
-            () -> {
-              // Real time, because what it outlasts is: the caller's timeout with a silent node.
-              LockSupport.parkNanos(Duration.ofMillis(3_500).toNanos());
-              gate.countDown();
-            });
+        .start(() -> {
+          // Real time, because what it outlasts is: the caller's timeout with a silent node.
+          LockSupport.parkNanos(Duration.ofMillis(3_500).toNanos());
+          gate.countDown();
+        });
     assertThat(open("slow").size()).isEqualTo(7);
   }
 
@@ -569,9 +568,8 @@ class ControlPortTest {
     assertThat(kept.getDone()).isEqualTo(1);
     assertThat(kept.getDoneBytes()).isEqualTo(VOLUME.blockBytes());
     assertThat(kept.getAbsent()).isEqualTo(1);
-    assertThatThrownBy(
-            () ->
-                client.keepBlocks(address, version, both, KeepBlocksRequest.Action.NONE, DEADLINE))
+    assertThatThrownBy(() ->
+            client.keepBlocks(address, version, both, KeepBlocksRequest.Action.NONE, DEADLINE))
         .isInstanceOf(ControlException.class)
         .hasMessageContaining("PIN, UNPIN, EVICT");
 

@@ -274,12 +274,11 @@ class FairCallsTest {
   @Test
   void a_caller_that_never_takes_its_answer_loses_its_connection() throws Exception {
     start(16, Duration.ofSeconds(2));
-    stallUntilDisconnected(
-        channel -> {
-          var call = begin(channel, ControlGrpc.getGetTopologyMethod(), new ArrayList<>());
-          call.sendMessage(TopologyRequest.getDefaultInstance());
-          call.halfClose();
-        });
+    stallUntilDisconnected(channel -> {
+      var call = begin(channel, ControlGrpc.getGetTopologyMethod(), new ArrayList<>());
+      call.sendMessage(TopologyRequest.getDefaultInstance());
+      call.halfClose();
+    });
   }
 
   /** Tries until the call gets in: on a busy machine the short timeout may end the handshake. */

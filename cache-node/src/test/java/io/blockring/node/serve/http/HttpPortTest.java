@@ -66,11 +66,10 @@ class HttpPortTest {
           @Override
           protected HttpConnection accept(DuplexChannel socket) {
             Silent connection = new Silent(this, socket);
-            connection.onLoop(
-                () -> {
-                  frozen.complete(connection);
-                  thaw.join();
-                });
+            connection.onLoop(() -> {
+              frozen.complete(connection);
+              thaw.join();
+            });
             return connection;
           }
         };
@@ -95,11 +94,10 @@ class HttpPortTest {
           @Override
           protected HttpConnection accept(DuplexChannel socket) {
             Silent connection = new Silent(this, socket);
-            connection.onLoop(
-                () -> {
-                  socket.eventLoop().shutdownGracefully(0, 1, TimeUnit.SECONDS);
-                  takeTurns(connection, ended);
-                });
+            connection.onLoop(() -> {
+              socket.eventLoop().shutdownGracefully(0, 1, TimeUnit.SECONDS);
+              takeTurns(connection, ended);
+            });
             return connection;
           }
         };

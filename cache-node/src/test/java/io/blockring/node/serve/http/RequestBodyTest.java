@@ -87,12 +87,11 @@ class RequestBodyTest {
     put("Expect: 100-continue\r\nContent-Length: " + content.length, "");
     RequestBody body = bodies.take();
     FutureTask<byte[]> sender =
-        new FutureTask<>(
-            () -> {
-              byte[] interim = socket.getInputStream().readNBytes(25);
-              socket.getOutputStream().write(content);
-              return interim;
-            });
+        new FutureTask<>(() -> {
+          byte[] interim = socket.getInputStream().readNBytes(25);
+          socket.getOutputStream().write(content);
+          return interim;
+        });
     Thread.ofVirtual().start(sender);
     byte[] read = new byte[content.length];
     read[0] = (byte) body.read();

@@ -26,22 +26,23 @@ final class BucketLine implements AutoCloseable {
   /** Changes each piece of a request, which has one character for each byte. */
   volatile UnaryOperator<String> editRequest = request -> request;
 
+  volatile UnaryOperator<String> editAnswer = answer -> answer;
+
   /** Gets the request line when the bucket answers; false cuts the connection. */
   volatile Predicate<String> passesAnswer = _ -> true;
 
   private final ServerSocket server = new ServerSocket(0, 256, InetAddress.getLoopbackAddress());
 
   BucketLine(int bucketPort) throws IOException {
-    Thread.startVirtualThread(
-        () -> {
-          try {
-            while (true) {
-              connect(server.accept(), new Socket(server.getInetAddress(), bucketPort));
-            }
-          } catch (IOException e) {
-            // The line was closed.
-          }
-        });
+    Thread.startVirtualThread(() -> {
+      try {
+        while (true) {
+          connect(server.accept(), new Socket(server.getInetAddress(), bucketPort));
+        }
+      } catch (IOException e) {
+        // The line was closed.
+      }
+    });
   }
 
   int port() {
@@ -62,27 +63,26 @@ final class BucketLine implements AutoCloseable {
           }
           return editRequest.apply(text);
         });
-    copy(bucket, node, text -> passesAnswer.test(last.get()) ? text : "");
+    copy(bucket, node, text -> passesAnswer.test(last.get()) ? editAnswer.apply(text) : "");
   }
 
   private static void copy(Socket from, Socket to, UnaryOperator<String> passed) {
-    Thread.startVirtualThread(
-        () -> {
-          try (from;
-              to) {
-            to.setTcpNoDelay(true);
-            byte[] bytes = new byte[65_536];
-            for (int count; (count = from.getInputStream().read(bytes)) > 0; ) {
-              String text = passed.apply(new String(bytes, 0, count, StandardCharsets.ISO_8859_1));
-              if (text.isEmpty()) {
-                return;
-              }
-              to.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
-            }
-          } catch (IOException e) {
-            // One side has closed.
+    Thread.startVirtualThread(() -> {
+      try (from;
+          to) {
+        to.setTcpNoDelay(true);
+        byte[] bytes = new byte[65_536];
+        for (int count; (count = from.getInputStream().read(bytes)) > 0; ) {
+          String text = passed.apply(new String(bytes, 0, count, StandardCharsets.ISO_8859_1));
+          if (text.isEmpty()) {
+            return;
           }
-        });
+          to.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
+        }
+      } catch (IOException e) {
+        // One side has closed.
+      }
+    });
   }
 
   @Override

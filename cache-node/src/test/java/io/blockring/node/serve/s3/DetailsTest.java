@@ -259,10 +259,11 @@ class DetailsTest {
             200,
             Map.of(),
             """
-        <ListVersionsResult><IsTruncated>true</IsTruncated><NextKeyMarker>prod/k</NextKeyMarker>
-        <DeleteMarker><Key>prod/k</Key><VersionId>2</VersionId><IsLatest>true</IsLatest></DeleteMarker>
-        <Version><Key>prod/k</Key><VersionId>1</VersionId><Owner><ID>acme</ID></Owner></Version>
-        <CommonPrefixes><Prefix>prod/d/</Prefix></CommonPrefixes></ListVersionsResult>"""));
+            <ListVersionsResult><IsTruncated>true</IsTruncated><NextKeyMarker>prod/k</NextKeyMarker>
+            <DeleteMarker><Key>prod/k</Key><VersionId>2</VersionId><IsLatest>true</IsLatest></DeleteMarker>
+            <Version><Key>prod/k</Key><VersionId>1</VersionId><Owner><ID>acme</ID></Owner></Version>
+            <CommonPrefixes><Prefix>prod/d/</Prefix></CommonPrefixes></ListVersionsResult>\
+            """));
     assertThat(http.get("/models?versions&delimiter=/&key-marker=a").text())
         .containsSubsequence(
             "<NextKeyMarker>k<",

@@ -261,10 +261,9 @@ class S3SdkTest {
             .build()) {
       URL url =
           presigner
-              .presignGetObject(
-                  p ->
-                      p.signatureDuration(Duration.ofMinutes(5))
-                          .getObjectRequest(g -> g.bucket("models").key("a b")))
+              .presignGetObject(p ->
+                  p.signatureDuration(Duration.ofMinutes(5))
+                      .getObjectRequest(g -> g.bucket("models").key("a b")))
               .url();
       assertThat(open(url).getInputStream().readAllBytes()).isEqualTo(cells.bytes(0, 1000));
       URL changed = URI.create(url.toString().replace("a%20b", "a%20c")).toURL();

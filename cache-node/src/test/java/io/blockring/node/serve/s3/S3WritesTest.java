@@ -177,17 +177,17 @@ class S3WritesTest {
         Files.writeString(
             SecretFile.recreate(folder.resolve(id + ".yaml")),
             """
-        security: {keysFile: %1$s/keys}
-        timeouts: {peer: 30s}
-        store: {disks: [{path: %1$s/%2$s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
-        credentials: {own: {file: %1$s/credentials}}
-        volumes:
-          data: {origin: {url: 's3://bucket/prod', %3$s}, freshness: immutable, writable: true}
-          inner: {origin: {url: 's3://bucket/prod/ann/inner', %3$s}, writable: true}
-          all: {origin: {url: 's3://bucket', %3$s}, freshness: immutable}
-          kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: cached,
-                 blockBytes: 512KiB}
-        """
+            security: {keysFile: %1$s/keys}
+            timeouts: {peer: 30s}
+            store: {disks: [{path: %1$s/%2$s/disk, budget: 256MiB, freeSpaceFloor: 0}]}
+            credentials: {own: {file: %1$s/credentials}}
+            volumes:
+              data: {origin: {url: 's3://bucket/prod', %3$s}, freshness: immutable, writable: true}
+              inner: {origin: {url: 's3://bucket/prod/ann/inner', %3$s}, writable: true}
+              all: {origin: {url: 's3://bucket', %3$s}, freshness: immutable}
+              kept: {origin: {url: 's3://bucket/kept', %3$s}, freshness: immutable, writable: cached,
+                     blockBytes: 512KiB}
+            """
                 .formatted(folder, id, origin));
     Stream<String> flags = Stream.of("--config=" + settings, "--node.id=" + id);
     return closing(
@@ -198,6 +198,7 @@ class S3WritesTest {
   @AfterEach
   void mend() {
     line.editRequest = request -> request;
+    line.editAnswer = answer -> answer;
     line.beforeRequest = _ -> {};
     line.passesAnswer = _ -> true;
   }
@@ -305,6 +306,24 @@ class S3WritesTest {
   }
 
   @Test
+  void a_marker_without_an_etag_gets_its_chmod_as_the_put_of_a_new_key() throws Exception {
+    assertThat(send(ANN, mkdir("bare/", "1001:100:700"))).isEqualTo(Status.DONE);
+    List<String> puts = new CopyOnWriteArrayList<>();
+    line.editAnswer = answer -> answer.replaceFirst("(?im)^etag:.*\r\n", "");
+    line.editRequest =
+        request -> {
+          if (request.matches("(?s)PUT \\S*/bare/ .*")) {
+            puts.add(request);
+          }
+          return request;
+        };
+
+    send(ANN, chmod("bare/", "1001:100:750"));
+
+    assertThat(puts).singleElement().asString().containsIgnoringCase("if-none-match: *");
+  }
+
+  @Test
   void no_chmod_of_the_old_owner_undoes_a_chown() throws Exception {
     assertThat(send(ANN, mkdir("seized/", "1001:100:700"))).isEqualTo(Status.DONE);
     CountDownLatch racing = new CountDownLatch(4);
@@ -313,14 +332,13 @@ class S3WritesTest {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < 4; i++) {
         var _ =
-            threads.submit(
-                () -> {
-                  while (!isOver.get()) {
-                    send(ANN, chmod("seized/", "1001:100:700"));
-                    racing.countDown();
-                  }
-                  return null;
-                });
+            threads.submit(() -> {
+              while (!isOver.get()) {
+                send(ANN, chmod("seized/", "1001:100:700"));
+                racing.countDown();
+              }
+              return null;
+            });
       }
       try {
         racing.await();
@@ -415,28 +433,26 @@ class S3WritesTest {
     delete(two, "audited/a", "audited/b");
 
     List<String> lines = new ArrayList<>();
-    awaitTrue(
-        () -> {
-          var connection =
-              URI.create(
-                      "http://127.0.0.1:"
-                          + first.address.adminPort()
-                          + "/api/v1/audit?path=/data/audited")
-                  .toURL()
-                  .openConnection(Proxy.NO_PROXY);
-          connection.setRequestProperty("Authorization", "Bearer " + SECRET);
-          lines.clear();
-          for (var entry :
-              new ObjectMapper().readTree(connection.getInputStream()).path("entries")) {
-            lines.add(
-                String.join(
-                    " ",
-                    Stream.of("node", "key", "action", "path", "size", "outcome")
-                        .map(field -> entry.path(field).asText())
-                        .toList()));
-          }
-          return lines.size() >= 5;
-        });
+    awaitTrue(() -> {
+      var connection =
+          URI.create(
+                  "http://127.0.0.1:"
+                      + first.address.adminPort()
+                      + "/api/v1/audit?path=/data/audited")
+              .toURL()
+              .openConnection(Proxy.NO_PROXY);
+      connection.setRequestProperty("Authorization", "Bearer " + SECRET);
+      lines.clear();
+      for (var entry : new ObjectMapper().readTree(connection.getInputStream()).path("entries")) {
+        lines.add(
+            String.join(
+                " ",
+                Stream.of("node", "key", "action", "path", "size", "outcome")
+                    .map(field -> entry.path(field).asText())
+                    .toList()));
+      }
+      return lines.size() >= 5;
+    });
     assertThat(lines)
         .containsExactlyInAnyOrder(
             "one writer write /data/audited/a 5 done",
@@ -693,18 +709,17 @@ class S3WritesTest {
     }
     var signed =
         AwsV4HttpSigner.create()
-            .sign(
-                s ->
-                    s.identity(AwsBasicCredentials.create("WRITER", SECRET))
-                        .request(request.build())
-                        .payload(ContentStreamProvider.fromByteArray(content))
-                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
-                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
-                        .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, isSigned)
-                        .putProperty(AwsV4HttpSigner.CHUNK_ENCODING_ENABLED, isChunked)
-                        .putProperty(
-                            AwsV4HttpSigner.CHECKSUM_ALGORITHM,
-                            checksum.equals("CRC32") ? DefaultChecksumAlgorithm.CRC32 : null));
+            .sign(s ->
+                s.identity(AwsBasicCredentials.create("WRITER", SECRET))
+                    .request(request.build())
+                    .payload(ContentStreamProvider.fromByteArray(content))
+                    .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                    .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
+                    .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, isSigned)
+                    .putProperty(AwsV4HttpSigner.CHUNK_ENCODING_ENABLED, isChunked)
+                    .putProperty(
+                        AwsV4HttpSigner.CHECKSUM_ALGORITHM,
+                        checksum.equals("CRC32") ? DefaultChecksumAlgorithm.CRC32 : null));
     byte[] body = signed.payload().orElseThrow().newStream().readAllBytes();
 
     body[body.length - fromEnd] ^= 1;
@@ -753,17 +768,15 @@ class S3WritesTest {
     query.forEach(request::putRawQueryParameter);
     var signed =
         AwsV4HttpSigner.create()
-            .sign(
-                s ->
-                    s.identity(AwsBasicCredentials.create("WRITER", SECRET))
-                        .request(request.build())
-                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
-                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
-                        .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, false)
-                        .putProperty(AwsV4HttpSigner.EXPIRATION_DURATION, Duration.ofHours(1))
-                        .putProperty(
-                            AwsV4HttpSigner.AUTH_LOCATION,
-                            AwsV4HttpSigner.AuthLocation.QUERY_STRING));
+            .sign(s ->
+                s.identity(AwsBasicCredentials.create("WRITER", SECRET))
+                    .request(request.build())
+                    .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                    .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1")
+                    .putProperty(AwsV4HttpSigner.PAYLOAD_SIGNING_ENABLED, false)
+                    .putProperty(AwsV4HttpSigner.EXPIRATION_DURATION, Duration.ofHours(1))
+                    .putProperty(
+                        AwsV4HttpSigner.AUTH_LOCATION, AwsV4HttpSigner.AuthLocation.QUERY_STRING));
     try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       var put =
           HttpRequest.newBuilder(signed.request().getUri())
@@ -777,13 +790,12 @@ class S3WritesTest {
     put(one, "data", "versions/k", content(1));
     Consumer<String> copy =
         id ->
-            one.copyObject(
-                c ->
-                    c.sourceBucket("all")
-                        .sourceKey("prod/versions/k")
-                        .sourceVersionId(id)
-                        .destinationBucket("data")
-                        .destinationKey("versions/copy"));
+            one.copyObject(c ->
+                c.sourceBucket("all")
+                    .sourceKey("prod/versions/k")
+                    .sourceVersionId(id)
+                    .destinationBucket("data")
+                    .destinationKey("versions/copy"));
     copy.accept("null");
     assertEverywhere("data", "versions/copy", content(1));
     line.requests.clear();
@@ -829,12 +841,11 @@ class S3WritesTest {
         .forEach(field -> request.putHeader(field[0], field[1]));
     var signed =
         AwsV4HttpSigner.create()
-            .sign(
-                s ->
-                    s.identity(AwsBasicCredentials.create("WRITER", SECRET))
-                        .request(request.build())
-                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
-                        .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"));
+            .sign(s ->
+                s.identity(AwsBasicCredentials.create("WRITER", SECRET))
+                    .request(request.build())
+                    .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                    .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"));
     return signed.request();
   }
 
@@ -882,11 +893,10 @@ class S3WritesTest {
     assertEverywhere("data", "taken", content(1));
     put(bucket, "bucket", "prod/taken", content(2));
 
-    assertThatThrownBy(
-            () ->
-                one.putObject(
-                    p -> p.bucket("data").key("taken").ifNoneMatch("*"),
-                    RequestBody.fromBytes(content(3))))
+    assertThatThrownBy(() ->
+            one.putObject(
+                p -> p.bucket("data").key("taken").ifNoneMatch("*"),
+                RequestBody.fromBytes(content(3))))
         .hasMessageContaining("412");
 
     assertEverywhere("data", "taken", content(2));
@@ -1057,11 +1067,10 @@ class S3WritesTest {
 
     mend();
     awaitTrue(() -> send(ANN, rename) == Status.DONE);
-    awaitTrue(
-        () ->
-            (metrics(first) + metrics(second))
-                .lines()
-                .noneMatch(one -> one.matches("blockring_origin_outage.*} 1.*")));
+    awaitTrue(() ->
+        (metrics(first) + metrics(second))
+            .lines()
+            .noneMatch(one -> one.matches("blockring_origin_outage.*} 1.*")));
   }
 
   private static long endedWrites(String port) throws IOException {
@@ -1147,12 +1156,11 @@ class S3WritesTest {
 
   private static void awaitResident(Version version) throws Exception {
     try (MemberClient members = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE)) {
-      awaitTrue(
-          () ->
-              RoaringBitmap.orCardinality(
-                      members.residency(first.control(), version, TIMEOUT),
-                      members.residency(second.control(), version, TIMEOUT))
-                  == version.blockCount());
+      awaitTrue(() ->
+          RoaringBitmap.orCardinality(
+                  members.residency(first.control(), version, TIMEOUT),
+                  members.residency(second.control(), version, TIMEOUT))
+              == version.blockCount());
     }
   }
 
@@ -1222,7 +1230,7 @@ class S3WritesTest {
   }
 
   private static Change.Builder chmod(String key, String owner) throws Exception {
-    return mkdir(key, owner).setExpectedEtag("\"any\"");
+    return mkdir(key, owner).setExpectedEtag("\"d41d8cd98f00b204e9800998ecf8427e\""); // of no bytes
   }
 
   private static Status send(int uid, Change.Builder change) throws IOException {

@@ -52,19 +52,18 @@ class SigV4Test {
             .putHeader("x-amz-checksum-mode", "ENABLED")
             .build();
     return AwsV4HttpSigner.create()
-        .sign(
-            sign -> {
-              sign.identity(
-                      AwsCredentialsIdentity.create(
-                          credential.accessKeyId(), credential.secretAccessKey().reveal()))
-                  .request(request)
-                  .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
-                  .putProperty(AwsV4HttpSigner.REGION_NAME, "eu-central-1")
-                  .putProperty(AwsV4HttpSigner.DOUBLE_URL_ENCODE, false)
-                  .putProperty(AwsV4HttpSigner.NORMALIZE_PATH, false)
-                  .putProperty(HttpSigner.SIGNING_CLOCK, Clock.fixed(at, ZoneOffset.UTC));
-              more.accept(sign);
-            })
+        .sign(sign -> {
+          sign.identity(
+                  AwsCredentialsIdentity.create(
+                      credential.accessKeyId(), credential.secretAccessKey().reveal()))
+              .request(request)
+              .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+              .putProperty(AwsV4HttpSigner.REGION_NAME, "eu-central-1")
+              .putProperty(AwsV4HttpSigner.DOUBLE_URL_ENCODE, false)
+              .putProperty(AwsV4HttpSigner.NORMALIZE_PATH, false)
+              .putProperty(HttpSigner.SIGNING_CLOCK, Clock.fixed(at, ZoneOffset.UTC));
+          more.accept(sign);
+        })
         .request();
   }
 
