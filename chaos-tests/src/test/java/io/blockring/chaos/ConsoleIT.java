@@ -1,5 +1,6 @@
 package io.blockring.chaos;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -186,7 +187,7 @@ class ConsoleIT {
         "the reader is named",
         WITHIN,
         () -> {
-          String readers = page.locator("#readers").textContent();
+          String readers = requireNonNull(page.locator("#readers").textContent());
           if (readers.contains("/models/" + file.path())) {
             return null;
           }
@@ -349,7 +350,7 @@ class ConsoleIT {
         () -> {
           read(stage.node(2), largest());
           press(page, "Explain");
-          String answer = page.locator("#why:has(h3)").textContent();
+          String answer = requireNonNull(page.locator("#why:has(h3)").textContent());
           return answer.startsWith("No reads") ? answer : null;
         });
     picture(page, "diagnose");
@@ -439,7 +440,7 @@ class ConsoleIT {
     awaitText(page.locator(".chart text"), "B/s");
     assertThat(page.locator(".chart text:has-text('B/s')").allTextContents())
         .doesNotHaveDuplicates();
-    String more = (String) page.locator(".cause p a").evaluate("link => link.href");
+    String more = (String) requireNonNull(page.locator(".cause p a").evaluate("link => link.href"));
     assertThat(page.request().get(more).text()).contains("staleIfError");
     closeRouted(page);
   }
@@ -462,7 +463,7 @@ class ConsoleIT {
         show(page, 1, view);
         page.locator("main .card:visible").first().waitFor();
         page.waitForCondition(() -> page.locator("[aria-busy]").count() == 0);
-        int wide = (Integer) page.evaluate("document.documentElement.scrollWidth");
+        int wide = (Integer) requireNonNull(page.evaluate("document.documentElement.scrollWidth"));
         assertThat(wide).as(view + " at " + width).isLessThanOrEqualTo(width);
       }
       page.context().close();
