@@ -134,6 +134,8 @@ class HubClientsIT {
         assertThat(stage.python(clients(), List.of(cache, endpoint), "tokenizer", "acme/bert"))
             .endsWith(TOKENS);
       }
+      // The clients ignore a failed look-up, but each costs them the mount's whole timeout.
+      assertThat(Path.of(mount.path("") + ".log")).content().doesNotContain("Lookup[");
     }
   }
 

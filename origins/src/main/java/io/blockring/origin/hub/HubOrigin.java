@@ -278,7 +278,8 @@ public final class HubOrigin implements Origin, Registry {
     Repository repository = Repository.ofKey(name);
     return repository != null
         && (List.of(repository.folder(), repository.snapshots()).contains(name)
-            || name.startsWith(repository.refs())
+            || (name.startsWith(repository.refs())
+                && Keeper.isRefOrFolder(name.substring(repository.refs().length())))
             || repository.commitOf(name) != null);
   }
 

@@ -475,4 +475,8 @@ final class Keeper {
         && !ref.endsWith(ObjectName.LINK_SUFFIX)
         && !FOLDERS_OF_REFS.contains(ref + "/");
   }
+
+  static boolean isRefOrFolder(String name) {
+    return isRef(name) || FOLDERS_OF_REFS.contains(name);
+  }
 }

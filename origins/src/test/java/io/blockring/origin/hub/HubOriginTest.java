@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
@@ -215,6 +216,18 @@ class HubOriginTest extends OriginContract {
     try (var slow = new HubOrigin(settings(), counters, new OriginContext(members, () -> null))) {
       assertThat(slow.head(MODEL.refs() + "main", in(20_000)).etag()).contains(MAIN);
     }
+  }
+
+  /** Loaders look for it before each file, and in an outage a mount would wait each time. */
+  @Test
+  void the_ref_of_a_commit_is_missing_without_the_hub() throws Exception {
+    hub.stop(0);
+    String ref = MODEL.refs() + MAIN;
+
+    assertThatThrownBy(() -> origin.head(ref, in(20_000)))
+        .isInstanceOfSatisfying(
+            OriginException.class, e -> assertThat(e.kind()).isEqualTo(Kind.NOT_FOUND));
+    assertThat(origin.list(ref + "/", ListPage.ANY_NAME, null, 1, in(20_000)).entries()).isEmpty();
   }
 
   private Identity weights(Repository repository, String commit) throws Exception {
