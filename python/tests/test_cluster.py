@@ -135,6 +135,23 @@ class ClusterTest(unittest.TestCase):
         with mock.patch("blockring._admin.Admin.ask", return_value=run):
             self.assertFalse(cluster().residency("/data/any").is_warm)
 
+    def test_each_call_warns_when_it_goes_by_the_last_known_names(self):
+        data = {"total": 1, "resident": 1, "fetched": 0}
+        run = {"set": {"name": "w-1"}, "state": "complete", "bytes": data, "objects": data, "etaMillis": 0}
+        for call in (cluster().warm, cluster().residency, cluster().wait):
+            with mock.patch("blockring._admin.Admin.ask", return_value=run), self.assertNoLogs("blockring"):
+                call("/data/any")
+            stale = run | {"hasStaleNames": True}
+            with mock.patch("blockring._admin.Admin.ask", return_value=stale), self.assertLogs("blockring") as log:
+                call("/data/any")
+            self.assertIn("a new upload to /data/any is not counted", log.output[0])
+
+    def test_each_call_takes_a_path_object(self):
+        path = Path(folder("object"))
+        for call in (cluster().warm, cluster().residency, cluster().wait):
+            self.assertTrue(call(path).is_warm)
+            self.assertRaisesRegex(NotFound, "/data/object/missing", call, path / "missing")
+
     def test_many_warm_ups_leave_a_bounded_number_of_records(self):
         path = folder("many", map(str, range(24)))
         with ThreadPoolExecutor(3) as ranks:

@@ -15,6 +15,8 @@ from ._residency import Progress, Residency, residency_of
 RUNNING = ("waiting", "paused", "listing", "fetching", "checking")
 GOSSIP_SECONDS = 15
 
+type StrPath = str | os.PathLike[str]
+
 
 class Cluster:
     """A cluster's admin API. A path is /VOLUME/KEY, a URL or a path in a mount, and times are in seconds.
@@ -34,7 +36,7 @@ class Cluster:
         )
 
     def warm(
-        self, *paths: str, include: Sequence[str] = (), exclude: Sequence[str] = (),
+        self, *paths: StrPath, include: Sequence[str] = (), exclude: Sequence[str] = (),
         timeout: float = 3600, progress: bool = True,
     ) -> Residency:  # fmt: skip
         """Brings the paths into the cache, and waits for that. After the timeout, the cluster goes on by itself."""
@@ -60,25 +62,25 @@ class Cluster:
                     raise NotWarm(f"the warm-up {name} was removed or replaced before its end was seen") from None
                 bar.show(run["state"], run)
         if run["state"] == "not_found":
-            raise NotFound(f"no file is at or below {', '.join(paths)}")
+            raise NotFound(f"no file is at or below {', '.join(map(os.fspath, paths))}")
         if run["state"] != "complete":
             end = f"is still {run['state']} after {timeout:g} s" if run["state"] in RUNNING else f"ended {run['state']}"
             raise NotWarm(f"the warm-up {name} {end} ({residency_of(run)}){_reason(run)}{silence}")
-        return residency_of(run)
+        return _result(run, ", ".join(names))
 
     def residency(
-        self, path: str, *, include: Sequence[str] = (), exclude: Sequence[str] = (), timeout: float = 60
+        self, path: StrPath, *, include: Sequence[str] = (), exclude: Sequence[str] = (), timeout: float = 60
     ) -> Residency:
         """Counts what the nodes have of a file or a folder now. Fetches nothing."""
         run = self._check(path, include, exclude, time.monotonic() + timeout)
         if run["state"] not in ("complete", "fits", "does_not_fit"):
             raise BlockringError(f"{path} could not be checked{_reason(run)}")
-        found = residency_of(run)
+        found = _result(run, path)
         # The gate counts the blocks of a node that is away, although nobody may have them.
         return replace(found, is_warm=False) if run.get("excusedNodes") else found
 
     def wait(
-        self, path: str, *, include: Sequence[str] = (), exclude: Sequence[str] = (),
+        self, path: StrPath, *, include: Sequence[str] = (), exclude: Sequence[str] = (),
         timeout: float = 3600, progress: bool = True,
     ) -> Residency:  # fmt: skip
         """Waits until all of the path is resident, and also for nodes that do not answer. Fetches nothing."""
@@ -90,7 +92,7 @@ class Cluster:
                     run = self._check(path, include, exclude, deadline)
                     bar.show("complete" if run["state"] == "complete" else "waiting", run)
                     if run["state"] == "complete":
-                        return residency_of(run)
+                        return _result(run, path)
                     failure = NotWarm(f"{path} is not warm after {timeout:g} s ({residency_of(run)}){_reason(run)}")
                 except Unavailable as e:
                     if failure and deadline - time.monotonic() < 1:
@@ -109,10 +111,10 @@ class Cluster:
                 if not _pause(2, deadline):
                     raise
 
-    def _in_cluster(self, path: str, deadline: float) -> str:
-        return in_cluster(path, lambda: self._admin.ask("volumes", deadline)["volumes"])
+    def _in_cluster(self, path: StrPath, deadline: float) -> str:
+        return in_cluster(os.fspath(path), lambda: self._admin.ask("volumes", deadline)["volumes"])
 
-    def _check(self, path: str, include: Sequence[str], exclude: Sequence[str], deadline: float) -> Json:
+    def _check(self, path: StrPath, include: Sequence[str], exclude: Sequence[str], deadline: float) -> Json:
         """Asks the gate until a check has ended that began after this call. A check leaves no record."""
         since = time.monotonic()
         query = {"include": "\n".join(_patterns(include)), "exclude": "\n".join(_patterns(exclude))}
@@ -131,6 +133,12 @@ class Cluster:
 
 def _patterns(patterns: Sequence[str]) -> list[str]:
     return [patterns] if isinstance(patterns, str) else list(patterns)
+
+
+def _result(run: Json, path: StrPath) -> Residency:
+    if run.get("hasStaleNames"):
+        logging.getLogger("blockring").warning("the bucket did not answer, so a new upload to %s is not counted", path)
+    return residency_of(run)
 
 
 def _reason(run: Json) -> str:
