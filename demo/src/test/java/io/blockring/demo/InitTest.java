@@ -20,6 +20,7 @@ import java.io.PrintStream;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -110,6 +111,11 @@ class InitTest {
             "models");
     assertThat(new AllowedOrigins(node).refusal(DeclaredVolume.read("second", second).origin()))
         .isNull();
+    Map<String, String> misspelt = new HashMap<>(second);
+    misspelt.put("origin.credentials.entry", "modls");
+    assertThat(new AllowedOrigins(node).refusal(DeclaredVolume.read("second", misspelt).origin()))
+        .contains("'modls'", "[models]")
+        .doesNotContain("declaredOrigins");
     assertThat(SecretFile.read(file("localhost", "bucket.key"))).isEqualTo("id\nsecret\n");
   }
 
@@ -192,7 +198,8 @@ class InitTest {
     }
     assertThat(init("")).isEqualTo(64);
     check = "false";
-    assertThat(init("--bucket s3://acme")).isEqualTo(69);
+    assertThat(init("--bucket s3://acme --writable s3://typo")).isEqualTo(69);
+    assertThat(printed.toString(UTF_8)).contains("s3://acme or s3://typo cannot be read");
     assertThat(work).isEmptyDirectory();
     assertThat(init("--bucket s3://acme --no-check")).isZero();
   }

@@ -24,11 +24,17 @@ public record AllowedOrigins(NodeSettings own) {
             || origins.contains(endpoint)
             || origins.contains(endpoint + "/")
             || isUsedByOwnVolume(place);
-    return isAllowed
-        ? null
-        : ("endpoint %s is not among this node's security.declaredOrigins, which are %s,"
-                + " and no volume of its settings sends these credentials there")
-            .formatted(endpoint, origins);
+    if (isAllowed) {
+      return null;
+    }
+    try {
+      place.credentials().resolve(own);
+    } catch (IllegalArgumentException unknownEntry) {
+      return unknownEntry.getMessage(); // A misspelt entry must not invite a wider setting.
+    }
+    return ("endpoint %s is not among this node's security.declaredOrigins, which are %s,"
+            + " and no volume of its settings sends these credentials there")
+        .formatted(endpoint, origins);
   }
 
   /** A volume of somebody's public store must not lead the node's session token there. */

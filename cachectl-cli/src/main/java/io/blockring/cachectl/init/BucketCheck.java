@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Tries the origins with {@code cachectl serve --check}, and so with a node's own clients. */
 public final class BucketCheck {
@@ -21,8 +23,11 @@ public final class BucketCheck {
   public static void run(Installation installation, Environment environment)
       throws IOException, InterruptedException, CommandFailure {
     Installation.Bucket bucket = installation.bucket();
-    String hub = installation.hub().isEmpty() ? "" : " or the Hub";
-    String origins = bucket == null ? "the Hub" : bucket.url() + hub;
+    String hub = installation.hub().isEmpty() ? "" : "the Hub";
+    String origins =
+        Stream.of(bucket == null ? "" : bucket.url(), installation.writable(), hub)
+            .filter(origin -> !origin.isEmpty())
+            .collect(Collectors.joining(" or "));
     environment.err().println("Trying " + origins.replace(" or ", " and ") + " ...");
     String launcher = environment.variables().getOrDefault("CACHECTL_LAUNCHER", "cachectl");
     Path directory = Files.createTempDirectory("cachectl-init");
@@ -47,7 +52,7 @@ public final class BucketCheck {
         throw new CommandFailure(
             ExitCode.UNAVAILABLE,
             origins
-                + " cannot be read, so nothing was written. Check --bucket-key, --bucket-ca and --endpoint, for S3 also --region and --path-style, or add --no-check if only the servers reach the bucket. A wrong setting then shows only when the nodes run: check them with cachectl doctor");
+                + " cannot be read, so nothing was written. The lines above have the reason. Check the URL, --bucket-key, --bucket-ca and --endpoint, for S3 also --region and --path-style, or add --no-check if only the servers reach the bucket. A wrong setting then shows only when the nodes run: check them with cachectl doctor");
       }
     } finally {
       check.destroyForcibly();
