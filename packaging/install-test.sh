@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the release of target/release on clean Debian machines, by running the code blocks of docs/install.md.
 #   sudo packaging/install-test.sh [one] [several] [trusted] [image]        default: all
-# `several` also runs docs/jobs.md, if JOBS_PYTHON is a conda environment with torch, transformers, pillow, boto3 and ./python,
+# `several` also runs docs/jobs.md, if JOBS_PYTHON is a conda environment with torch, transformers, pillow and boto3,
 # and MODEL is a folder with all-MiniLM-L6-v2. It runs the recipes of docs/operate/clients.md that match the pattern CLIENTS.
 # Each machine is a container with its own systemd, on a network that has no way out.
 # Needs debootstrap, systemd-container, iproute2, minio and /dev/fuse; `image` needs buildah. CLEAN_ROOT=DIR is where the Debian root is kept.
@@ -52,7 +52,7 @@ follow() {
 run_job() {
   local program
   program=$(for label in "${@:2}"; do block "python $label" docs/jobs.md || exit; done)
-  check "$1" "Python blocks '${*:2}' of docs/jobs.md" "echo ${program@Q} >job.py; /opt/python/bin/python job.py"
+  check "$1" "Python blocks '${*:2}' of docs/jobs.md" "echo ${program@Q} >job.py; PYTHONPATH=/opt/blockring/python/src /opt/python/bin/python job.py"
 }
 
 # Writes what the page expects of every machine: a user, ssh, names, a disk, the release and the bucket's key.
@@ -165,6 +165,14 @@ check_user() {
     mkdir own; sudo cachectl mount /models own; sudo cmp unet.bin own/sd/unet.bin; sudo cachectl umount own"
 }
 
+check_profile() {
+  follow alice@gpu-02 profile docs/jobs.md
+  on alice@gpu-02 'printf "[default]\nregion = own\n" >>~/.aws/config'
+  follow alice@gpu-02 profile docs/jobs.md
+  check alice@gpu-02 "has the profile once, and keeps her own" '
+    [ $(grep -c "profile blockring" ~/.aws/config) = 1 ]; [ $(grep -c endpoint_url ~/.aws/config) = 1 ]; grep -q "region = own" ~/.aws/config'
+}
+
 check_jobs() {
   [ -n "${JOBS_PYTHON-}" ] && [ -n "${MODEL-}" ] || { say "skipped: docs/jobs.md, because JOBS_PYTHON or MODEL is not set" && return; }
   cp -rL "$MODEL" "$work/s3.example/nvme/minilm"
@@ -175,7 +183,6 @@ check_jobs() {
   follow alice@gpu-01 warm docs/jobs.md
   run_job alice@gpu-01 warm model save
   run_job alice@gpu-02 epochs
-  follow alice@gpu-02 profile docs/jobs.md
   run_job alice@gpu-02 profile
   check alice@gpu-03 "another server has the checkpoint, and it is the model" '
     cachectl stat /mnt/checkpoints/run-7/step-9000.pt | grep "100"; /opt/python/bin/python -c "if 1:
@@ -208,6 +215,10 @@ check_rotation() {
     cd blockring-config; . ../rotate
     status() { curl -sS -o /dev/null -w "%{http_code}" --cacert ca.pem --oauth2-bearer $(cat $2) https://$1:7073/api/v1/status; }
     for name in gpu-0{1..4}; do [ "$(status $name saver.token) $(status $name ../old.token)" = "200 401" ]; done'
+  on gpu-04 'sudo truncate -s 0 /etc/blockring/bucket.key'
+  check desk "the bucket's key reaches the last server" "
+    cd blockring-config; $(block "sh bucket" docs/operate/security.md)
+    ssh gpu-04 sudo cat /etc/blockring/bucket.key | cmp - ../bucket.key"
 }
 
 check_death() {
@@ -264,6 +275,9 @@ test_one() {
     sudo systemctl stop blockring; sudo systemd-run -u thief --uid alice systemd-socket-activate -l 127.0.0.1:7073 -a --inetd sh -c "cat >/tmp/stolen"
     until grep -q :1BA1.0*:0000.0A /proc/net/tcp; do sleep 1; done
     sudo cachectl status && exit 1; [ ! -s /tmp/stolen ]; sudo systemctl stop thief; sudo systemctl start blockring'
+  check single "the folder of another node is refused, and changes nothing" "
+    $INIT --bucket-key bucket.key --members single --dir second >/dev/null
+    sudo sh second/servers/single/install.sh && exit 1; [ \$? = 65 ]; [ ! -e /etc/blockring/ca.pem ]; cachectl status"
   follow single group
   check alice@single "is not in the group" 'ls /mnt/models && exit 1; ls /mnt/checkpoints && exit 1; cachectl status && exit 1; [ $? = 77 ]'
   check single "a member of the group saves" 'sudo setpriv --reuid=alice --regid=2000 --clear-groups cp /mnt/models/sd/unet.bin /mnt/checkpoints/'
@@ -271,6 +285,9 @@ test_one() {
   check single "no file, mount or process is left" '
     [ -z "$(sudo find / -xdev -path /home -prune -o -regex ".*\(blockring\|cachectl\).*" -print)$(findmnt -t fuse.blockring)" ]
     ! grep -qsx java /proc/*/comm'
+  follow single deb
+  check single "the purged machine joins as another node" '
+    sudo sh second/servers/single/install.sh; cmp unet.bin /mnt/models/sd/unet.bin'
   power_off single
 }
 
@@ -284,6 +301,7 @@ test_several() {
   check_user gpu-01
   follow desk bucket
   check gpu-04 "the second bucket is mounted" 'cmp unet.bin /mnt/data/unet.bin'
+  check_profile
   check_jobs
   check_clients
   check_rotation

@@ -57,6 +57,7 @@ copy_programs() {
     "$jdk/bin/java" -XX:TieredStopAtLevel=1 -cp "${picocli[0]}" packaging/UpgradeClasses.java "${picocli[0]}" "$home/$program.jar"
   done
   cp -r packaging/bin docs grafana LICENSE NOTICE README.md CHANGELOG.md "$home/"
+  cp --parents python/README.md python/src/blockring/{*.py,py.typed} "$home/"
   cp packaging/setup "$home/bin/"
   # Maven knows the libraries, but not the runtime.
   local java runtime

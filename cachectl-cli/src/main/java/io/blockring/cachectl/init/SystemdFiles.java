@@ -30,6 +30,13 @@ public final class SystemdFiles implements InitDirectory.Launch {
       volumes='%s'
       # The start of this mount waits for more than half of the nodes, which may not be installed yet.
       late='%s'
+      new=$(grep -m 1 '^  id: ' etc/node.yaml | cut -s -d "'" -f 2)
+      old=$(head -n 1 /var/lib/blockring/node-id 2>/dev/null) || old=$new
+      if [ "${new:-$old}" != "$old" ]; then
+        echo "This folder is for node $new, but this server has been node $old. Nothing was changed." >&2
+        echo "To replace that node, drain it if it is in a cluster, and run: systemctl stop 'blockring-mount@*' blockring && rm -r /var/lib/blockring/*" >&2
+        exit 65
+      fi
       install -m 0640 -g blockring etc/* /etc/blockring/
       [ ! -f etc/write.token ] || chmod 0600 /etc/blockring/write.token
       mkdir -p /etc/blockring/jobs
