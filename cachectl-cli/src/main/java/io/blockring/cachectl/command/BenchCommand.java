@@ -47,6 +47,12 @@ final class BenchCommand extends Subcommand {
   private static final int CPUS = Runtime.getRuntime().availableProcessors();
   private static final int MIB = 1 << 20;
   private static final long PIECE_BYTES = 64 * MIB;
+
+  /**
+   * The smallest block may need a new extent of 4 MiB, and each of 8 disks may lack a whole one.
+   */
+  private static final long UNUSABLE_BYTES = 32 * MIB;
+
   private static final String PREFIX = ".cachectl-bench-";
   private static final String FULL = "a node would have to evict blocks";
 
@@ -134,16 +140,20 @@ final class BenchCommand extends Subcommand {
     }
   }
 
-  /** Any owner might get all new blocks. The rest of its room is for read-ahead and for jobs. */
   private long room() throws CommandFailure {
+    return room(invocation.client().ask(Request.get("nodes")));
+  }
+
+  /** Any owner might get all new blocks. The rest of its room is for read-ahead and for jobs. */
+  static long room(Json cluster) throws CommandFailure {
     List<Long> free = new ArrayList<>();
-    for (Json node : invocation.client().ask(Request.get("nodes")).objects("nodes")) {
+    for (Json node : cluster.objects("nodes")) {
       if (node.has("stats") && node.number("weight") > 0) {
         Json stats = node.object("stats");
         free.add(stats.number("storeCapacityBytes") - stats.number("storeUsedBytes"));
       }
     }
-    return free.isEmpty() ? 0 : Collections.min(free) / 3;
+    return free.isEmpty() ? 0 : Math.max(0, Collections.min(free) - UNUSABLE_BYTES) / 3;
   }
 
   /** Measures files of which no byte is cached, and returns all pieces that are warm afterwards. */

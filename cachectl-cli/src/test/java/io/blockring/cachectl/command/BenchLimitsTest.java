@@ -21,6 +21,14 @@ class BenchLimitsTest {
   @TempDir Path root;
 
   @ParameterizedTest
+  @CsvSource({"3, 0", "62, 10"})
+  void the_last_free_bytes_of_a_node_are_no_room(long freeMib, long roomMib) throws Exception {
+    String node = "{\"weight\": 1, \"stats\": {\"storeCapacityBytes\": %d, \"storeUsedBytes\": 0}}";
+    Json cluster = Json.parse("{\"nodes\": [" + node.formatted(freeMib << 20) + "]}");
+    assertThat(BenchCommand.room(cluster)).isEqualTo(roomMib << 20);
+  }
+
+  @ParameterizedTest
   @CsvSource({"COLD", "WARM"})
   void a_file_that_a_job_deletes_does_not_end_the_run(BenchStream.Work work) throws Exception {
     CompletableFuture<String> stop = new CompletableFuture<>();
