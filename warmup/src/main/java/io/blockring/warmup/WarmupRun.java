@@ -271,7 +271,7 @@ final class WarmupRun {
         if (room < need.getValue()) {
           progress.failure(
               set.getPaths(0),
-              "needs %s on %s, which has %s beside pins and kept sets: short by %s"
+              "needs %s on %s, which has %s beside pins, kept sets and what is reserved for other volumes: short by %s"
                   .formatted(
                       Human.bytes(need.getValue()),
                       owner,
