@@ -66,7 +66,7 @@ final class ReplyHead {
     connection.readFully(reason);
     return new Trouble(
         refusal,
-        new String(reason.array(), StandardCharsets.UTF_8),
+        new String(reason.array(), StandardCharsets.UTF_8).stripTrailing(),
         Duration.ofMillis(Math.max(0, number(BlockWire.RETRY_AFTER))),
         refusal == Refusal.ORIGIN_TROUBLE
             ? parse(BlockWire.ORIGIN, OriginException.Kind::valueOf)

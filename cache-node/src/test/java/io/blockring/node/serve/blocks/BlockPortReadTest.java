@@ -308,6 +308,7 @@ class BlockPortReadTest {
             assertThat(after).isEqualTo(Duration.ofMillis(1_234));
         case Answer.OriginTrouble(var kind, String reason, Duration after) -> {
           assertThat(kind).isEqualTo(OriginException.Kind.THROTTLED);
+          assertThat(reason).endsWith(": 503");
           assertThat(after).isEqualTo(Duration.ofMillis(700));
         }
         default -> {}
