@@ -26,6 +26,7 @@ import io.blockring.client.peer.WriteClient;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.CountedSink;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.Namespace.Intent;
@@ -331,7 +332,14 @@ public final class CacheClient implements Namespace, AutoCloseable {
     if (scope.usesLocalCopies() && !order.isEmpty()) {
       tiers.addFirst(rereads.before(order.getFirst()));
     }
-    return ReadPath.read(tiers, range, sink, scope);
+    CountedSink counted = CountedSink.of(sink);
+    long before = counted.delivered();
+    Answer answer = ReadPath.read(tiers, range, counted, scope);
+    // Neither an owner nor the bucket has sent the block, but this host's node may have a copy.
+    return answer instanceof Answer.OriginTrouble
+            && rereads.peek(range.after((int) (counted.delivered() - before)), counted, scope)
+        ? new Answer.Complete()
+        : answer;
   }
 
   private static Version version(OpenObject object) throws ReadException {

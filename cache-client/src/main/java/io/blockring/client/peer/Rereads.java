@@ -6,6 +6,7 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.peer.BlockWire.Kind;
 import io.blockring.client.read.Answer;
 import io.blockring.client.read.ByteSink;
+import io.blockring.client.read.ReadPath;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.Tier;
@@ -80,6 +81,13 @@ public final class Rereads {
       refusals = isKept ? 0 : Math.min(MAX_REFUSALS, refusals + 1);
     }
     return answer instanceof Answer.Busy busy ? new Answer.Failed(busy.reason()) : answer;
+  }
+
+  /** Whether the node has sent the range from a copy, which may have no mark. Makes no copy. */
+  public boolean peek(BlockRange range, ByteSink sink, ReadScope scope) throws IOException {
+    List<Routes.Member> own = routes.member(keeper.get()).stream().toList();
+    return ReadPath.read(peers.tiers(own, Kind.PEEK, routes), range, sink, scope)
+        instanceof Answer.Complete;
   }
 
   private boolean mayHaveRoom() {
