@@ -341,7 +341,8 @@ test_image() {
   "${buildah[@]}" commit -q --rm "$base" "$(awk '/ AS node$/ { print $2 }' docker/Dockerfile)"
   sed -n '/ AS node$/,$p' docker/Dockerfile >"$work/Dockerfile"
   "${buildah[@]}" build -q --format docker --pull-never --build-context release="$RELEASE" -f "$work/Dockerfile" -t blockring docker
-  made=$("${buildah[@]}" from --pull-never blockring)
+  # Buildah may allow only 1,024 open files, which no container engine does.
+  made=$("${buildah[@]}" from --pull-never --ulimit "nofile=$(ulimit -Hn):$(ulimit -Hn)" blockring)
   timeout $DEADLINE_SECONDS "${buildah[@]}" run "$made" bash -euo pipefail -c '
     [ $(id -u) = 10001 ]
     cachectl serve --limits.connections=100 --volumes.docs.origin.url=file:///opt/blockring/docs &
