@@ -146,6 +146,12 @@ class ClusterTest(unittest.TestCase):
                 call("/data/any")
             self.assertIn("a new upload to /data/any is not counted", log.output[0])
 
+    def test_a_wait_that_gives_up_in_an_outage_names_the_bucket(self):
+        data = {"total": 2, "resident": 1, "fetched": 0}
+        run = {"state": "fits", "bytes": data, "objects": data, "etaMillis": 0, "hasStaleNames": True}
+        with mock.patch("blockring._admin.Admin.ask", return_value=run):
+            self.assertRaisesRegex(NotWarm, "50 %.*the bucket did not answer", cluster().wait, "/data/any", timeout=0.1)
+
     def test_each_call_takes_a_path_object(self):
         path = Path(folder("object"))
         for call in (cluster().warm, cluster().residency, cluster().wait):

@@ -142,7 +142,8 @@ def _result(run: Json, path: StrPath) -> Residency:
 
 
 def _reason(run: Json) -> str:
-    return "".join(f": {first['path']}: {first['reason']}" for first in run.get("firstFailures", [])[:1])
+    failure = "".join(f": {first['path']}: {first['reason']}" for first in run.get("firstFailures", [])[:1])
+    return failure or (": the bucket did not answer" if run.get("hasStaleNames") else "")
 
 
 def _pause(about: float, deadline: float) -> bool:
