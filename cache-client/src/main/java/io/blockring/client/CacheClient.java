@@ -228,16 +228,11 @@ public final class CacheClient implements Namespace, AutoCloseable {
   }
 
   @Override
-  public ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope)
+  public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope)
       throws ReadException {
-    if (delimiter.equals("/")) {
-      return names.list(volume, prefix, startAfter, maxKeys, scope).page();
+    String prefix = query.prefix();
+    if (query.delimiter().equals("/")) {
+      return names.list(volume, prefix, query.startAfter(), query.maxKeys(), scope).page();
     }
     // A listing across folders needs a node, because the origin may have to be asked.
     Shard shard = new Shard(Folder.ofKey(volume.id(), prefix), "", Folder.END);
@@ -246,9 +241,9 @@ public final class CacheClient implements Namespace, AutoCloseable {
             .setVolumeId(volume.id().toString())
             .setVolumeName(volume.name())
             .setPrefix(prefix)
-            .setDelimiter(delimiter)
-            .setStartAfter(startAfter)
-            .setMaxKeys(maxKeys)
+            .setDelimiter(query.delimiter())
+            .setStartAfter(query.startAfter())
+            .setMaxKeys(query.maxKeys())
             .build();
     try {
       return ControlWire.page(

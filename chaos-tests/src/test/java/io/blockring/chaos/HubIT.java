@@ -14,6 +14,7 @@ import io.blockring.client.credentials.TokenAuthority;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeInfo;
@@ -301,7 +302,8 @@ class HubIT {
       VolumeInfo volume = Objects.requireNonNull(client.volume("hub"));
       for (String delimiter : List.of("/", "")) {
         ReadScope scope = ReadScope.forReader(HubStage.WITHIN.toMillis());
-        assertThatThrownBy(() -> client.list(volume.restricted(), "", delimiter, "", 10, scope))
+        assertThatThrownBy(() ->
+                client.list(volume.restricted(), new ListPage.Query("", delimiter, "", 10), scope))
             .hasMessageContaining("needs the role member");
       }
       assertThat(read(client, volume, new ObjectName(volume.id(), open), WEIGHTS))

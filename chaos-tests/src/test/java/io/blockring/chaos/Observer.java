@@ -354,10 +354,11 @@ abstract class Observer {
       ListPage page =
           client.list(
               Objects.requireNonNull(client.volume(view.volume())),
-              view.prefix() + listing.folder(),
-              listing.isRecursive() ? "" : "/",
-              listing.startAfter().isEmpty() ? "" : view.prefix() + listing.startAfter(),
-              listing.maxKeys(),
+              new ListPage.Query(
+                  view.prefix() + listing.folder(),
+                  listing.isRecursive() ? "" : "/",
+                  listing.startAfter().isEmpty() ? "" : view.prefix() + listing.startAfter(),
+                  listing.maxKeys()),
               ReadScope.forReader(DEADLINE.toMillis()));
       return withAbsent(listing, page.entries().stream().map(this::entry).toList(), page.isLast());
     }

@@ -75,7 +75,7 @@ final class BucketDiff {
     }
     ReadScope scope = ReadScope.of(TrafficClass.MIRROR, Duration.ofNanos(callNanos));
     try {
-      return source.cluster().list(source.volume(), "", "", after, PAGE, scope);
+      return source.cluster().list(source.volume(), new ListPage.Query("", "", after, PAGE), scope);
     } catch (ReadException e) {
       throw new OriginException(
           OriginException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e);

@@ -299,13 +299,7 @@ class ReplicatorTest {
     }
 
     @Override
-    public ListPage list(
-        VolumeInfo volume,
-        String prefix,
-        String delimiter,
-        String after,
-        int maxKeys,
-        ReadScope scope) {
+    public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope) {
       throw new AssertionError("names must come from the source itself");
     }
   }

@@ -30,13 +30,7 @@ public record OriginContext(Members members, Supplier<@Nullable Copies> copies) 
     default void keep(Digest shelf, List<ListPage.Entry> entries) {}
 
     /** Returns the first names of a shelf's listing, with their age; null when they are unknown. */
-    default @Nullable ListPage known(
-        Digest shelf,
-        String prefix,
-        String delimiter,
-        String startAfter,
-        int maxNames,
-        long deadlineNanos) {
+    default @Nullable ListPage known(Digest shelf, ListPage.Query query, long deadlineNanos) {
       return null;
     }
   }

@@ -111,7 +111,8 @@ public final class Blockring implements AutoCloseable {
       List<Entry> entries = new ArrayList<>();
       String after = "";
       do {
-        ListPage page = client.list(volume, prefix, "/", after, PAGE_NAMES, scope());
+        ListPage page =
+            client.list(volume, new ListPage.Query(prefix, "/", after, PAGE_NAMES), scope());
         for (ListPage.Entry one : page.entries()) {
           // Some tools mark a folder with an empty object of its own name.
           if (!one.name().equals(prefix)) {

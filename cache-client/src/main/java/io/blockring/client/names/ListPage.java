@@ -33,6 +33,13 @@ public record ListPage(
   }
 
   /**
+   * What a caller lists.
+   *
+   * @param startAfter empty for the first page
+   */
+  public record Query(String prefix, String delimiter, String startAfter, int maxKeys) {}
+
+  /**
    * A name in a listing.
    *
    * @param name a key, or a common prefix with its delimiter

@@ -69,12 +69,5 @@ public interface Namespace extends ReadAhead.Owners {
       throws ReadException, IOException;
 
   /** Returns one page of names in UTF-8 byte order. */
-  ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope)
-      throws ReadException;
+  ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope) throws ReadException;
 }

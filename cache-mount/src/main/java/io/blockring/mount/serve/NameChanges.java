@@ -491,7 +491,9 @@ final class NameChanges {
   private List<ListPage.Entry> allObjects(VolumeInfo volume, String prefix) throws ErrnoException {
     ReadScope scope = files.scope();
     Lookups.Pages pages =
-        after -> lookups.cluster.list(volume, prefix, "", after, NAMES_PER_PAGE, scope);
+        after ->
+            lookups.cluster.list(
+                volume, new ListPage.Query(prefix, "", after, NAMES_PER_PAGE), scope);
     return ErrnoException.retrying(scope, () -> Lookups.first(MAX_MOVED_OBJECTS + 1, pages));
   }
 

@@ -215,13 +215,7 @@ final class FakeCluster implements Namespace, Folders {
   }
 
   @Override
-  public ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope) {
+  public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope) {
     throw new UnsupportedOperationException("a mount lists folders");
   }
 

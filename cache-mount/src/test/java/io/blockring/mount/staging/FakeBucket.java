@@ -215,13 +215,7 @@ class FakeBucket implements Namespace, WriteClient.Nodes {
   }
 
   @Override
-  public ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope) {
+  public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope) {
     throw new UnsupportedOperationException("staging lists nothing");
   }
 }

@@ -57,26 +57,22 @@ public final class ListedBucket extends FakeBucket implements Folders {
   }
 
   @Override
-  public ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String after,
-      int maxKeys,
-      ReadScope scope) {
+  public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope) {
+    String prefix = query.prefix();
     return new ListPage(
         objects.entrySet().stream()
             .filter(one -> one.getKey().startsWith(prefix))
             .sorted(Map.Entry.comparingByKey(KeyOrder.UTF_8))
             .map(one -> {
-              int slash = delimiter.isEmpty() ? -1 : one.getKey().indexOf('/', prefix.length());
+              int slash =
+                  query.delimiter().isEmpty() ? -1 : one.getKey().indexOf('/', prefix.length());
               Stored object = one.getValue();
               return slash < 0
                   ? new ListPage.Entry(
                       one.getKey(), false, object.text().length(), object.etag(), 1)
                   : new ListPage.Entry(one.getKey().substring(0, slash + 1), true, 0, "", 0);
             })
-            .filter(entry -> KeyOrder.UTF_8.compare(entry.name(), after) > 0)
+            .filter(entry -> KeyOrder.UTF_8.compare(entry.name(), query.startAfter()) > 0)
             .distinct()
             .toList(),
         "");
@@ -84,7 +80,8 @@ public final class ListedBucket extends FakeBucket implements Folders {
 
   @Override
   public Listing listFolder(VolumeInfo volume, String folder, String after, ReadScope scope) {
-    return new Listing(list(volume, folder, "/", after, 0, scope), Duration.ZERO);
+    return new Listing(
+        list(volume, new ListPage.Query(folder, "/", after, 0), scope), Duration.ZERO);
   }
 
   @Override

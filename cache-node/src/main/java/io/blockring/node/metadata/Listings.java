@@ -7,6 +7,7 @@ import io.blockring.client.metadata.MetadataClient;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Span;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ListPage.Query;
 import io.blockring.client.names.Version;
 import io.blockring.client.names.VolumeInfo;
 import io.blockring.client.read.Folders;
@@ -49,13 +50,6 @@ public record Listings(
         query.delimiter().isEmpty() ? new Walk(volume, query, Pages.FRESH, scope).page() : null;
     return fresh != null ? fresh : load(volume, query, true, scope).page();
   }
-
-  /**
-   * What a caller lists.
-   *
-   * @param startAfter empty for the first page
-   */
-  public record Query(String prefix, String delimiter, String startAfter, int maxKeys) {}
 
   /** Returns a page of any age without the origin; null when a part of it was never listed. */
   public @Nullable ListPage known(VolumeInfo volume, Query query, ReadScope scope)

@@ -74,22 +74,17 @@ record RegistryMembers(MetadataCache cache, MemberClient control, VolumeTable vo
   }
 
   @Override
-  public @Nullable ListPage known(
-      Digest shelf,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxNames,
-      long deadlineNanos) {
+  public @Nullable ListPage known(Digest shelf, ListPage.Query asked, long deadlineNanos) {
     Volume volume = volumes.byId(id.restricted());
     if (volume == null) {
       return null;
     }
     String top = SHELVES + shelf + "/";
     ReadScope scope = new ReadScope(ReadScope.newTraceId(), TrafficClass.READ, deadlineNanos);
-    String after = startAfter.isEmpty() ? "" : top + startAfter;
+    String after = asked.startAfter().isEmpty() ? "" : top + asked.startAfter();
     try {
-      var query = new Listings.Query(top + prefix, delimiter, after, maxNames);
+      var query =
+          new ListPage.Query(top + asked.prefix(), asked.delimiter(), after, asked.maxKeys());
       ListPage page = cache.listings.known(volume.info(), query, scope);
       if (page != null) {
         var names =
@@ -97,7 +92,7 @@ record RegistryMembers(MetadataCache cache, MemberClient control, VolumeTable vo
         return new ListPage(names.toList(), "", page.asOfEpochMillis());
       }
       // A folder that does not exist has no page. The listing of one above shows that.
-      Folder folder = Folder.ofKey(volume.id(), top + prefix);
+      Folder folder = Folder.ofKey(volume.id(), query.prefix());
       for (; !folder.prefix().equals(top); folder = folder.parent()) {
         Folders.Found found = cache.client.findKnown(volume.info(), folder.prefix(), scope);
         if (found != null) {

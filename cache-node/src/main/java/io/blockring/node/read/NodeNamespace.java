@@ -137,15 +137,9 @@ public final class NodeNamespace implements ServedObjects {
   }
 
   @Override
-  public ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope)
+  public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope)
       throws ReadException {
-    return listings.list(volume, new Listings.Query(prefix, delimiter, startAfter, maxKeys), scope);
+    return listings.list(volume, query, scope);
   }
 
   /**

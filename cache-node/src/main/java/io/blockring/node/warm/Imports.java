@@ -108,7 +108,7 @@ public final class Imports implements AutoCloseable {
 
     private ListPage page(String prefix, String delimiter, String startAfter, int maxKeys)
         throws ReadException, InterruptedException {
-      Listings.Query query = new Listings.Query(prefix, delimiter, startAfter, maxKeys);
+      ListPage.Query query = new ListPage.Query(prefix, delimiter, startAfter, maxKeys);
       try {
         Listings.Loaded loaded = calls.ask(1, scope -> listings.load(info, query, scope));
         changes.accumulateAndGet(loaded.changes(), OwnedPages::sum);

@@ -98,16 +98,16 @@ public record OwnerClient(
     VolumePath path = VolumePath.of(namespace, prefix);
     // For a path without a slash, only the first name was listed. It tells whether the path is an
     // object.
-    Listings.Query query =
+    ListPage.Query query =
         prefix.endsWith("/")
-            ? new Listings.Query(path.key(), "", key(startAfter), PAGE)
-            : new Listings.Query(path.key(), "/", key(startAfter), 1);
+            ? new ListPage.Query(path.key(), "", key(startAfter), PAGE)
+            : new ListPage.Query(path.key(), "/", key(startAfter), 1);
     ListPage known = listings.known(path.volume(), query, scope);
     if (known == null && path.key().endsWith("/") && servesKnownNames(prefix)) {
       // A folder that does not exist has no page. The names beside it show that.
       String name = path.key().substring(0, path.key().length() - 1);
       ListPage beside =
-          listings.known(path.volume(), new Listings.Query(name, "/", "", PAGE), scope);
+          listings.known(path.volume(), new ListPage.Query(name, "/", "", PAGE), scope);
       if (beside != null
           && beside.isLast()
           && beside.entries().stream().noneMatch(one -> one.name().equals(path.key()))) {
@@ -123,7 +123,7 @@ public record OwnerClient(
       String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
       throws ReadException {
     VolumePath path = VolumePath.of(namespace, prefix);
-    Listings.Query query = new Listings.Query(path.key(), delimiter, key(startAfter), maxKeys);
+    ListPage.Query query = new ListPage.Query(path.key(), delimiter, key(startAfter), maxKeys);
     return withPaths(path, listings.deliver(path.volume(), query, scope));
   }
 

@@ -61,7 +61,7 @@ class FolderChangesTest {
   }
 
   private void load(String prefix, String delimiter, String after) throws Exception {
-    Listings.Query query = new Listings.Query(prefix, delimiter, after, 10);
+    ListPage.Query query = new ListPage.Query(prefix, delimiter, after, 10);
     caches.nodes.get(owner).cache.listings.load(caches.volume, query, TestedCaches.scope());
   }
 

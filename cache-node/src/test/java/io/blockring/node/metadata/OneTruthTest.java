@@ -94,8 +94,8 @@ class OneTruthTest {
 
     for (int i = 0; i < 300; i++) {
       String delimiter = List.of("", "/", "a").get(i % 3);
-      Listings.Query query =
-          new Listings.Query(
+      ListPage.Query query =
+          new ListPage.Query(
               anyPrefix(random),
               delimiter,
               random.nextBoolean() ? "" : anyPrefix(random),

@@ -109,7 +109,7 @@ class OwnersTest {
             .get()
             .cache
             .listings;
-    Listings.Query all = new Listings.Query("", "", "", 10);
+    ListPage.Query all = new ListPage.Query("", "", "", 10);
     caches.nodes.forEach(one -> one.refusal = Status.RESOURCE_EXHAUSTED);
     caches.nodes.forEach(one -> one.refused = Set.of("OfferPages"));
 
@@ -147,7 +147,7 @@ class OwnersTest {
     var members = node.cache.originsOf(caches.volume.id());
     Digest shelf = Digest.of("commit");
     long deadline = TestedCaches.scope().deadlineNanos();
-    assertThat(members.known(shelf, "", "/", "", 9, deadline)).isNull();
+    assertThat(members.known(shelf, new ListPage.Query("", "/", "", 9), deadline)).isNull();
     VolumeInfo restricted =
         new VolumeInfo("hidden", caches.volume.id().restricted(), 1 << 20, 1, Duration.ofHours(1));
     node.volumes.put(
@@ -159,7 +159,7 @@ class OwnersTest {
             null,
             null,
             node.health));
-    assertThat(members.known(shelf, "d/", "/", "", 9, deadline)).isNull();
+    assertThat(members.known(shelf, new ListPage.Query("d/", "/", "", 9), deadline)).isNull();
     List<ListPage.Entry> entries =
         IntStream.range(1_000, 3_000)
             .mapToObj(i -> new ListPage.Entry("d/" + i, false, 1, "e", 0))
@@ -167,10 +167,12 @@ class OwnersTest {
 
     members.keep(shelf, entries);
 
-    assertThat(members.known(shelf, "", "", "", 9_999, deadline).entries()).isEqualTo(entries);
-    assertThat(members.known(shelf, "d/", "/", "d/2997", 9, deadline).entries())
+    assertThat(members.known(shelf, new ListPage.Query("", "", "", 9_999), deadline).entries())
+        .isEqualTo(entries);
+    assertThat(members.known(shelf, new ListPage.Query("d/", "/", "d/2997", 9), deadline).entries())
         .isEqualTo(entries.subList(1_998, 2_000));
-    assertThat(members.known(shelf, "no/such/", "/", "", 9, deadline).entries()).isEmpty();
+    assertThat(members.known(shelf, new ListPage.Query("no/such/", "/", "", 9), deadline).entries())
+        .isEmpty();
     assertThat(members.ask("", new byte[0], deadline)).as("it is the owner").isNull();
     assertThat(caches.bucket.requests()).containsOnly(0);
   }
@@ -191,16 +193,16 @@ class OwnersTest {
 
     assertThat(
             listings.knownVersions(
-                caches.volume, new Listings.Query("", "", "a/1", 9), TestedCaches.scope()))
+                caches.volume, new ListPage.Query("", "", "a/1", 9), TestedCaches.scope()))
         .containsExactly(version("a/2"), version("b/c/1"), version("z"));
     assertThat(
             listings.knownVersions(
-                caches.volume, new Listings.Query("a/", "", "", 1), TestedCaches.scope()))
+                caches.volume, new ListPage.Query("a/", "", "", 1), TestedCaches.scope()))
         .containsExactly(version("a/1"));
     for (String delimiter : List.of("", "/")) {
       assertThat(
               listings.known(
-                  caches.volume, new Listings.Query("", delimiter, "", 9), TestedCaches.scope()))
+                  caches.volume, new ListPage.Query("", delimiter, "", 9), TestedCaches.scope()))
           .isNull();
     }
   }
@@ -212,7 +214,7 @@ class OwnersTest {
     long before = node.cache.clock.now() / 1_000;
     load("a/k", "b/k", "c/k", "d/k", "e/k");
     caches.pass(Duration.ofSeconds(29));
-    Listings.Query all = new Listings.Query("", "", "", 5);
+    ListPage.Query all = new ListPage.Query("", "", "", 5);
     ListPage page = node.cache.listings.list(caches.volume, all, TestedCaches.scope());
     assertThat(page.entries()).hasSize(5);
     assertThat(page.isLast()).isTrue();

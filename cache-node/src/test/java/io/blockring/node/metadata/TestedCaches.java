@@ -450,7 +450,7 @@ final class TestedCaches implements AutoCloseable {
     List<ListPage.Entry> all = new ArrayList<>();
     String after = "";
     do {
-      Listings.Query query = new Listings.Query(prefix, delimiter, after, maxKeys);
+      ListPage.Query query = new ListPage.Query(prefix, delimiter, after, maxKeys);
       ListPage page = nodes.get(node).cache.listings.list(volume, query, scope());
       all.addAll(page.entries());
       after = page.nextStartAfter();
@@ -470,7 +470,7 @@ final class TestedCaches implements AutoCloseable {
                 listings
                     .load(
                         volume,
-                        new Listings.Query(below, delimiter, after, maxKeys),
+                        new ListPage.Query(below, delimiter, after, maxKeys),
                         ReadScope.of(TrafficClass.WARM_UP, WAIT))
                     .page(),
             prefix)

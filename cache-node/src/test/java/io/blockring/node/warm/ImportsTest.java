@@ -21,7 +21,6 @@ import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.Settings;
 import io.blockring.node.config.VolumeSettings;
-import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.read.fill.FakeOrigin;
 import io.blockring.node.volumes.BucketHealth;
@@ -56,7 +55,7 @@ class ImportsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final long NOW = Instant.parse("2026-12-17T12:00:00Z").toEpochMilli();
   private static final long MINUTE = 60_000;
-  private static final Listings.Query ALL = new Listings.Query("", "", "", 10);
+  private static final ListPage.Query ALL = new ListPage.Query("", "", "", 10);
 
   @TempDir Path directory;
   private Volume volume;

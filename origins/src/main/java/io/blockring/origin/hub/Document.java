@@ -29,7 +29,7 @@ public record Document(int status, String json, String nextQuery, long epochMill
   /** Returns the last answer that the metadata cache has, or null. */
   static @Nullable Document known(
       OriginContext.Members members, Question.Relay asked, long deadlineNanos) {
-    ListPage known = members.known(shelf(asked), "", "/", "", 1, deadlineNanos);
+    ListPage known = members.known(shelf(asked), new ListPage.Query("", "/", "", 1), deadlineNanos);
     if (known == null || known.entries().isEmpty()) {
       return null;
     }

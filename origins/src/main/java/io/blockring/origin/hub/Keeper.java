@@ -122,8 +122,7 @@ final class Keeper {
             new Answer(
                 mayRead(repository, asked.token(), deadlineNanos), List.of(), null, null, null);
         case Question.Relay asked -> {
-          Visit visit =
-              new Visit(repository, asked.token().isEmpty() ? null : asked.token(), deadlineNanos);
+          Visit visit = new Visit(repository, asked.token(), deadlineNanos);
           yield new Answer(null, List.of(), null, visit.relay(asked), null);
         }
         case Question.Listing asked ->
@@ -145,7 +144,7 @@ final class Keeper {
       Repository repository, boolean isRestricted, long deadlineNanos, Errand<T> errand)
       throws OriginException {
     if (!isRestricted) {
-      return errand.run(new Visit(repository, null, deadlineNanos));
+      return errand.run(new Visit(repository, "", deadlineNanos));
     }
     OriginException refusal =
         new OriginException(
@@ -232,14 +231,13 @@ final class Keeper {
     private final boolean exists;
 
     /**
-     * @param readerToken null for the open view
+     * @param readerToken empty for the open view
      */
-    Visit(Repository repository, @Nullable String readerToken, long deadlineNanos)
-        throws OriginException {
+    Visit(Repository repository, String readerToken, long deadlineNanos) throws OriginException {
       this.repository = repository;
       this.deadlineNanos = deadlineNanos;
-      this.readerToken = Objects.requireNonNullElse(readerToken, "");
-      this.token = readerToken != null ? readerToken : isOpen() ? serviceToken.get() : null;
+      this.readerToken = readerToken;
+      this.token = !readerToken.isEmpty() ? readerToken : isOpen() ? serviceToken.get() : null;
       this.exists =
           token != null
               || isArchived(repository, verdict(repository, "", deadlineNanos), deadlineNanos);
@@ -374,7 +372,7 @@ final class Keeper {
     private @Nullable Tree load(String commit, Question.Listing asked, long until)
         throws OriginException, InterruptedException {
       Digest shelf = shelf(commit);
-      ListPage before = members.known(shelf, "", "", "", 1, until);
+      ListPage before = members.known(shelf, new ListPage.Query("", "", "", 1), until);
       if (before != null && known(shelf, asked, until) != null) {
         return null;
       }
@@ -404,14 +402,9 @@ final class Keeper {
   }
 
   private @Nullable List<Entry> known(Digest shelf, Question.Listing asked, long deadlineNanos) {
-    ListPage page =
-        members.known(
-            shelf,
-            asked.key(),
-            asked.delimiter(),
-            asked.startAfter(),
-            asked.maxNames(),
-            deadlineNanos);
+    var query =
+        new ListPage.Query(asked.key(), asked.delimiter(), asked.startAfter(), asked.maxNames());
+    ListPage page = members.known(shelf, query, deadlineNanos);
     long asOf = page == null ? 0 : page.asOfEpochMillis();
     boolean isOld = asOf != 0 && System.currentTimeMillis() - asOf > TREE_FOR.toMillis();
     return page == null || isOld ? null : page.entries();

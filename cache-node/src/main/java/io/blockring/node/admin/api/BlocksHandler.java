@@ -20,7 +20,6 @@ import io.blockring.node.admin.http.Route;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.Member;
-import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.serve.http.ByteRange;
 import io.blockring.node.serve.http.ObjectResponse;
@@ -40,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -189,12 +187,15 @@ public record BlocksHandler(
   private ListPage firstNames(VolumePath path, ReadScope scope) throws ReadException {
     String key = path.key();
     String directory = key.isEmpty() || key.endsWith("/") ? key : key + "/";
-    ListPage below = namespace.list(path.volume(), directory, "", "", ESTIMATED_NAMES, scope);
+    ListPage below =
+        namespace.list(
+            path.volume(), new ListPage.Query(directory, "", "", ESTIMATED_NAMES), scope);
     if (directory.equals(key) || !below.entries().isEmpty() || !below.isLast()) {
       return below;
     }
     // A file comes first among the names that begin like it.
-    return new ListPage(namespace.list(path.volume(), key, "", "", 1, scope).entries(), "");
+    return new ListPage(
+        namespace.list(path.volume(), new ListPage.Query(key, "", "", 1), scope).entries(), "");
   }
 
   /** Counts the sampled bytes that their owners have. */
@@ -254,12 +255,12 @@ public record BlocksHandler(
     return tally.page(path, keys.size(), page.isLast() ? "" : found.pathOf(page.nextStartAfter()));
   }
 
-  private Listings.Query query(VolumePath path, Call.Fields fields, Call call)
+  private ListPage.Query query(VolumePath path, Call.Fields fields, Call call)
       throws OperationException {
     String after = fields.text("startAfter", "");
     String key =
         after.isEmpty() ? "" : VolumePath.of(namespace, call.asker(), "startAfter", after).key();
-    return new Listings.Query(path.key(), "", key, PAGE);
+    return new ListPage.Query(path.key(), "", key, PAGE);
   }
 
   private static List<String> keys(VolumePath path, ListPage page) {
@@ -301,7 +302,7 @@ public record BlocksHandler(
     Call.Fields fields = call.fields("path", "startAfter");
     String path = fields.text("path");
     VolumePath found = VolumePath.of(namespace, call.asker(), "path", path);
-    Listings.Query query = query(found, fields, call);
+    ListPage.Query query = query(found, fields, call);
     ReadScope scope = call.scope();
     // A listing makes the cluster forget deleted keys, so it must not pass those that are still
     // due.
@@ -318,7 +319,7 @@ public record BlocksHandler(
         listed,
         key -> Optional.ofNullable(current(found.volume(), key, scope)).ifPresent(versions::add));
     if (owners.hasHashes(path) && query.startAfter().isEmpty()) {
-      Listings.Query all = new Listings.Query(found.key(), "", "", MAX_RESTRICTED);
+      ListPage.Query all = new ListPage.Query(found.key(), "", "", MAX_RESTRICTED);
       metadata.listings.knownVersions(found.volume().restricted(), all, scope).stream()
           .filter(version -> isObject(found, version.name().key()))
           .forEach(versions::add);
@@ -337,7 +338,7 @@ public record BlocksHandler(
   }
 
   /** Asks the bucket, and lets the metadata cache learn nothing from its answer. */
-  private ListPage listUnkept(VolumeInfo volume, Listings.Query query, ReadScope scope)
+  private ListPage listUnkept(VolumeInfo volume, ListPage.Query query, ReadScope scope)
       throws ReadException {
     try {
       return volumes
@@ -351,8 +352,8 @@ public record BlocksHandler(
 
   /** What members answered, and which did not. Safe for many threads. */
   private static final class Tally {
-    private final Map<String, KeepBlocksReply> byNode = new TreeMap<>();
-    private final Map<String, Unanswered> silent = new TreeMap<>();
+    private final Map<String, KeepBlocksReply> byNode = new ConcurrentSkipListMap<>();
+    private final Map<String, Unanswered> silent = new ConcurrentSkipListMap<>();
 
     /** Returns null when the member does not answer, and keeps the first reason. */
     <T> @Nullable T ask(Member member, Question<T> question) {
@@ -364,10 +365,8 @@ public record BlocksHandler(
           reason = String.valueOf(e.getMessage());
         }
       }
-      synchronized (this) {
-        silent.putIfAbsent(
-            member.id(), Unanswered.newBuilder().setNode(member.id()).setReason(reason).build());
-      }
+      silent.putIfAbsent(
+          member.id(), Unanswered.newBuilder().setNode(member.id()).setReason(reason).build());
       return null;
     }
 
@@ -375,9 +374,7 @@ public record BlocksHandler(
     void keep(Member member, Question<KeepBlocksReply> question) {
       KeepBlocksReply reply = ask(member, question);
       if (reply != null) {
-        synchronized (this) {
-          byNode.merge(member.id(), reply, Tally::sum);
-        }
+        byNode.merge(member.id(), reply, Tally::sum);
       }
     }
 
@@ -391,11 +388,11 @@ public record BlocksHandler(
           .build();
     }
 
-    synchronized List<Unanswered> unanswered() {
+    List<Unanswered> unanswered() {
       return List.copyOf(silent.values());
     }
 
-    synchronized KeptPage page(String path, long objects, String next) {
+    KeptPage page(String path, long objects, String next) {
       KeptPage.Builder page =
           KeptPage.newBuilder()
               .setPath(path)

@@ -89,7 +89,7 @@ public record ListingHandler(
   /** With {@code from=index}, the names of an imported volume may have any age. */
   private ListPage page(Call call, VolumePath in, String delimiter, String startAfter, int limit)
       throws OperationException, ReadException {
-    Listings.Query query = new Listings.Query(in.key(), delimiter, startAfter, limit);
+    ListPage.Query query = new ListPage.Query(in.key(), delimiter, startAfter, limit);
     String from = call.parameter("from", "bucket");
     if (from.equals("bucket")) {
       return listings.load(in.volume(), query, call.scope()).page();
@@ -101,9 +101,7 @@ public record ListingHandler(
         imports.record(in.volume().id()).getIsImported()
             ? listings.known(in.volume(), query, call.scope())
             : null;
-    return known != null
-        ? known
-        : namespace.list(in.volume(), in.key(), delimiter, startAfter, limit, call.scope());
+    return known != null ? known : namespace.list(in.volume(), query, call.scope());
   }
 
   /** The objects below a directory, at any depth. */

@@ -2,12 +2,12 @@ package io.blockring.node.serve.control;
 
 import com.google.protobuf.ByteString;
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.VolumeId;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.read.ReadLog;
 import io.blockring.node.serve.http.ReadTrace;
@@ -121,8 +121,8 @@ public final class NamesService extends Service {
     }
     requireOpen(request.getVolumeId(), PageRequest.Need.LISTING);
     Volume volume = volumes.of(request.getVolumeName(), VolumeId.parse(request.getVolumeId()));
-    Listings.Query query =
-        new Listings.Query(
+    ListPage.Query query =
+        new ListPage.Query(
             checked(request.getPrefix()),
             checked(request.getDelimiter()),
             checked(request.getStartAfter()),

@@ -2,6 +2,7 @@ package io.blockring.node.serve.hub;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import io.blockring.client.flow.Caches;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.OriginException;
@@ -9,7 +10,6 @@ import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.NodeSettings;
-import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.volumes.OperationException;
 import io.blockring.node.volumes.Volume;
@@ -159,7 +159,7 @@ public final class Repositories {
     try {
       for (String after = ""; ; ) {
         ReadScope scope = ReadScope.of(TrafficClass.READ_AHEAD, TIMEOUT);
-        Listings.Query query = new Listings.Query(repository.folder(), "", after, NAMES_AT_A_TIME);
+        ListPage.Query query = new ListPage.Query(repository.folder(), "", after, NAMES_AT_A_TIME);
         List<ObjectName> names =
             metadata.listings.knownVersions(volume.info(), query, scope).stream()
                 .map(Version::name)

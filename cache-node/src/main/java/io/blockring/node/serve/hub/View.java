@@ -5,7 +5,6 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.read.Folders;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
-import io.blockring.node.metadata.Listings;
 import io.blockring.node.metadata.MetadataCache;
 import io.blockring.node.volumes.Volume;
 import io.blockring.origin.hub.Document;
@@ -35,8 +34,8 @@ record View(
 
   ListPage list(String prefix, String delimiter, String startAfter, ReadScope scope)
       throws ReadException {
-    Listings.Query query =
-        new Listings.Query(prefix, delimiter, startAfter, MetadataClient.LISTING_NAMES);
+    ListPage.Query query =
+        new ListPage.Query(prefix, delimiter, startAfter, MetadataClient.LISTING_NAMES);
     ListPage known = isStale ? metadata.listings.known(volume.info(), query, scope) : null;
     return known != null ? known : metadata.listings.list(volume.info(), query, scope);
   }

@@ -104,8 +104,8 @@ record BucketHandler(Namespace namespace, Details details, String region) {
     if (query.maxKeys == 0) {
       return new ListPage(List.of(), "");
     }
-    ListPage page =
-        namespace.list(volume, query.prefix, query.delimiter, startAfter, query.maxKeys, scope);
+    var asked = new ListPage.Query(query.prefix, query.delimiter, startAfter, query.maxKeys);
+    ListPage page = namespace.list(volume, asked, scope);
     return new ListPage(
         page.entries().stream().map(entry -> withEtag(volume, entry)).toList(),
         page.nextStartAfter());

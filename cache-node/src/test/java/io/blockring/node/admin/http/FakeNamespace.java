@@ -104,15 +104,9 @@ final class FakeNamespace implements Namespace {
   }
 
   @Override
-  public ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope)
+  public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope)
       throws ReadException {
-    if (!prefix.equals("sd/")) {
+    if (!query.prefix().equals("sd/")) {
       return new ListPage(List.of(), "");
     }
     return new ListPage(

@@ -260,14 +260,12 @@ final class FakeNamespace implements ServedObjects {
   }
 
   @Override
-  public ListPage list(
-      VolumeInfo volume,
-      String prefix,
-      String delimiter,
-      String startAfter,
-      int maxKeys,
-      ReadScope scope)
+  public ListPage list(VolumeInfo volume, ListPage.Query query, ReadScope scope)
       throws ReadException {
+    String prefix = query.prefix();
+    String delimiter = query.delimiter();
+    String startAfter = query.startAfter();
+    int maxKeys = query.maxKeys();
     calls.add("list " + prefix + " " + delimiter + " " + startAfter + " " + maxKeys);
     if (script.peek() instanceof Fault.OpenFails(ReadException cause)) {
       script.remove();
