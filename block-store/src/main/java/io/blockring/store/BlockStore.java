@@ -185,13 +185,10 @@ public interface BlockStore extends AutoCloseable {
    */
   record KeepCounts(int done, long doneBytes, int absent, int refused, String reason) {
     public static final KeepCounts NONE = new KeepCounts(0, 0, 0, 0, "");
+    static final KeepCounts ABSENT = new KeepCounts(0, 0, 1, 0, "");
 
     static KeepCounts ofDone(int bytes) {
       return new KeepCounts(1, bytes, 0, 0, "");
-    }
-
-    static KeepCounts ofAbsent() {
-      return new KeepCounts(0, 0, 1, 0, "");
     }
 
     static KeepCounts ofRefused(String reason) {

@@ -25,9 +25,7 @@ record DiskPins(Disk disk, BlockTable table) {
   private static final Queue<ByteBuffer> IDLE_BUFFERS = new ArrayBlockingQueue<>(16);
 
   KeepCounts pin(BlockKey key, long fingerprint) {
-    return table.isCopy(fingerprint)
-        ? KeepCounts.ofAbsent()
-        : move(key, fingerprint, Tenants.PINNED);
+    return table.isCopy(fingerprint) ? KeepCounts.ABSENT : move(key, fingerprint, Tenants.PINNED);
   }
 
   /**
@@ -61,7 +59,7 @@ record DiskPins(Disk disk, BlockTable table) {
   private KeepCounts move(BlockKey key, long fingerprint, int share) {
     Place place = table.find(fingerprint);
     if (place == null) {
-      return KeepCounts.ofAbsent();
+      return KeepCounts.ABSENT;
     }
     if (table.shareOf(place) == share) {
       return KeepCounts.ofDone(place.length());
@@ -74,7 +72,7 @@ record DiskPins(Disk disk, BlockTable table) {
       return KeepCounts.ofDone(place.length());
     }
     return table.find(fingerprint) == null
-        ? KeepCounts.ofAbsent()
+        ? KeepCounts.ABSENT
         : KeepCounts.ofRefused(whyNot(share, place));
   }
 
@@ -119,7 +117,7 @@ record DiskPins(Disk disk, BlockTable table) {
 
   private KeepCounts doneIfHere(long fingerprint) {
     Place place = table.find(fingerprint);
-    return place == null ? KeepCounts.ofAbsent() : KeepCounts.ofDone(place.length());
+    return place == null ? KeepCounts.ABSENT : KeepCounts.ofDone(place.length());
   }
 
   boolean isPinned(long fingerprint) {

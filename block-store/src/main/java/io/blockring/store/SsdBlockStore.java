@@ -272,7 +272,7 @@ public final class SsdBlockStore implements BlockStore {
         };
       }
     }
-    return KeepCounts.ofAbsent();
+    return KeepCounts.ABSENT;
   }
 
   @Override

@@ -10,18 +10,13 @@ import java.util.function.IntUnaryOperator;
  * nearly halves the noise of the loads. The rounds run from offset to rank, because the scan of a
  * single slot goes that way for every racer; the other way pays for three inverses, once per racer
  * and block.
+ *
+ * @param fold at least half of the bits, so that the fold is its own inverse
  */
-final class Shuffle {
-
-  private final int mask;
-  private final int fold;
-  private final int bits;
+record Shuffle(int bits, int mask, int fold) {
 
   Shuffle(int bits) {
-    this.bits = bits;
-    this.mask = (1 << bits) - 1;
-    // At least half of the bits, so that the fold is its own inverse.
-    this.fold = (bits + 1) / 2;
+    this(bits, (1 << bits) - 1, (bits + 1) / 2);
   }
 
   /** SplitMix64's finalizer: a bijection of 64 bits in which every bit depends on every bit. */
@@ -64,9 +59,5 @@ final class Shuffle {
     inverse *= 2 - odd * inverse;
     inverse *= 2 - odd * inverse;
     return inverse;
-  }
-
-  int bits() {
-    return bits;
   }
 }

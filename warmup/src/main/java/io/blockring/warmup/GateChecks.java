@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedMap;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +57,7 @@ public final class GateChecks implements AutoCloseable {
 
   /** The least recently asked gate comes first. The lock also guards each gate. */
   @GuardedBy("this")
-  private final SequencedMap<WarmSet, Gate> gates = new LinkedHashMap<>();
+  private final Map<WarmSet, Gate> gates = new LinkedHashMap<>(16, 0.75f, true);
 
   private final Permits running = new Permits("gate-checks", MAX_RUNNING);
 
@@ -110,8 +110,6 @@ public final class GateChecks implements AutoCloseable {
     if (gate == null) {
       gate = new Gate();
       gate.restsUntilNanos = now;
-    } else {
-      gates.putLast(set, gate);
     }
     gate.askedNanos = now;
     return gate;
@@ -120,7 +118,7 @@ public final class GateChecks implements AutoCloseable {
   /** Only a check that begins displaces a result, and nothing displaces a running check. */
   @GuardedBy("this")
   private void remember(WarmSet set, Gate gate) {
-    gates.putLast(set, gate);
+    gates.put(set, gate);
     Iterator<Gate> oldestFirst = gates.values().iterator();
     while (gates.size() > MAX_REMEMBERED) {
       if (oldestFirst.next().running == null) {

@@ -52,7 +52,7 @@ final class SetListing {
   private final WarmupCluster cluster;
   private final BoundedCalls calls;
 
-  private final boolean isFiltered;
+  final boolean isFiltered;
   private final Map<String, Root> roots = new ConcurrentHashMap<>();
   private final Map<String, ParallelListing> listings = new ConcurrentHashMap<>();
 

@@ -142,9 +142,7 @@ final class WarmupCounts {
 
   /** Whether another pass is needed to show that everything is resident. */
   synchronized boolean isUnfinished() {
-    return seen.contains(Outcome.FETCHED)
-        || seen.contains(Outcome.MISSING)
-        || seen.contains(Outcome.FAILED);
+    return has(Outcome.FETCHED) || has(Outcome.MISSING) || has(Outcome.FAILED);
   }
 
   synchronized boolean hasFailures() {

@@ -143,11 +143,8 @@ final class WarmupPass {
       for (String root : roots) {
         try {
           if (!listing.read(root, page -> take(page, threads, queues))) {
-            progress.failure(
-                root,
-                "nothing"
-                    + (set.getIncludeCount() + set.getExcludeCount() == 0 ? "" : " that matches")
-                    + " is at or below this path");
+            String what = listing.isFiltered ? "nothing that matches" : "nothing";
+            progress.failure(root, what + " is at or below this path");
           }
         } catch (ReadException e) {
           // A volume that is gone has nothing more to unpin.

@@ -263,16 +263,12 @@ final class PageCopies {
       endLeasesBefore(nanoTime.getAsLong() - reply.getCalmMicros() * 1_000);
     }
     List<Copy> got = Copy.of(reply, askedNanos, owner);
-    return reply.getIsDirect()
-        ? got
-        : got.stream()
-            .flatMap(copy -> keep(copy.page, copy.validity, askedNanos, owner).stream())
-            .toList();
+    return reply.getIsDirect() ? got : got.stream().flatMap(copy -> keep(copy).stream()).toList();
   }
 
   /** Keeps a page in place of the copies that it overlaps, and returns the new copies. */
-  private synchronized List<Copy> keep(
-      Page page, Validity validity, long askedNanos, String owner) {
+  private synchronized List<Copy> keep(Copy got) {
+    Page page = got.page;
     Folder folder = page.folder();
     NavigableMap<String, Copy> ofFolder =
         byFolder.computeIfAbsent(folder, added -> new ConcurrentSkipListMap<>(KeyOrder.UTF_8));
@@ -287,9 +283,9 @@ final class PageCopies {
     long now = nanoTime.getAsLong();
     for (Copy old : overlapped) {
       // An owner's pages only get newer, but two of its replies may overtake each other.
-      if (!old.owner.equals(owner) || old.terms().getNow() >= validity.terms().getSince()) {
+      if (!old.owner.equals(got.owner) || old.terms().getNow() >= got.terms().getSince()) {
         PageMerge merge = new PageMerge();
-        pages = merge.into(pages, old.pageBeside(validity.terms(), askedNanos, now));
+        pages = merge.into(pages, old.pageBeside(got.terms(), got.askedNanos, now));
         knowsMore |= merge.changes().getSerializedSize() > 0;
       }
     }
@@ -297,7 +293,7 @@ final class PageCopies {
     // Readers find the old copies until the new ones are in place, and do not use them.
     overlapped.forEach(old -> old.isGone = true);
     for (Page one : pages) {
-      Copy copy = new Copy(one, validity, askedNanos, knowsMore ? "" : owner);
+      Copy copy = new Copy(one, got.validity, got.askedNanos, knowsMore ? "" : got.owner);
       copy.keptNanos = now;
       overlapped.forEach(copy::takeOverFrom);
       ofFolder.put(one.after(), copy);

@@ -44,14 +44,8 @@ public final class ReadPath {
             refusals.add(tier.name() + ": said all, sent " + delivered + " bytes");
         case Answer.Absent absent -> refusals.add(tier.name() + ": " + absent.reason());
         case Answer.Failed failed -> refusals.add(tier.name() + ": " + failed.reason());
-        case Answer.Changed changed -> {
-          return changed;
-        }
-        case Answer.Busy busy -> {
-          return busy;
-        }
-        case Answer.OriginTrouble trouble -> {
-          return trouble;
+        case Answer.Changed _, Answer.Busy _, Answer.OriginTrouble _ -> {
+          return answer;
         }
       }
     }

@@ -81,15 +81,14 @@ public final class Bucket {
       throws ErrnoException {
     String folder = user.getUid() + StagedFile.folder(volume.name(), key);
     if (allowed.getIfPresent(folder) == null) {
-      send(asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), from, to));
+      send(asRename(change(user, Change.Kind.CHECK, volume, key), from, to));
       allowed.put(folder, true);
     }
   }
 
   /** Has a node record a change that this mount has refused. It never waits. */
   public void reportRefusal(User user, VolumeInfo volume, String action, String key, String to) {
-    Change.Builder report =
-        asRename(change(user, Change.Kind.CHECK, volume.id().toString(), key), key, to);
+    Change.Builder report = asRename(change(user, Change.Kind.CHECK, volume, key), key, to);
     reports.tryExecute(() -> {
       try {
         send(report.setRefusedAction(action), null, 0, () -> false);
@@ -102,12 +101,7 @@ public final class Bucket {
   /** Like {@link #check} for a prefix. It also fails if the store ignores conditions. */
   public void checkStore(VolumeInfo volume, String prefix) throws ErrnoException {
     new Bucket(nodes, everyUser, PROBE_TIME, maxLate)
-        .send(
-            change(
-                User.getDefaultInstance(),
-                Change.Kind.CHECK_STORE,
-                volume.id().toString(),
-                prefix));
+        .send(change(User.getDefaultInstance(), Change.Kind.CHECK_STORE, volume, prefix));
   }
 
   /**
@@ -123,7 +117,7 @@ public final class Bucket {
       String etag,
       String renamed)
       throws ErrnoException {
-    Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), prefix);
+    Change.Builder put = change(user, Change.Kind.PUT, volume, prefix);
     put.setFolderOwner(Objects.toString(owner, "")).setPropertiesOf(renamed);
     asRename(put, renamed.isEmpty() ? prefix : renamed, prefix);
     return isDone(send(put.setExpectedEtag(etag).setWriteId(ReadScope.newTraceId())));
@@ -132,7 +126,7 @@ public final class Bucket {
   /** Writes the object of a symbolic link. Returns false when the key has an object already. */
   public boolean putLink(User user, VolumeInfo volume, String key, ByteBuffer target)
       throws ErrnoException {
-    Change.Builder put = change(user, Change.Kind.PUT, volume.id().toString(), key);
+    Change.Builder put = change(user, Change.Kind.PUT, volume, key);
     put.setWriteId(ReadScope.newTraceId()).setLength(target.remaining());
     Source bytes = (offset, room) -> room.put(target.slice((int) offset, room.remaining()));
     return isDone(send(put, bytes, 0, () -> true));
@@ -141,7 +135,7 @@ public final class Bucket {
   /** Deletes an object. Returns false when the key has another object by now. */
   public boolean delete(User user, VolumeInfo volume, String key, ListPage.Entry object)
       throws ErrnoException {
-    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), key);
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume, key);
     return isDone(send(delete.setExpectedEtag(object.etag()).setDeletedBytes(object.size())));
   }
 
@@ -149,7 +143,7 @@ public final class Bucket {
   public void deleteMarker(
       User user, VolumeInfo volume, String prefix, String etag, String newPrefix)
       throws ErrnoException {
-    Change.Builder delete = change(user, Change.Kind.DELETE, volume.id().toString(), prefix);
+    Change.Builder delete = change(user, Change.Kind.DELETE, volume, prefix);
     send(asRename(delete.setExpectedEtag(etag), prefix, newPrefix));
   }
 
@@ -157,6 +151,10 @@ public final class Bucket {
   WriteReply lookUp(User user, String volumeId, String key) throws ErrnoException {
     Change lookUp = change(user, Change.Kind.DELETE, volumeId, key).mergeUser(everyUser).build();
     return repeat(lookUp, (_, _) -> {}, 0, () -> true);
+  }
+
+  private static Change.Builder change(User user, Change.Kind kind, VolumeInfo volume, String key) {
+    return change(user, kind, volume.id().toString(), key);
   }
 
   static Change.Builder change(User user, Change.Kind kind, String volumeId, String key) {

@@ -115,11 +115,20 @@ public final class InodeTable {
       Inode.Directory parent, Children.Child child, long keptUntilNanos) {
     expire(parent, child.name());
     Inode named = parent.child(child);
-    Inode inode =
-        lookUp(
-            named.volume(), named.key(), Objects.requireNonNullElse(child.stamp(), OF_DIRECTORY));
-    records.get((int) inode.id()).putLong(KEPT_UNTIL_NANOS, keptUntilNanos).put(IS_KEPT, (byte) 1);
-    return inode;
+    Stamp stamp = Objects.requireNonNullElse(child.stamp(), OF_DIRECTORY);
+    ByteBuffer wanted = newRecord(named.volume(), named.key(), stamp);
+    int found = find(wanted);
+    int address = found != 0 ? found : add(wanted);
+    ByteBuffer record = records.get(address);
+    record.putLong(LOOKUPS, record.getLong(LOOKUPS) + 1);
+    // An inode keeps its first modification time: with another, tar and git would think that the
+    // file changed. Only a later save of the same bytes moves it.
+    if (stamp.modifiedEpochMillis() - record.getLong(MODIFIED_MILLIS) >= 1_000) {
+      record.putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis());
+    }
+    record.putLong(KEPT_UNTIL_NANOS, keptUntilNanos).put(IS_KEPT, (byte) 1);
+    Stamp first = new Stamp(stamp.etag(), stamp.size(), record.getLong(MODIFIED_MILLIS));
+    return inode((long) record.getInt(SERIAL) << 32 | address, named.volume(), named.key(), first);
   }
 
   /** Notes that a name in the kernel no longer leads to any of the inodes that it has had. */
@@ -150,23 +159,6 @@ public final class InodeTable {
       }
       address = record.getInt(NEXT_IN_FOLDER);
     }
-  }
-
-  @GuardedBy("this")
-  private Inode lookUp(String volume, String key, Stamp stamp) {
-    ByteBuffer wanted = newRecord(volume, key, stamp);
-    int found = find(wanted);
-    int address = found != 0 ? found : add(wanted);
-    ByteBuffer record = records.get(address);
-    record.putLong(LOOKUPS, record.getLong(LOOKUPS) + 1);
-    // An inode keeps its first modification time: with another, tar and git would think that the
-    // file changed. Only a later save of the same bytes moves it.
-    if (stamp.modifiedEpochMillis() - record.getLong(MODIFIED_MILLIS) >= 1_000) {
-      record.putLong(MODIFIED_MILLIS, stamp.modifiedEpochMillis());
-    }
-    long millis = record.getLong(MODIFIED_MILLIS);
-    Stamp first = new Stamp(stamp.etag(), stamp.size(), millis);
-    return inode((long) record.getInt(SERIAL) << 32 | address, volume, key, first);
   }
 
   /**

@@ -293,7 +293,7 @@ public final class PageStore implements AutoCloseable {
       for (Page page : merged) {
         if (!page.data().equals(before.remove(page.after()))) {
           put(now, key(id, page.after()), page);
-          members.forEach(member -> addUnsent(now, member, folder, page.after(), page.through()));
+          members.forEach(member -> addUnsent(now, member, page));
         }
       }
       before.keySet().forEach(after -> remove(now, key(id, after)));
@@ -484,7 +484,7 @@ public final class PageStore implements AutoCloseable {
       }
       if (page != null) {
         for (String member : members.apply(page)) {
-          addUnsent(now, member, page.folder(), page.after(), page.through());
+          addUnsent(now, member, page);
         }
       }
       key = now.heads().higherKey(key);
@@ -492,11 +492,11 @@ public final class PageStore implements AutoCloseable {
     return key == null ? end : key;
   }
 
-  private void addUnsent(Maps now, String member, Folder folder, String after, String through) {
+  private void addUnsent(Maps now, String member, Page page) {
     // The time tells this note from the one that is being sent.
-    PageData range = Page.unknown(folder, after, through).data();
+    PageData range = Page.unknown(page.folder(), page.after(), page.through()).data();
     byte[] stamp = range.toBuilder().setLatest(clock.now()).build().toByteArray();
-    now.unsent().put(key(member + "/" + id(folder), after), stamp);
+    now.unsent().put(key(member + "/" + id(page.folder()), page.after()), stamp);
   }
 
   /** Returns the members that have yet to get pages. */

@@ -379,9 +379,7 @@ public final class Resolver {
       }
       Validity validity = known.validity();
       if (isListing) {
-        for (Page page : known.pages()) {
-          noteListing(page, validity, validity.leftOfListing(page));
-        }
+        known.pages().forEach(one -> noteListing(one, validity));
         return;
       }
       Page page = known.first();
@@ -397,7 +395,7 @@ public final class Resolver {
       }
       long left = validity.left(page, fact, needsDetails);
       if (left > 0 && fact != null && fact.entry() == null) {
-        noteListing(page, validity, validity.leftOfListing(page));
+        noteListing(page, validity);
       } else if (left > 0
           || (need != Need.KNOWN
               && need != Need.RENEWAL
@@ -415,7 +413,8 @@ public final class Resolver {
       return needsDetails && fact != null && fact.entry() != null && fact.details() == null;
     }
 
-    private void noteListing(Page page, Validity validity, long left) {
+    private void noteListing(Page page, Validity validity) {
+      long left = validity.leftOfListing(page);
       if (left > 0) {
         refresher.note(
             volume, new Refresher.Used(page, null, validity.listingFreshness(), left, 0));

@@ -56,7 +56,7 @@ public final class Budgets implements AutoCloseable {
     this.share = share;
     this.file = file;
     try {
-      restore(file);
+      restore();
     } catch (IOException e) {
       log.warn("{}; today's origin bytes count from 0", e.getMessage());
     }
@@ -120,7 +120,7 @@ public final class Budgets implements AutoCloseable {
         .toList();
   }
 
-  private synchronized void restore(Path file) throws IOException {
+  private synchronized void restore() throws IOException {
     if (!Files.exists(file)) {
       return;
     }
@@ -138,8 +138,7 @@ public final class Budgets implements AutoCloseable {
     StringBuilder lines = new StringBuilder();
     for (Budgeted one : all()) {
       OriginBudget.Day spent = one.budget().spent();
-      lines.append(one.id()).append(' ').append(spent.epochDay()).append(' ');
-      lines.append(spent.bytes()).append('\n');
+      lines.append(one.id() + " " + spent.epochDay() + " " + spent.bytes() + "\n");
     }
     // This is not the lock of the budgets, which must not wait for a disk.
     synchronized (saves) {

@@ -312,12 +312,7 @@ public final class Warmups implements AutoCloseable {
     return switch (entry.goal()) {
       case PAUSE -> State.PAUSED;
       case CANCEL, REMOVE -> State.CANCELLED;
-      default -> {
-        if (isOutdated) {
-          yield State.WAITING;
-        }
-        yield isUnchecked ? State.CHECKING : last;
-      }
+      default -> isOutdated ? State.WAITING : isUnchecked ? State.CHECKING : last;
     };
   }
 

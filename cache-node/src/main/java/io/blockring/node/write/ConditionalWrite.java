@@ -105,7 +105,7 @@ final class ConditionalWrite {
   WriteReply run(WriteBytes bytes) throws InterruptedException {
     try {
       progress.awaits(ReadCause.SAVE_BUCKET);
-      WriteReply.Builder refusal = ifIgnored(neededConditions());
+      WriteReply.Builder refusal = ifIgnored();
       return (refusal != null ? refusal : answer(bytes)).build();
     } catch (IOException e) {
       return reply(Status.TRY_AGAIN, e.getMessage()).setNodeIsCutOff(true).build();
@@ -188,11 +188,16 @@ final class ConditionalWrite {
     return reply(Status.DONE, "");
   }
 
-  /**
-   * Returns the refusal of a store that ignores one of these conditions; null if it honours all.
-   */
-  private WriteReply.@Nullable Builder ifIgnored(List<Conditional> needed)
-      throws OriginException, InterruptedException {
+  /** Returns the refusal of a store that ignores a needed condition; null if it honours all. */
+  private WriteReply.@Nullable Builder ifIgnored() throws OriginException, InterruptedException {
+    boolean namesEtag = !change.getExpectedEtag().isEmpty();
+    List<Conditional> needed =
+        switch (change.getKind()) {
+          case CHECK_STORE -> NEEDED;
+          case PUT -> List.of(new Conditional(Operation.PUT, namesEtag));
+          case COMPLETE_UPLOAD -> List.of(new Conditional(Operation.COMPLETE, namesEtag));
+          case CHECK, DELETE, BEGIN_UPLOAD, PUT_PART, ABORT_UPLOAD, UNRECOGNIZED -> List.of();
+        };
     List<Boolean> honoured =
         BoundedThreads.map(NEEDED.size(), needed, one -> writes.honours(volume, one, key));
     if (!honoured.contains(false)) {
@@ -208,16 +213,6 @@ final class ConditionalWrite {
                 ignored.operation() == Operation.PUT
                     ? "a put"
                     : "the completion of an upload (or has no uploads in parts)"));
-  }
-
-  private List<Conditional> neededConditions() {
-    boolean namesEtag = !change.getExpectedEtag().isEmpty();
-    return switch (change.getKind()) {
-      case CHECK_STORE -> NEEDED;
-      case PUT -> List.of(new Conditional(Operation.PUT, namesEtag));
-      case COMPLETE_UPLOAD -> List.of(new Conditional(Operation.COMPLETE, namesEtag));
-      case CHECK, DELETE, BEGIN_UPLOAD, PUT_PART, ABORT_UPLOAD, UNRECOGNIZED -> List.of();
-    };
   }
 
   private WriteReply.Builder put(WriteBytes bytes) throws IOException, OriginException {

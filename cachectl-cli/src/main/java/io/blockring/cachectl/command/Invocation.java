@@ -183,10 +183,6 @@ public final class Invocation {
     return client(Duration.ofMinutes(1)).ask(first.with("from", "index")).text("path");
   }
 
-  List<String> paths(List<String> names) throws CommandFailure {
-    return CommandFailure.map(names, this::path);
-  }
-
   /** Returns {@code --timeout}; null when it was not given. */
   public @Nullable Duration timeout() {
     return timeout;

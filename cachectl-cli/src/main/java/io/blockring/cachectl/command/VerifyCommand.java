@@ -26,7 +26,7 @@ final class VerifyCommand extends Subcommand {
 
   @Override
   public Integer call() throws CommandFailure, InterruptedException {
-    paths = invocation.paths(paths);
+    paths = CommandFailure.map(paths, invocation::path);
     AdminClient client = invocation.pollingClient();
     Json first = client.ask(Request.post(Json.object("paths", paths, "verify", true), "warmups"));
     return new WarmupView(invocation).follow(client, new Waiting(this), first).code();

@@ -213,7 +213,7 @@ final class WarmupCommand extends Subcommand {
     if (all.isEmpty()) {
       throw refused("name at least one path, or one of: list, show, pause, resume, cancel, remove");
     }
-    return invocation.paths(all);
+    return CommandFailure.map(all, invocation::path);
   }
 
   @Command(

@@ -9,9 +9,7 @@ import io.blockring.cachectl.declare.Declared.Kind;
 import io.blockring.cachectl.screen.Table;
 import java.io.PrintStream;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The changes that a file's documents make in a cluster, or would make. A node is asked about each
@@ -45,7 +43,7 @@ public record Changes(List<Json> answers) {
       throws CommandFailure {
     List<Json> answers = new ArrayList<>();
     List<String> problems = new ArrayList<>();
-    Set<ExitCode> codes = EnumSet.noneOf(ExitCode.class);
+    boolean isInvalid = false;
     for (Document document : documents) {
       for (Declared thing : document.things()) {
         try {
@@ -54,7 +52,7 @@ public record Changes(List<Json> answers) {
           if (e.exitCode() != ExitCode.USAGE && e.exitCode() != ExitCode.CONFLICT) {
             throw e;
           }
-          codes.add(e.exitCode());
+          isInvalid |= e.exitCode() == ExitCode.USAGE;
           String.valueOf(e.getMessage())
               .lines()
               .forEach(problem -> problems.add(thing.located(document.file(), problem)));
@@ -63,7 +61,7 @@ public record Changes(List<Json> answers) {
     }
     if (!problems.isEmpty()) {
       throw new CommandFailure(
-          codes.contains(ExitCode.USAGE) ? ExitCode.USAGE : ExitCode.CONFLICT,
+          isInvalid ? ExitCode.USAGE : ExitCode.CONFLICT,
           (isDryRun ? "nothing is changed:\n  " : "not all is done:\n  ")
               + String.join("\n  ", problems));
     }

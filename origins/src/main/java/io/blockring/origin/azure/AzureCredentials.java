@@ -63,8 +63,7 @@ record AzureCredentials(String source, Supplier<Access> access) {
       return ofVariable(account, CONNECTION_STRING);
     }
     for (String name : KEY_VARIABLES) {
-      if (!HostNetwork.variable(name).isEmpty()
-          && List.of("", account).contains(HostNetwork.variable("AZURE_STORAGE_ACCOUNT"))) {
+      if (!variable(account, name).isEmpty()) {
         return ofVariable(account, name);
       }
     }
@@ -76,6 +75,12 @@ record AzureCredentials(String source, Supplier<Access> access) {
     return fixed(
         HostNetwork.firstVariable(IDENTITY_VARIABLES, "a managed identity or `az login`"),
         new Access(new BearerTokenAuthenticationPolicy(tokens, SCOPE), ""));
+  }
+
+  /** Returns a variable of this process; empty when the variables are for another account. */
+  static String variable(String account, String name) {
+    String meant = HostNetwork.variable("AZURE_STORAGE_ACCOUNT");
+    return meant.isEmpty() || meant.equals(account) ? HostNetwork.variable(name) : "";
   }
 
   private static AzureCredentials fixed(String source, Access access) {

@@ -13,7 +13,6 @@ import io.blockring.origin.OriginSettings;
 import io.blockring.origin.cloud.CloudOrigin;
 import io.blockring.origin.cloud.Element;
 import io.blockring.origin.remote.Download;
-import io.blockring.origin.remote.HostNetwork;
 import io.blockring.origin.remote.Http;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
@@ -25,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +54,7 @@ final class AzureOrigin extends CloudOrigin {
     this.usualEndpoint = "https://" + names[0] + ".blob.core.windows.net";
     this.givenEndpoint =
         settings.endpoint().isEmpty()
-            ? endpointVariable(names[0])
+            ? AzureCredentials.variable(names[0], "AZURE_STORAGE_SERVICE_ENDPOINT")
             : settings.endpoint().replaceFirst("/$", "")
                 + (settings.options().flag("pathStyle") ? "/" + names[0] : "");
     this.lastEndpoint = givenEndpoint.isEmpty() ? usualEndpoint : givenEndpoint;
@@ -64,13 +62,6 @@ final class AzureOrigin extends CloudOrigin {
     this.credentials =
         AzureCredentials.of(names[0], settings.credentials(), new AzureTransport(http));
     this.container = names[1];
-  }
-
-  private static String endpointVariable(String account) {
-    String endpoint = HostNetwork.variable("AZURE_STORAGE_SERVICE_ENDPOINT");
-    return List.of("", account).contains(HostNetwork.variable("AZURE_STORAGE_ACCOUNT"))
-        ? endpoint
-        : "";
   }
 
   @Override
@@ -289,12 +280,8 @@ final class AzureOrigin extends CloudOrigin {
       HttpMethod method, String target, Map<String, String> headers, @Nullable Bytes body)
       throws IOException {
     AzureCredentials.Access access = credentials.access().get();
-    String endpoint =
-        Stream.of(givenEndpoint, access.endpoint(), usualEndpoint)
-            .filter(one -> !one.isEmpty())
-            .findFirst()
-            .orElseThrow()
-            .replaceFirst("/$", "");
+    String named = givenEndpoint.isEmpty() ? access.endpoint() : givenEndpoint;
+    String endpoint = (named.isEmpty() ? usualEndpoint : named).replaceFirst("/$", "");
     lastEndpoint = endpoint;
     HttpRequest request = new HttpRequest(method, endpoint + "/" + container + target);
     headers.forEach((name, value) -> request.setHeader(HttpHeaderName.fromString(name), value));

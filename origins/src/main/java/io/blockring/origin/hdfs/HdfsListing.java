@@ -1,5 +1,6 @@
 package io.blockring.origin.hdfs;
 
+import io.blockring.client.metadata.Folder;
 import io.blockring.client.names.KeyOrder;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
@@ -41,7 +42,7 @@ record HdfsListing(Directories directories, TreePage page, boolean hasIdentities
         }
       }
       String last = batch.children().isEmpty() ? "" : batch.children().getLast().name();
-      isLast = batch.isLast() || (!last.startsWith(wanted) && isAfter(last, wanted));
+      isLast = batch.isLast() || (!last.startsWith(wanted) && Folder.isBefore(wanted, last));
       var ready = isLast ? waiting : waiting.headMap(last.split("[^\\x00-\\x7F]", 2)[0], true);
       for (var child : ready.entrySet()) {
         visit(directory + child.getKey(), child.getValue());
@@ -73,7 +74,7 @@ record HdfsListing(Directories directories, TreePage page, boolean hasIdentities
       return last;
     }
     String target = before(start.substring(0, at + 1));
-    return isAfter(target, last) ? target : last;
+    return Folder.isBefore(last, target) ? target : last;
   }
 
   /** Returns a cursor shortly before a name. */
@@ -82,10 +83,5 @@ record HdfsListing(Directories directories, TreePage page, boolean hasIdentities
     return end > 0 && end <= 0x7F
         ? name.substring(0, name.length() - 1) + (char) (end - 1) + (char) 0x7F
         : name.replaceFirst("[^\\x01-\\x7F]+\\z", "");
-  }
-
-  /** Compares as the name node does. */
-  private static boolean isAfter(String name, String other) {
-    return KeyOrder.UTF_8.compare(name, other) > 0;
   }
 }

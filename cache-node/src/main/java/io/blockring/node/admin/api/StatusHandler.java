@@ -138,24 +138,17 @@ public record StatusHandler(
     byNode.forEach((node, stats) -> {
       for (Problem one : stats.getProblemsList()) {
         List<String> key = List.of(one.getCode(), one.getSubject());
-        Problem.Builder first = merged.get(key);
-        if (first == null) {
-          merged.put(key, one.toBuilder().addNodes(node));
-        } else {
-          add(first, one, node);
-        }
+        merged.merge(key, one.toBuilder().addNodes(node), (first, _) -> add(first, one, node));
       }
     });
     return new ArrayList<>(merged.values().stream().map(Problem.Builder::build).toList());
   }
 
-  private static void add(Problem.Builder first, Problem next, String node) {
+  private static Problem.Builder add(Problem.Builder first, Problem next, String node) {
     first.setSeverityValue(Math.max(first.getSeverityValue(), next.getSeverityValue()));
-    if (first.getNodes(first.getNodesCount() - 1).equals(node)) {
-      first.setMessage(first.getMessage() + "; " + next.getMessage()); // Two disks, for example.
-    } else {
-      first.addNodes(node);
-    }
+    return first.getNodesList().getLast().equals(node)
+        ? first.setMessage(first.getMessage() + "; " + next.getMessage()) // Two disks, for example.
+        : first.addNodes(node);
   }
 
   /** Leaves out what follows from another problem. A cause is as severe as its worst effect. */

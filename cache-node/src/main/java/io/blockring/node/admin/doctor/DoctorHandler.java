@@ -90,12 +90,10 @@ public final class DoctorHandler {
       return;
     }
     ClockOffset median = ClockOffset.median(clocks.values());
-    for (var clock : clocks.entrySet()) {
-      clock
-          .getValue()
-          .minus(median)
-          .finding(Diagnosis.CLOCK_DIFFERS, "the nodes' median")
-          .ifPresent(finding -> merged.add(clock.getKey(), finding));
-    }
+    clocks.forEach((node, clock) ->
+        clock
+            .minus(median)
+            .finding(Diagnosis.CLOCK_DIFFERS, "the nodes' median")
+            .ifPresent(finding -> merged.add(node, finding)));
   }
 }

@@ -76,13 +76,11 @@ public final class Gatherer {
   public Gathered recent() throws InterruptedException {
     recentLock.lockInterruptibly();
     try {
-      Gathered last = recent;
-      if (last == null || System.nanoTime() - recentNanos > SHARED_FOR.toNanos()) {
-        last = gather(RECENT);
-        recent = last;
+      if (recent == null || System.nanoTime() - recentNanos > SHARED_FOR.toNanos()) {
+        recent = gather(RECENT);
         recentNanos = System.nanoTime();
       }
-      return last;
+      return recent;
     } finally {
       recentLock.unlock();
     }

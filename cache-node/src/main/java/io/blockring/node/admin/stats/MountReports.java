@@ -2,6 +2,7 @@ package io.blockring.node.admin.stats;
 
 import com.google.common.collect.EvictingQueue;
 import com.google.common.collect.Maps;
+import com.google.common.primitives.UnsignedLongs;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.node.cluster.membership.Problems;
 import io.blockring.node.volumes.VolumePath;
@@ -96,24 +97,24 @@ public final class MountReports {
           "a mount's path needs a slash at both ends, and at most %d characters"
               .formatted(VolumePath.MAX_BYTES));
     }
-    long span = Math.max(1, atMost(report.getSpanMicros(), MAX_MICROS));
-    long names = atMost(report.getNamesMicros(), span);
-    long bytes = atMost(report.getBytesMicros(), span - names);
-    long io = atMost(report.getIoErrors(), MAX_ERRORS);
-    long access = atMost(report.getAccessErrors(), MAX_ERRORS);
+    long span = Math.max(1, UnsignedLongs.min(report.getSpanMicros(), MAX_MICROS));
+    long names = UnsignedLongs.min(report.getNamesMicros(), span);
+    long bytes = UnsignedLongs.min(report.getBytesMicros(), span - names);
+    long io = UnsignedLongs.min(report.getIoErrors(), MAX_ERRORS);
+    long access = UnsignedLongs.min(report.getAccessErrors(), MAX_ERRORS);
     namesMicros.add(names);
     bytesMicros.add(bytes);
     ioErrors.add(io);
     accessErrors.add(access);
-    savesMicros.add(atMost(report.getSavesMicros(), span));
-    stagingMicros.add(atMost(report.getStagingMicros(), span));
-    writeErrors.add(atMost(report.getWriteErrors(), MAX_ERRORS));
+    savesMicros.add(UnsignedLongs.min(report.getSavesMicros(), span));
+    stagingMicros.add(UnsignedLongs.min(report.getStagingMicros(), span));
+    writeErrors.add(UnsignedLongs.min(report.getWriteErrors(), MAX_ERRORS));
 
     long now = epochMillis.getAsLong();
     Mount mount = new Mount(client, printable(path, VolumePath.MAX_BYTES));
     Span waits = new Span(now - span / 1_000, now, (float) names / span, (float) bytes / span);
     boolean hasFailed = io + access > 0 || !report.getLastError().isEmpty();
-    long failedMillis = now - atMost(report.getLastErrorAgeMicros(), MAX_MICROS) / 1_000;
+    long failedMillis = now - UnsignedLongs.min(report.getLastErrorAgeMicros(), MAX_MICROS) / 1_000;
     String error = printable(report.getLastError(), MAX_MESSAGE_CHARS);
     keep(mount, waits, hasFailed ? new Failure(mount, failedMillis, error) : null);
   }
@@ -132,10 +133,6 @@ public final class MountReports {
               .findFirst()
               .orElse(logs.firstEntry().getKey()));
     }
-  }
-
-  static long atMost(long unsigned, long limit) {
-    return Long.compareUnsigned(unsigned, limit) > 0 ? limit : unsigned;
   }
 
   /** Cuts a stranger's text, and makes it safe to print. */

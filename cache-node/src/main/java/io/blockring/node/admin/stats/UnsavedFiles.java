@@ -1,5 +1,6 @@
 package io.blockring.node.admin.stats;
 
+import com.google.common.primitives.UnsignedLongs;
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.Digest;
 import io.blockring.node.cluster.membership.Problems;
@@ -82,8 +83,8 @@ public final class UnsavedFiles {
     long id =
         report.getJournalId().isEmpty() ? unnamed : Digest.of(KIND, report.getJournalId()).high();
     List<RecordKey> own = keys(one -> one.getJournal() == id || one.getJournal() == unnamed);
-    long pending = MountReports.atMost(report.getPendingCommits(), MountReports.MAX_ERRORS);
-    long setAside = MountReports.atMost(report.getSetAsideCommits(), MountReports.MAX_ERRORS);
+    long pending = UnsignedLongs.min(report.getPendingCommits(), MountReports.MAX_ERRORS);
+    long setAside = UnsignedLongs.min(report.getSetAsideCommits(), MountReports.MAX_ERRORS);
     if (pending + setAside == 0) {
       if (id != unnamed) {
         own.forEach(state::remove);

@@ -79,13 +79,12 @@ public final class Handoff implements AutoCloseable {
   private record Situation(
       long epoch, boolean isDraining, boolean isIsolated, Map<String, Integer> replicas) {
     static Situation of(ClusterView view, Volumes volumes) {
-      Member self = view.self().orElse(null);
       boolean ownsNothing =
           view.ring().owningMembers().stream().noneMatch(one -> one.id().equals(view.selfId()));
       return new Situation(
           view.epoch(),
-          self != null && self.isDraining() && ownsNothing,
-          self == null || self.isIsolated(),
+          Targets.isLeaving(view) && ownsNothing,
+          view.self().map(Member::isIsolated).orElse(true),
           volumes.replicated());
     }
   }
@@ -221,13 +220,12 @@ public final class Handoff implements AutoCloseable {
     if (store.statistics().copyBlocks() == 0) {
       return;
     }
-    SlotTest isOwn =
-        (view, slot, count) -> Targets.owners(view.ring(), slot, count).contains(view.selfId());
-    BlockWalk walk = walk(true, isOwn);
+    BlockWalk walk = walk(true, Targets::ownsSlot);
     for (var block = walk.next(); block != null && !isClosed; block = walk.next()) {
+      ClusterView view = view();
+      int slot = view.ring().slotOf(block.home().placementHash());
       if (block.isCopy()
-          && Targets.isOwnByRing(
-              view(), block.home().placementHash(), volumes.replicasOf(block.home().volume()))) {
+          && Targets.ownsSlot(view, slot, volumes.replicasOf(block.home().volume()))) {
         store.setCopy(block.key(), false);
       }
     }

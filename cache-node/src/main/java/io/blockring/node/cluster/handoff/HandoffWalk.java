@@ -147,7 +147,7 @@ final class HandoffWalk {
    * leaving. So what was handed over long ago is not offered again. The only owner offers nothing.
    */
   private boolean isDue(ClusterView view, int slot, int replicas) {
-    if (replicas == 1 && Targets.owners(view.ring(), slot, 1).contains(view.selfId())) {
+    if (replicas == 1 && Targets.ownsSlot(view, slot, 1)) {
       return false;
     }
     return held.contains(slot)

@@ -17,13 +17,13 @@ public final class Targets {
 
   /** Whether this node keeps the block: as an owner, or in place of an owner that is away. */
   static boolean isOwn(ClusterView view, long placementHash, int replicas) {
-    return isOwnByRing(view, placementHash, replicas)
+    return ownsSlot(view, view.ring().slotOf(placementHash), replicas)
         || view.owners(placementHash, replicas).stream().anyMatch(Member::isSelf);
   }
 
   /** Whether the ring names this node as an owner, no matter which members are alive. */
-  static boolean isOwnByRing(ClusterView view, long placementHash, int replicas) {
-    return owners(view.ring(), view.ring().slotOf(placementHash), replicas).contains(view.selfId());
+  static boolean ownsSlot(ClusterView view, int slot, int replicas) {
+    return owners(view.ring(), slot, replicas).contains(view.selfId());
   }
 
   /**

@@ -2,7 +2,6 @@ package io.blockring.node.cluster.state;
 
 import io.blockring.client.host.DurableFile;
 import io.blockring.client.names.Crcs;
-import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.StateExchange;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -52,15 +50,9 @@ record StateFile(Path path) {
     if (!Arrays.equals(withHeader(content), file)) {
       throw new IOException("its header does not fit the " + content.length + " bytes behind it");
     }
-    List<StateRecord> records = new ArrayList<>();
-    for (Record wire : StateExchange.parseFrom(content).getRecordsList()) {
-      try {
-        records.add(StateRecord.ofWire(wire));
-      } catch (IllegalArgumentException e) {
-        LOG.warn("{} has a bad record, which is dropped: {}", path, e.getMessage());
-      }
-    }
-    return records;
+    return StateRecord.ofWire(
+        StateExchange.parseFrom(content).getRecordsList(),
+        why -> LOG.warn("{} has a bad record, which is dropped: {}", path, why));
   }
 
   void save(Collection<StateRecord> records) throws IOException {

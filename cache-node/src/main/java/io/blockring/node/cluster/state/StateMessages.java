@@ -1,10 +1,8 @@
 package io.blockring.node.cluster.state;
 
 import com.google.protobuf.ByteString;
-import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
 import io.blockring.wire.v1.StateExchange;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -65,14 +63,7 @@ record StateMessages(ClusterState clusterState, String cluster, Supplier<String>
           "this is cluster '%s', node %s is of cluster '%s'"
               .formatted(cluster, message.getFromMember(), message.getCluster()));
     }
-    List<StateRecord> records = new ArrayList<>();
-    for (Record wire : message.getRecordsList()) {
-      try {
-        records.add(StateRecord.ofWire(wire));
-      } catch (IllegalArgumentException e) {
-        clusterState.refuse(String.valueOf(e.getMessage()));
-      }
-    }
+    List<StateRecord> records = StateRecord.ofWire(message.getRecordsList(), clusterState::refuse);
     // Only a whole digest tells what a later clearing has deleted.
     Map<RecordKey, RecordStamp> theirs = digest(message);
     if (!hasOtherClearing(theirs) || buckets(message).equals(StateHashes.allBuckets())) {

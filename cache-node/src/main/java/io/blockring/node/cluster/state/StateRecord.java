@@ -5,7 +5,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import io.blockring.wire.v1.Record;
 import io.blockring.wire.v1.RecordStamp;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,16 +95,22 @@ public record StateRecord(
     return Record.newBuilder().setStamp(stamp()).setTombstone(isTombstone).setBody(body).build();
   }
 
-  /**
-   * @throws IllegalArgumentException when it breaks the {@link RecordRules}
-   */
-  static StateRecord ofWire(Record wire) {
-    RecordStamp stamp = wire.getStamp();
-    RecordKey key = new RecordKey(stamp.getKind(), stamp.getId());
-    StateRecord record =
-        new StateRecord(
-            key, stamp.getVersion(), stamp.getAuthor(), wire.getTombstone(), wire.getBody());
-    RecordRules.check(record);
-    return record;
+  /** Leaves out the records that break the {@link RecordRules}, and tells {@code onBad} why. */
+  static List<StateRecord> ofWire(List<Record> all, Consumer<String> onBad) {
+    List<StateRecord> records = new ArrayList<>();
+    for (Record wire : all) {
+      try {
+        RecordStamp stamp = wire.getStamp();
+        RecordKey key = new RecordKey(stamp.getKind(), stamp.getId());
+        StateRecord record =
+            new StateRecord(
+                key, stamp.getVersion(), stamp.getAuthor(), wire.getTombstone(), wire.getBody());
+        RecordRules.check(record);
+        records.add(record);
+      } catch (IllegalArgumentException e) {
+        onBad.accept(String.valueOf(e.getMessage()));
+      }
+    }
+    return records;
   }
 }

@@ -188,11 +188,11 @@ final class CallCheck implements ServerInterceptor {
       Function<ServerCall<Q, R>, ServerCall.Listener<Q>> handler) {
     String method = call.getMethodDescriptor().getFullMethodName();
     int amount = method.equals(LIST) ? Math.max(1, pool.limit() / MAX_LISTS) : 1;
-    OpenCall<Q, R> opened =
-        new OpenCall<>(call, pool.request(holder, amount), KEEP_ALIVES.get(method), disconnect);
-    if (opened.isRefused()) {
+    Permits.Permit permit = pool.request(holder, amount);
+    if (!permit.isWaiting() && !permit.isGranted()) { // The pool's queue had no room.
       return refuse(call, Status.RESOURCE_EXHAUSTED, pool.refusal());
     }
+    OpenCall<Q, R> opened = new OpenCall<>(call, permit, KEEP_ALIVES.get(method), disconnect);
     ServerCall.Listener<Q> listener =
         opened.listen(handler.apply(opened), pool, () -> open.remove(opened));
     open.add(opened);

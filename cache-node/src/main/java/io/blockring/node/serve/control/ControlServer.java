@@ -182,13 +182,11 @@ public final class ControlServer implements AutoCloseable {
     ticks.close();
     server.shutdown();
     try {
-      if (!server.awaitTermination(1, TimeUnit.SECONDS)) {
-        server.shutdownNow();
-      }
+      server.awaitTermination(1, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
-      server.shutdownNow();
       Thread.currentThread().interrupt();
     }
+    server.shutdownNow();
     loops.close();
     executor.shutdown();
   }

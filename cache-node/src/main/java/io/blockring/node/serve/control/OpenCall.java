@@ -57,11 +57,6 @@ final class OpenCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     this.disconnect = disconnect;
   }
 
-  /** Whether the pool's queue had no room for this call. */
-  boolean isRefused() {
-    return !permit.isWaiting() && !permit.isGranted();
-  }
-
   /** Returns a listener that lets the handler run in its turn, and reports the end of the call. */
   Listener<Q> listen(Listener<Q> handler, Permits pool, Runnable onEnd) {
     return new SimpleForwardingServerCallListener<>(handler) {

@@ -130,8 +130,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
    */
   public void acquire(Permits pool, int amount) throws InterruptedException, RefusedException {
     try {
-      Permits.Permit permit = pool.acquire(holder(), amount, port.settings.queueTimeout());
-      permits.add(permit);
+      permits.add(pool.acquire(holder(), amount, port.settings.queueTimeout()));
     } catch (TimeoutException e) {
       counters.shedRequests.increment();
       throw new RefusedException(Refusal.BUSY, String.valueOf(e.getMessage()));

@@ -106,10 +106,9 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
       throws HubException, ReadException, IOException, InterruptedException, RefusedException {
     ReadScope scope = reply.newScope();
     if (line.method().equals("GET") && line.target().equals("/api/whoami-v2")) {
-      Document user = repositories.whoami(HubRequest.token(head), scope);
-      JsonNode json = json(user);
+      JsonNode user = json(repositories.whoami(HubRequest.token(head), scope));
       reply.begin(200);
-      reply.endWithJson(json);
+      reply.endWithJson(user);
       return;
     }
     HubRequest request = HubRequest.parse(line, head);

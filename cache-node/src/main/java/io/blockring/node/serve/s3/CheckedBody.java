@@ -153,24 +153,20 @@ final class CheckedBody {
   byte[] next(int maxBytes) throws S3Exception {
     byte[] piece = new byte[(int) Math.min(left, maxBytes)];
     try {
-      fill(piece);
+      if (chunks != null) {
+        chunks.readFully(piece);
+      } else if (in.readNBytes(piece, 0, piece.length) < piece.length) {
+        throw notOfItsLength();
+      }
+      checksums.values().forEach(sum -> sum.add(ByteBuffer.wrap(piece)));
+      if (piece.length == left) {
+        check();
+      }
     } catch (IOException e) {
       throw new S3Exception(S3Code.REQUEST_TIMEOUT, "The body broke off: " + e.getMessage());
     }
-    return piece;
-  }
-
-  private void fill(byte[] piece) throws IOException, S3Exception {
-    if (chunks != null) {
-      chunks.readFully(piece);
-    } else if (in.readNBytes(piece, 0, piece.length) < piece.length) {
-      throw notOfItsLength();
-    }
-    checksums.values().forEach(sum -> sum.add(ByteBuffer.wrap(piece)));
-    if (piece.length == left) {
-      check();
-    }
     left -= piece.length;
+    return piece;
   }
 
   private void check() throws IOException, S3Exception {

@@ -179,11 +179,6 @@ record SigV4(InstantSource clock) {
     return Hashing.hmacSha256(key);
   }
 
-  /** Begins to check the body of a request that {@link #check} found signed by this key. */
-  static Chain chain(S3Request request, ApiKey key) throws S3Exception {
-    return new Chain(Objects.requireNonNull(Claim.of(request)), key.secretAccessKey().reveal());
-  }
-
   /**
    * The signatures in a streamed body. Each covers the one before, and the first covers the
    * request's.
@@ -195,8 +190,10 @@ record SigV4(InstantSource clock) {
     private final String timeAndScope;
     private String previous;
 
-    private Chain(Claim claim, String secret) {
-      this.key = signingKey(claim, secret);
+    /** Begins to check the body of a request that {@link SigV4#check} found signed by this key. */
+    Chain(S3Request request, ApiKey signer) throws S3Exception {
+      Claim claim = Objects.requireNonNull(Claim.of(request));
+      this.key = signingKey(claim, signer.secretAccessKey().reveal());
       this.timeAndScope = claim.signedAt.text + "\n" + claim.scope;
       this.previous = claim.signature;
     }

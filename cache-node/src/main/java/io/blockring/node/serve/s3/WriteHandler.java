@@ -106,7 +106,7 @@ final class WriteHandler {
         new CheckedBody(
             request,
             reply.connection().requestBody(),
-            isSigned ? SigV4.chain(request, asker) : null,
+            isSigned ? new SigV4.Chain(request, asker) : null,
             write.checksums());
     long held = request.isUpload() ? 0 : body.length();
     if (held > MAX_DOCUMENT_BYTES) {

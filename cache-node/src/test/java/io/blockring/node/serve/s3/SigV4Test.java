@@ -320,7 +320,7 @@ class SigV4Test {
                 "AWS4-HMAC-SHA256 Credential=A/20130524/us-east-1/s3/aws4_request,SignedHeaders=host,"
                     + "Signature=4f232c4386841ef735655705268965c44a0e4690baa4adea153f7db9fa80a0a9");
     SigV4.Chain chain =
-        SigV4.chain(
+        new SigV4.Chain(
             S3Request.parse("PUT", "/m/k", headers.head(), ""),
             reader("A", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"));
     byte[] hash =
