@@ -71,7 +71,7 @@ public final class HubOrigin implements Origin, Registry {
     this.doubts = new Doubts(new AtomicInteger(), new AtomicBoolean());
     this.isRestricted = false;
     this.mayBeOwnCluster = !settings.endpoint().isEmpty();
-    Thread.startVirtualThread(HubOrigin::prepare);
+    Thread.ofPlatform().daemon().start(HubOrigin::prepare); // Loading classes would pin a carrier.
   }
 
   /**

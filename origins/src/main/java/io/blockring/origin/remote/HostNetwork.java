@@ -2,6 +2,7 @@ package io.blockring.origin.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.credentials.PemFile;
+import io.blockring.client.flow.WorkerPool;
 import io.blockring.origin.OriginSettings;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslContext;
@@ -17,8 +18,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +33,7 @@ public class HostNetwork {
       List.of("SSL_CERT_FILE", "SSL_CERT_DIR", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE");
 
   /** Loads BoringSSL and the authorities before a reader waits for them, one origin at a time. */
-  private static final ExecutorService PREPARER =
-      Executors.newSingleThreadExecutor(Thread.ofVirtual().name("origin-tls").factory());
+  private static final WorkerPool PREPARER = WorkerPool.onPlatformThreads("origin-tls-", 1, 1_000);
 
   final Proxies proxies;
   private final Authorities authorities;
@@ -78,7 +77,7 @@ public class HostNetwork {
     }
     var network = new HostNetwork(System.getenv(), List.of(caFile, vendorsCaFile), settings);
     if (!settings.endpoint().startsWith("http:")) {
-      var _ = PREPARER.submit(network::tls); // The first request meets any failure again.
+      PREPARER.tryExecute(new FutureTask<>(network::tls)); // A request meets any failure again.
     }
     return network;
   }

@@ -146,8 +146,8 @@ public final class Http implements AutoCloseable {
 
   /** Opens two connections, because the first handshakes are slow. A request meets any failure. */
   public void connectAhead(String server) {
-    Thread.startVirtualThread(
-        new FutureTask<>(() -> idle.addAll(List.of(connection(server), connection(server)))));
+    var both = new FutureTask<>(() -> idle.addAll(List.of(connection(server), connection(server))));
+    Thread.ofPlatform().daemon().start(both); // It loads classes, which would pin a carrier.
   }
 
   /** Encodes one part of a path or a query, slashes included. */

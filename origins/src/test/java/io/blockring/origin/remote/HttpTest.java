@@ -74,6 +74,7 @@ class HttpTest {
   private ServerSocket server;
   private HostNetwork network;
   private Http http;
+  private volatile Thread connecting;
 
   @BeforeAll
   static void makeCertificate(@TempDir Path home) throws Exception {
@@ -99,6 +100,7 @@ class HttpTest {
         new HostNetwork(environment, List.of(caFile)) {
           @Override
           List<InetAddress> addresses(String host) {
+            connecting = Thread.currentThread();
             return new ArrayList<>(addresses.stream().map(InetAddress::ofLiteral).toList());
           }
         };
@@ -129,6 +131,15 @@ class HttpTest {
     for (Socket socket : both) {
       assertThat(socket.getInputStream().read()).isEqualTo(-1);
     }
+  }
+
+  @Test
+  void connections_ahead_take_no_carrier_while_a_node_starts() throws Exception {
+    server.setSoTimeout(20_000);
+    http.connectAhead(store().replace("/key", ""));
+    accept();
+
+    assertThat(connecting.isVirtual()).isFalse();
   }
 
   @Test
