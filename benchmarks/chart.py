@@ -6,6 +6,7 @@ import statistics
 import sys
 
 RESULTS = sys.stdin.read()
+PEERS = ("JuiceFS", "s3fs")
 
 
 def find(pattern):
@@ -23,17 +24,21 @@ def cell(table, row, column):
     return statistics.median(map(float, cells[column].replace(",", "").split("/")))
 
 
-def first_epoch(size):
-    return cell(f"{size} samples", "JuiceFS", 0) / cell(f"{size} samples", "Blockring", 0)
+def fastest_peer(table, column):
+    return min(cell(table, peer, column) for peer in PEERS)
+
+
+def beside_fastest_peer(table, column):
+    return fastest_peer(table, column) / cell(table, "Blockring", column)
 
 
 def second_epoch(size):
-    """JuiceFS has no such epoch, so the median of its later ones stands in."""
-    return cell(f"{size} samples", "JuiceFS", 4) / float(find(rf"^{size}, Blockring, the second epoch: ([\d.]+) s"))
+    """The peers have no such epoch, so the median of their later ones stands in."""
+    return fastest_peer(f"{size} samples", 4) / float(find(rf"^{size}, Blockring, the second epoch: ([\d.]+) s"))
 
 
 def later_epoch(size, side="Blockring"):
-    return 1 / goal(f"DLIO, a later epoch of {size} samples, time of {side} / JuiceFS")
+    return 1 / max(goal(f"DLIO, a later epoch of {size} samples, time of {side} / {peer}") for peer in PEERS)
 
 
 def beside_aistore(row):
@@ -50,13 +55,14 @@ GROUPS = {
         "saving 1 GiB": goal("save, speed / JuiceFS"),
         "saving files of 10 KB": goal("cp -r, speed / JuiceFS"),
     },
-    "DLIO: three servers with TLS, beside JuiceFS on one": {
-        "the first epoch of large samples": first_epoch("large"),
+    "DLIO: three servers with TLS, beside the faster of JuiceFS and s3fs": {
+        "the first epoch of large samples": beside_fastest_peer("large samples", 0),
         "the second epoch, which makes local copies": second_epoch("large"),
         "a later epoch of large samples": later_epoch("large"),
         "the same with the mount's file cache": later_epoch("large", "Blockring with a file cache"),
         "a later epoch of small samples": later_epoch("small"),
-        "a checkpoint": 1 / goal("DLIO, a later checkpoint, time of Blockring / JuiceFS"),
+        "the first checkpoint": beside_fastest_peer("a checkpoint", 0),
+        "a later checkpoint": beside_fastest_peer("a checkpoint", 1),
     },
     "The S3 port: three servers, beside three of AIStore": {
         f"{label}, {state}": beside_aistore(f"{size} objects, {state}")
@@ -86,6 +92,7 @@ def main():
     print(f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="14">')
     print(f'<rect width="{WIDTH}" height="{height}" fill="white"/>')
     y = LINE
+    text(12, y, "The bars have a logarithmic scale.")
     text(AXIS - 10, y, "Blockring is slower", 'text-anchor="end"')
     text(AXIS + 10, y, "Blockring is faster")
     for title, bars in GROUPS.items():
