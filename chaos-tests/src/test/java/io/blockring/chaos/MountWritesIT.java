@@ -45,6 +45,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -327,7 +328,18 @@ class MountWritesIT {
   @Test
   void bench_refuses_a_directory_outside_of_the_mounts() {
     assertThat(CachectlRun.at(stage.node(1), "bench", "" + home).err())
-        .contains(home + " is no directory in a mount");
+        .contains(home + " is no directory in a mount", "this host has /");
+  }
+
+  @Test
+  void bench_finds_the_mount_that_shows_a_path_of_the_cluster() throws Exception {
+    String name = "bench-" + UUID.randomUUID(); // Other clusters of this host have no such folder.
+    Files.createDirectories(here.path(name));
+
+    CachectlRun run = CachectlRun.at(stage.node(1), "bench", "/models/team/" + name, "--time=1ms");
+
+    run.assertSuccess();
+    assertThat(run.err()).contains("measuring: save");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.blockring.cachectl.command;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
 
 import io.blockring.cachectl.CommandFailure;
 import io.blockring.cachectl.ExitCode;
@@ -79,11 +80,7 @@ final class BenchCommand extends Subcommand {
     if (time.isZero()) {
       throw CommandFailure.mustBe("--time", "0s", "1ms or more");
     }
-    Path folder = isMounted(Path.of(path)) ? Path.of(path) : Path.of("/mnt", invocation.path(path));
-    if (!isMounted(folder)) {
-      throw new CommandFailure(
-          ExitCode.NOT_FOUND, path + " is no directory in a mount that this user can reach");
-    }
+    Path folder = isMounted(Path.of(path)) ? Path.of(path) : inAMount();
     path = invocation.path(folder.toRealPath() + "/");
     String version = invocation.client().ask(Request.get("status")).text("version");
     Path own = folder.resolve(PREFIX + UUID.randomUUID());
@@ -95,7 +92,7 @@ final class BenchCommand extends Subcommand {
       long bytes = Math.min(Math.min(room(), staging / 3), Math.max(16, streams) * PIECE_BYTES);
       List<Piece> saved = bytes >= 16 * MIB ? List.of(new Piece(own, 0, bytes)) : List.of();
       String lack = bytes < staging / 3 ? FULL : "the staging disk has little room";
-      String refusal = "the mount is read-only for this user, or has not told its staging room";
+      String refusal = "it needs a writable mount of 0.4 or later, and a folder that you may write";
       measure("save", Work.SAVE, saved, 1, staging < 0 ? refusal : lack);
       evict(own);
       List<Piece> large = readCold("large", own, 16 * MIB, Long.MAX_VALUE, streams);
@@ -118,6 +115,22 @@ final class BenchCommand extends Subcommand {
       cleaned.complete(true); // After Ctrl-C, the JVM halts here.
     }
     return (stop.isDone() ? ExitCode.INCOMPLETE : ExitCode.OK).code();
+  }
+
+  /** Returns where this host shows a path of the cluster. */
+  private Path inAMount() throws CommandFailure, IOException {
+    Path wanted = Path.of("/", invocation.path(path));
+    List<Mounted> mounts = Mounted.read(Mounted.TABLE).stream().filter(Mounted::isOurs).toList();
+    for (Mounted mount : mounts) {
+      Path folder = Path.of(mount.target()).resolve(mount.path().relativize(wanted));
+      if (wanted.startsWith(mount.path()) && isMounted(folder)) {
+        return folder;
+      }
+    }
+    String some = mounts.stream().map(Mounted::target).limit(10).collect(joining(", "));
+    String help = some.isEmpty() ? "`cachectl mount` makes one" : "this host has " + some;
+    throw new CommandFailure(
+        ExitCode.NOT_FOUND, path + " is no directory in a mount that this user can reach: " + help);
   }
 
   private static boolean isMounted(Path folder) throws IOException {
@@ -178,7 +191,7 @@ final class BenchCommand extends Subcommand {
           (cached > 0 ? warm : cold).add(piece);
         }
       }
-      lack = room < 0 ? FULL : "the files that it can read are cached, wholly or in part";
+      lack = room < 0 ? FULL : "no file is wholly cold; `cachectl evict FILE` makes one so";
     }
     List<Piece> probed = warm.isEmpty() ? cold : warm; // An open may fetch the first block.
     if (!probed.isEmpty() && attribute(probed.getLast().file(), "local") >= 0) {
