@@ -71,6 +71,9 @@ def an_open_file_shows_here_and_after_fsync_there():
         assert seen("events") == b"one"
         file.write(b"two")
     assert seen("events") == b"onetwo"
+    with open(os.open("synced", os.O_WRONLY | os.O_CREAT | os.O_SYNC), "wb", buffering=0) as file:
+        file.write(b"one")
+        assert seen("synced") == b"one", "a write with O_SYNC has returned before the bucket had it"
 
 
 def writes_in_any_order_make_the_right_object():

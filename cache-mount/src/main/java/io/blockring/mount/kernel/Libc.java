@@ -25,6 +25,7 @@ final class Libc {
   static final int O_EXCL = 0x80;
   static final int O_TRUNC = 0x200;
   static final int O_APPEND = 0x400;
+  static final int O_DSYNC = 0x1000; // O_SYNC has this bit too.
   static final int O_DIRECT = System.getProperty("os.arch").equals("aarch64") ? 0x10000 : 0x4000;
   static final int O_CLOEXEC = 0x80000;
   static final int O_PATH = 0x200000;

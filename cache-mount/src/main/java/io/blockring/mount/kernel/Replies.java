@@ -93,7 +93,7 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
   /**
    * Encodes the reply to an open of a file whose bytes can change. A handle that only writes cannot
    * be mapped, so it needs no copy in the page cache. Appends keep that copy, because some kernels
-   * drop the wrong pages after a direct one.
+   * drop the wrong pages after a direct one. So does O_DSYNC, as no FSYNC follows a direct write.
    *
    * <p>The open drops no page. A read could load it again, without the bytes of a running write.
    *
@@ -103,7 +103,7 @@ public record Replies(Ownership owner, @Nullable FolderOwner folder) {
     boolean isDirect =
         mayBeDirect
             && MAY_WRITE_DIRECTLY
-            && (flags & (Libc.O_ACCMODE | Libc.O_APPEND)) == Libc.O_WRONLY;
+            && (flags & (Libc.O_ACCMODE | Libc.O_APPEND | Libc.O_DSYNC)) == Libc.O_WRONLY;
     return opened(handle)
         .putInt(8, Protocol.FOPEN_KEEP_CACHE | (isDirect ? Protocol.FOPEN_DIRECT_IO : 0));
   }

@@ -65,8 +65,9 @@ class ProtocolTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, true", "0x401, true", "1, false"})
-  void maps_appends_and_the_option_keep_the_page_cache(int flags, boolean mayBeDirect) {
+  @CsvSource({"2, true", "0x401, true", "0x1001, true", "0x101001, true", "1, false"})
+  void maps_appends_synced_writes_and_the_option_keep_the_page_cache(
+      int flags, boolean mayBeDirect) {
     assertThat(Replies.openedStaged(5, flags, mayBeDirect).getInt(8))
         .isEqualTo(Protocol.FOPEN_KEEP_CACHE);
   }
