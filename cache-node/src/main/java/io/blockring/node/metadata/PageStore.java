@@ -1,5 +1,6 @@
 package io.blockring.node.metadata;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.blockring.client.credentials.SecretFile;
 import io.blockring.client.flow.OncePerMinute;
@@ -603,9 +604,7 @@ public final class PageStore implements AutoCloseable {
       }
       throw e;
     } catch (CompletionException e) {
-      if (e.getCause() instanceof RuntimeException wrongPage) {
-        throw wrongPage;
-      }
+      Throwables.throwIfUnchecked(Objects.requireNonNull(e.getCause()));
       if (warnings.isDue()) {
         log.warn("{} does not answer in time, so the origin is asked for names", file);
       }
