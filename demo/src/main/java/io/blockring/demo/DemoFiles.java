@@ -92,7 +92,7 @@ record DemoFiles(List<Entry> entries, Verifier verifier) {
     try {
       String after = "";
       do {
-        ListPage page = origin.list("", "", after, MAX_FILES, deadlineNanos());
+        ListPage page = origin.list(new ListPage.Query("", "", after, MAX_FILES), deadlineNanos());
         page.entries().forEach(entry -> all.add(new Entry(entry.name(), entry.size())));
         after = page.nextStartAfter();
       } while (!after.isEmpty() && all.size() < MAX_FILES);

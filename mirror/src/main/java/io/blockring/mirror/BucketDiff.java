@@ -70,12 +70,13 @@ final class BucketDiff {
 
   /** A registry cannot list its names. The cluster knows those that readers have asked for. */
   private ListPage listSource(String after) throws OriginException {
+    ListPage.Query query = new ListPage.Query("", "", after, PAGE);
     if (source.origin().unwrap(Registry.class) == null) {
-      return source.origin().list("", "", after, PAGE, deadline());
+      return source.origin().list(query, deadline());
     }
     ReadScope scope = ReadScope.of(TrafficClass.MIRROR, Duration.ofNanos(callNanos));
     try {
-      return source.cluster().list(source.volume(), new ListPage.Query("", "", after, PAGE), scope);
+      return source.cluster().list(source.volume(), query, scope);
     } catch (ReadException e) {
       throw new OriginException(
           OriginException.Kind.UNAVAILABLE, String.valueOf(e.getMessage()), e);

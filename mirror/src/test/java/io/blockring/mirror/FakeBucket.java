@@ -166,7 +166,7 @@ final class FakeBucket implements Origin, Copies {
       }
 
       @Override
-      public ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos)
+      public ListPage list(String startAfter, int maxKeys, long deadlineNanos)
           throws OriginException {
         return FakeBucket.this.list(startAfter, maxKeys, deadlineNanos);
       }
@@ -183,10 +183,9 @@ final class FakeBucket implements Origin, Copies {
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    return list(startAfter, Math.min(3, maxKeys), deadlineNanos); // Tests cross page borders.
+  public ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException {
+    int maxKeys = Math.min(3, query.maxKeys()); // Tests cross page borders.
+    return list(query.startAfter(), maxKeys, deadlineNanos);
   }
 
   @Override
@@ -195,13 +194,11 @@ final class FakeBucket implements Origin, Copies {
   }
 
   @Override
-  public ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
+  public ListPage list(String startAfter, int maxKeys, long deadlineNanos) throws OriginException {
     return answer(
         "LIST " + startAfter,
         () -> {
-          Map<String, Stored> rest =
-              startAfter == null ? objects : objects.tailMap(startAfter, false);
+          Map<String, Stored> rest = objects.tailMap(startAfter, false);
           List<ListPage.Entry> page =
               rest.entrySet().stream()
                   .limit(maxKeys)

@@ -54,11 +54,8 @@ public record BudgetedOrigin(
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    return asHolder(
-        holder, () -> origin.list(prefix, delimiter, startAfter, maxKeys, deadlineNanos));
+  public ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException {
+    return asHolder(holder, () -> origin.list(query, deadlineNanos));
   }
 
   @Override

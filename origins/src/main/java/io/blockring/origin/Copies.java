@@ -34,8 +34,7 @@ public interface Copies extends AutoCloseable {
   @Nullable ObjectMetadata head(String key, long deadlineNanos) throws OriginException;
 
   /** One page of names, see {@link Origin#list}. Some may not be copies. */
-  ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException;
+  ListPage list(String startAfter, int maxKeys, long deadlineNanos) throws OriginException;
 
   /** The bytes of a copy, in parts of one size. All but the last have at least 5 MiB. */
   interface Parts {

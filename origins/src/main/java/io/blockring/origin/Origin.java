@@ -59,15 +59,8 @@ public interface Origin extends AutoCloseable {
       String key, Identity identity, long size, long offset, int length, long deadlineNanos)
       throws OriginException;
 
-  /**
-   * Returns one page of names in key order (UTF-8 byte order).
-   *
-   * @param delimiter empty, or what folds names into common prefixes
-   * @param startAfter names after this one only, empty for the first page
-   */
-  ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException;
+  /** Returns one page of names in key order (UTF-8 byte order). */
+  ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException;
 
   /**
    * Whether a page without a delimiter costs one request, wherever it starts and however many

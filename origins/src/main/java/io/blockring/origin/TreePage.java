@@ -18,13 +18,12 @@ public final class TreePage {
   private final List<ListPage.Entry> entries = new ArrayList<>();
   private boolean isFull;
 
-  /** Takes the arguments of {@link Origin#list}. */
-  public TreePage(String prefix, String delimiter, @Nullable String startAfter, int maxKeys) {
-    Origin.requirePositive("maxKeys", maxKeys);
-    this.prefix = prefix;
-    this.delimiter = delimiter;
-    this.startAfter = startAfter == null ? "" : startAfter;
-    this.maxKeys = maxKeys;
+  public TreePage(ListPage.Query query) {
+    Origin.requirePositive("maxKeys", query.maxKeys());
+    this.prefix = query.prefix();
+    this.delimiter = query.delimiter();
+    this.startAfter = query.startAfter();
+    this.maxKeys = query.maxKeys();
   }
 
   /** Returns whether a file or directory of this name, without a slash at its end, can matter. */

@@ -205,7 +205,10 @@ public abstract class OriginContract {
     try (Origin nowhere = Origins.open(missingSettings(), new OriginCounters())) {
       assertFails(Kind.NO_BUCKET, () -> nowhere.head("key", in(60_000)), "nowhere");
       assertFails(Kind.NO_BUCKET, () -> nowhere.getFirst("key", 1, in(60_000)), "nowhere");
-      assertFails(Kind.NO_BUCKET, () -> nowhere.list("", "", null, 1, in(60_000)), "nowhere");
+      assertFails(
+          Kind.NO_BUCKET,
+          () -> nowhere.list(new ListPage.Query("", "", "", 1), in(60_000)),
+          "nowhere");
     }
   }
 
@@ -258,7 +261,8 @@ public abstract class OriginContract {
         }
       }
     }
-    ListPage.Entry entry = origin.list(key("list/c"), "", null, 1, in(60_000)).entries().getFirst();
+    ListPage.Entry entry =
+        origin.list(new ListPage.Query(key("list/c"), "", "", 1), in(60_000)).entries().getFirst();
     ObjectMetadata head = origin.head(key("list/c"), in(60_000));
     assertThat(entry.size()).isEqualTo(3);
     if (entry.identity() != null) {
@@ -277,7 +281,7 @@ public abstract class OriginContract {
     String after = "";
     ListPage page;
     do {
-      page = origin.list(key(prefix), delimiter, after, maxKeys, in(60_000));
+      page = origin.list(new ListPage.Query(key(prefix), delimiter, after, maxKeys), in(60_000));
       page.entries().forEach(e -> names.add(e.name().substring(key("").length())));
       after = page.nextStartAfter();
     } while (!page.isLast());

@@ -35,7 +35,8 @@ public record ListPage(
   /**
    * What a caller lists.
    *
-   * @param startAfter empty for the first page
+   * @param delimiter empty, or what folds names into common prefixes
+   * @param startAfter the page has only later names; empty for the first page
    */
   public record Query(String prefix, String delimiter, String startAfter, int maxKeys) {}
 

@@ -28,12 +28,9 @@ final class Evidence {
 
   static Listed list(Volume volume, Query query, ReadScope scope, EvidenceClock clock)
       throws OriginException {
-    String after = query.startAfter();
     var origin = volume.origin().askedFor(scope);
     long sent = clock.now();
-    ListPage page =
-        origin.list(
-            query.prefix(), query.delimiter(), after, query.maxKeys(), scope.deadlineNanos());
+    ListPage page = origin.list(query, scope.deadlineNanos());
     return new Listed(page, new Span(sent, clock.now()));
   }
 

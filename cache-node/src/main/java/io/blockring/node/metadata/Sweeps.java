@@ -344,7 +344,10 @@ public final class Sweeps {
       String start = behind(range.after());
       long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
       long sent = clock.now();
-      ListPage listed = volume.origin().list(parent.prefix(), "", start, maxKeys, deadlineNanos);
+      ListPage listed =
+          volume
+              .origin()
+              .list(new ListPage.Query(parent.prefix(), "", start, maxKeys), deadlineNanos);
       Span span = new Span(sent, clock.now());
       String unfinished = parent.bound(listed.nextStartAfter());
       if (!listed.isLast() && reaches(unfinished)) {

@@ -1,6 +1,7 @@
 package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.client.units.Durations;
@@ -142,7 +143,7 @@ public final class BucketHealth {
         throw e;
       }
       try {
-        origin.list(Origin.PROBE_KEY, "", "", 1, deadlineNanos);
+        origin.list(new ListPage.Query(Origin.PROBE_KEY, "", "", 1), deadlineNanos);
       } catch (OriginException _) {
         throw e;
       }

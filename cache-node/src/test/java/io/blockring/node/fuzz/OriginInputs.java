@@ -3,6 +3,7 @@ package io.blockring.node.fuzz;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
@@ -67,7 +68,7 @@ record OriginInputs(OddServer store, OriginSettings settings, String folder)
     switch (call) {
       case HEAD -> origin.head(key, deadline);
       case MISSING -> origin.getFirst(folder + "none", 5, deadline).close();
-      case LIST -> origin.list(folder, "/", null, 10, deadline);
+      case LIST -> origin.list(new ListPage.Query(folder, "/", "", 10), deadline);
       case READ, CHECKSUM -> {
         var identity = drain(origin.getFirst(key, 5, deadline)).metadata().identity();
         if (identity != null && call == Call.READ) {

@@ -100,15 +100,13 @@ final class MemoryBucket implements Origin {
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
+  public ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException {
     if (deniesListing) {
       lists.incrementAndGet();
       throw new OriginException(Kind.DENIED, "scripted denial");
     }
     return answer(
-        lists, () -> truth(prefix, delimiter, startAfter == null ? "" : startAfter, maxKeys));
+        lists, () -> truth(query.prefix(), query.delimiter(), query.startAfter(), query.maxKeys()));
   }
 
   /** Lists as S3 does, without counting. */

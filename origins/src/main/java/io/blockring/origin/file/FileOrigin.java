@@ -22,8 +22,6 @@ import java.nio.file.NoSuchFileException;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A directory tree as a volume's origin. A file's identity is its size and modification time in
@@ -44,12 +42,10 @@ final class FileOrigin extends FileSystemOrigin<FileState> {
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    Origin.requirePositive("maxKeys", maxKeys);
-    Supplier<TreePage> page = () -> new TreePage(prefix, delimiter, startAfter, maxKeys);
-    return ask("list", prefix, deadlineNanos, () -> FileListing.list(root, page.get()));
+  public ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException {
+    Origin.requirePositive("maxKeys", query.maxKeys());
+    return ask(
+        "list", query.prefix(), deadlineNanos, () -> FileListing.list(root, new TreePage(query)));
   }
 
   @Override

@@ -49,15 +49,13 @@ final class HdfsOrigin extends FileSystemOrigin<Status> {
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    TreePage page = new TreePage(prefix, delimiter, startAfter, maxKeys);
+  public ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException {
+    TreePage page = new TreePage(query);
     HdfsListing.Directories directories =
         (key, after) ->
             ask("list", key, deadlineNanos, () -> children(session.client(), key, after));
     new HdfsListing(directories, page, hasIdentities)
-        .walk(prefix.substring(0, prefix.lastIndexOf('/') + 1));
+        .walk(page.prefix.substring(0, page.prefix.lastIndexOf('/') + 1));
     return page.page();
   }
 

@@ -250,24 +250,25 @@ public final class HubOrigin implements Origin, Registry {
 
   /** Whoever asks whether the whole Hub has any name wants to know whether it answers. */
   @Override
-  public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    Origin.requirePositive("maxKeys", maxKeys);
-    if (prefix.isEmpty() && delimiter.equals(ListPage.ANY_NAME)) {
+  public ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException {
+    Origin.requirePositive("maxKeys", query.maxKeys());
+    String prefix = query.prefix();
+    if (prefix.isEmpty() && query.delimiter().equals(ListPage.ANY_NAME)) {
       client.probe(deadlineNanos);
     }
     probeIfInDoubt(prefix, deadlineNanos);
     Repository repository = Repository.ofKey(prefix);
     boolean asksHub =
-        delimiter.equals(ListPage.ANY_NAME)
+        query.delimiter().equals(ListPage.ANY_NAME)
             ? mayExist(prefix)
             : repository != null && (listsAll(prefix) || prefix.equals(repository.folder()));
     if (!asksHub) {
       return new ListPage(List.of(), "");
     }
-    String after = Objects.requireNonNullElse(startAfter, "");
-    Question listing = new Question.Listing(isRestricted, prefix, delimiter, after, maxKeys + 1);
+    int maxKeys = query.maxKeys();
+    Question listing =
+        new Question.Listing(
+            isRestricted, prefix, query.delimiter(), query.startAfter(), maxKeys + 1);
     List<Entry> names = ask(listing, deadlineNanos).files();
     List<Entry> page = names.stream().limit(maxKeys).toList();
     return new ListPage(page, names.size() > maxKeys ? page.getLast().name() : "");

@@ -2,6 +2,7 @@ package io.blockring.origin.hub;
 
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.KeyOrder;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ListPage.Entry;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.origin.TreePage;
@@ -35,7 +36,7 @@ record Tree(List<Entry> files) {
 
   /** Returns the first names of a listing: see {@link io.blockring.origin.Origin#list}. */
   List<Entry> list(String prefix, String delimiter, String startAfter, int maxNames) {
-    TreePage page = new TreePage(prefix, delimiter, startAfter, maxNames);
+    TreePage page = new TreePage(new ListPage.Query(prefix, delimiter, startAfter, maxNames));
     files.forEach(page::add);
     return page.page().entries();
   }

@@ -72,9 +72,8 @@ public final class BucketCopies implements Copies {
   }
 
   @Override
-  public ListPage list(@Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    return bucket.list("", "", startAfter, maxKeys, deadlineNanos);
+  public ListPage list(String startAfter, int maxKeys, long deadlineNanos) throws OriginException {
+    return bucket.list(new ListPage.Query("", "", startAfter, maxKeys), deadlineNanos);
   }
 
   @Override

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /** What S3, Azure and Google share: listings, refusals, and the sending of requests. */
 public abstract class BucketOrigin implements Origin, OriginCalls.Errors {
   /**
-   * What a caller lists.
+   * What a caller lists. It lacks the size of a page, because a scan serves pages of any size.
    *
    * @param startAfter empty, or the name after which the caller wants names
    */
@@ -203,12 +203,10 @@ public abstract class BucketOrigin implements Origin, OriginCalls.Errors {
   }
 
   @Override
-  public ListPage list(
-      String folder, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
-    Origin.requirePositive("maxKeys", maxKeys);
-    var query = new Query(folder, delimiter, startAfter == null ? "" : startAfter);
-    return listings.page(query, maxKeys, deadlineNanos);
+  public ListPage list(ListPage.Query asked, long deadlineNanos) throws OriginException {
+    Origin.requirePositive("maxKeys", asked.maxKeys());
+    var query = new Query(asked.prefix(), asked.delimiter(), asked.startAfter());
+    return listings.page(query, asked.maxKeys(), deadlineNanos);
   }
 
   Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos) throws OriginException {

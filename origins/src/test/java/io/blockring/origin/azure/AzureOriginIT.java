@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.Origin;
@@ -92,7 +93,12 @@ class AzureOriginIT extends CloudContract {
         "x-ms-access-tier",
         "Archive");
 
-    assertThat(origin.list("", "", null, 1, in(60_000)).entries().getFirst().storageClass())
+    assertThat(
+            origin
+                .list(new ListPage.Query("", "", "", 1), in(60_000))
+                .entries()
+                .getFirst()
+                .storageClass())
         .isEqualTo("GLACIER");
     assertFails(
         Kind.ARCHIVED, () -> origin.getFirst("model.safetensors", 1, in(60_000)), "rehydrate");
@@ -111,7 +117,7 @@ class AzureOriginIT extends CloudContract {
 
     assertFails(Kind.NOT_FOUND, () -> origin.head("dir", in(60_000)));
     assertFails(Kind.NOT_FOUND, () -> origin.getFirst("dir", 1, in(60_000)));
-    assertThat(origin.list("d", "", null, 9, in(60_000)).entries()).isEmpty();
+    assertThat(origin.list(new ListPage.Query("d", "", "", 9), in(60_000)).entries()).isEmpty();
   }
 
   @Test
@@ -132,7 +138,7 @@ class AzureOriginIT extends CloudContract {
     for (OriginSettings settings : List.of(at(url, "?" + signature), at(url, "", connection))) {
       try (Origin other = Origins.open(settings, new OriginCounters())) {
         assertThat(other.head("model.safetensors", in(60_000)).size()).isEqualTo(SIZE);
-        assertThat(other.list("", "/", null, 9, in(60_000)).entries()).hasSize(1);
+        assertThat(other.list(new ListPage.Query("", "/", "", 9), in(60_000)).entries()).hasSize(1);
       }
     }
   }
@@ -143,7 +149,10 @@ class AzureOriginIT extends CloudContract {
         List.of("c2VjcmV0c2VjcmV0c2VjcmV0", "sv=2020-12-06&sig=c2VjcmV0", "c2VjcmV0 !")) {
       try (Origin other =
           Origins.open(at(settings().location().url(), key), new OriginCounters())) {
-        assertFails(Kind.DENIED, () -> other.list("", "", null, 1, in(60_000)), "key file");
+        assertFails(
+            Kind.DENIED,
+            () -> other.list(new ListPage.Query("", "", "", 1), in(60_000)),
+            "key file");
         assertThatThrownBy(() -> other.head("model.safetensors", in(60_000)))
             .matches(e -> e instanceof OriginException refusal && refusal.isOfCredentials())
             .hasMessageNotContaining("c2VjcmV0");
@@ -165,7 +174,9 @@ class AzureOriginIT extends CloudContract {
 
   @Test
   void a_prefix_that_leads_through_a_file_has_no_names() throws Exception {
-    assertThat(origin.list("model.safetensors/", "/", null, 9, in(60_000)).entries()).isEmpty();
+    assertThat(
+            origin.list(new ListPage.Query("model.safetensors/", "/", "", 9), in(60_000)).entries())
+        .isEmpty();
     assertFails(Kind.NOT_FOUND, () -> origin.head("model.safetensors/a", in(60_000)));
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -120,7 +121,7 @@ public abstract class CloudContract extends OriginContract {
     assertThat(failureOfHead().kind()).isEqualTo(Kind.THROTTLED);
     assertThat(counters.failed(Kind.THROTTLED).sum()).isEqualTo(OriginLimits.DEFAULT.maxAttempts());
     assertThat(counters.concurrencyLimit.get()).isLessThan(limit);
-    assertFails(Kind.THROTTLED, () -> origin.list("", "", null, 1, in(60_000)));
+    assertFails(Kind.THROTTLED, () -> origin.list(new ListPage.Query("", "", "", 1), in(60_000)));
   }
 
   @Test
@@ -149,7 +150,7 @@ public abstract class CloudContract extends OriginContract {
     assertFails(
         Kind.UNAVAILABLE,
         () -> origin.getRange("model.safetensors", identity, SIZE, 0, 1, in(60_000)));
-    assertFails(Kind.UNAVAILABLE, () -> origin.list("", "", null, 1, in(60_000)));
+    assertFails(Kind.UNAVAILABLE, () -> origin.list(new ListPage.Query("", "", "", 1), in(60_000)));
     assertFails(Kind.UNAVAILABLE, () -> writer().current("model.safetensors"));
   }
 
@@ -291,7 +292,7 @@ public abstract class CloudContract extends OriginContract {
                   i + 1,
                   new OriginWriter.Bytes(new ByteArrayInputStream(new byte[100]), 100, null)));
     }
-    assertThat(origin.list("", "", null, 9, in(60_000)).entries()).hasSize(1);
+    assertThat(origin.list(new ListPage.Query("", "", "", 9), in(60_000)).entries()).hasSize(1);
 
     Stored stored =
         writer()

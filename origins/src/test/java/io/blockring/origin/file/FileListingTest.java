@@ -110,7 +110,7 @@ class FileListingTest {
     String after = startAfter;
     ListPage page;
     do {
-      page = origin.list(prefix, delimiter, after, maxKeys, deadline());
+      page = origin.list(new ListPage.Query(prefix, delimiter, after, maxKeys), deadline());
       assertThat(page.entries()).hasSizeLessThanOrEqualTo(maxKeys);
       names.addAll(names(page));
       after = page.nextStartAfter();
@@ -121,7 +121,7 @@ class FileListingTest {
   private ListPage list(String prefix, String delimiter, String startAfter, int maxKeys)
       throws OriginException {
     try (Origin origin = open()) {
-      return origin.list(prefix, delimiter, startAfter, maxKeys, deadline());
+      return origin.list(new ListPage.Query(prefix, delimiter, startAfter, maxKeys), deadline());
     }
   }
 

@@ -62,7 +62,7 @@ class FileOriginTest extends OriginContract {
   @Test
   void a_file_has_the_identity_of_a_file_and_is_listed_with_its_exact_time() throws Exception {
     assertThat(identity(origin.head("dir/file", in(5000))).kind()).isEqualTo(Identity.Kind.FILE);
-    assertThat(origin.list("dir/", "", null, 1, in(5000)).entries())
+    assertThat(origin.list(new ListPage.Query("dir/", "", "", 1), in(5000)).entries())
         .extracting(ListPage.Entry::lastModifiedEpochMillis)
         .containsExactly(Files.getLastModifiedTime(root.resolve("dir/file")).toMillis());
   }

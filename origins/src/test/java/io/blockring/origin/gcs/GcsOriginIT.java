@@ -3,6 +3,7 @@ package io.blockring.origin.gcs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
@@ -65,7 +66,7 @@ class GcsOriginIT extends CloudContract {
     put(".blockring-uploads/part", new byte[1]);
 
     assertFails(Kind.NOT_FOUND, () -> origin.head(".blockring-uploads/part", in(60_000)));
-    assertThat(origin.list(".", "/", null, 9, in(60_000)).entries()).isEmpty();
+    assertThat(origin.list(new ListPage.Query(".", "/", "", 9), in(60_000)).entries()).isEmpty();
     assertThat(writer.uploads("large")).containsExactly(upload);
     writer.abort(upload);
     assertThat(writer.uploads("large")).isEmpty();

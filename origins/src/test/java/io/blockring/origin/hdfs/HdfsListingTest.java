@@ -84,7 +84,7 @@ class HdfsListingTest {
           return new Batch(
               rest.values().stream().limit(batchSize).toList(), rest.size() <= batchSize);
         };
-    TreePage page = new TreePage(prefix, delimiter, after, maxKeys);
+    TreePage page = new TreePage(new ListPage.Query(prefix, delimiter, after, maxKeys));
     new HdfsListing(nameNode, page, true).walk(prefix.substring(0, prefix.lastIndexOf('/') + 1));
     return page.page();
   }

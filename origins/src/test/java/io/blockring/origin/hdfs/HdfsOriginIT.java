@@ -143,7 +143,11 @@ class HdfsOriginIT extends OriginContract {
   void the_checksum_is_the_crc32c_of_the_current_version() throws Exception {
     Identity listed =
         Objects.requireNonNull(
-            origin.list("", "", null, 1, in(60_000)).entries().getFirst().identity());
+            origin
+                .list(new ListPage.Query("", "", "", 1), in(60_000))
+                .entries()
+                .getFirst()
+                .identity());
     ObjectChecksum.Sum sum = Algorithm.CRC32C.begin();
     sum.add(ByteBuffer.wrap(CONTENT));
     assertThat(origin.checksum("model.safetensors", listed, in(60_000)))
@@ -162,8 +166,9 @@ class HdfsOriginIT extends OriginContract {
 
     assertFails(Kind.DENIED, () -> origin.getFirst("model.safetensors", 1, in(60_000)), "user=");
     assertFails(Kind.DENIED, () -> origin.head("secret/file", in(60_000)));
-    assertFails(Kind.DENIED, () -> origin.list("secret/", "", null, 9, in(60_000)));
-    assertThat(origin.list("", "/", null, 9, in(60_000)).entries())
+    assertFails(
+        Kind.DENIED, () -> origin.list(new ListPage.Query("secret/", "", "", 9), in(60_000)));
+    assertThat(origin.list(new ListPage.Query("", "/", "", 9), in(60_000)).entries())
         .extracting(ListPage.Entry::name)
         .containsExactly("model.safetensors", "secret/");
   }
@@ -176,7 +181,9 @@ class HdfsOriginIT extends OriginContract {
       assertFails(Kind.NOT_FOUND, () -> origin.head(key, in(60_000)));
     }
     for (String prefix : List.of("/", "dir//", "dir/../", "dir/file/", "dir/file/x/", "a:b/")) {
-      assertThat(origin.list(prefix, "", null, 9, in(60_000)).entries()).as(prefix).isEmpty();
+      assertThat(origin.list(new ListPage.Query(prefix, "", "", 9), in(60_000)).entries())
+          .as(prefix)
+          .isEmpty();
     }
     try (Origin all =
         Origins.open(OriginSettings.at("hdfs://" + nameNode, "", Map.of()), new OriginCounters())) {

@@ -227,7 +227,11 @@ class HubOriginTest extends OriginContract {
     assertThatThrownBy(() -> origin.head(ref, in(20_000)))
         .isInstanceOfSatisfying(
             OriginException.class, e -> assertThat(e.kind()).isEqualTo(Kind.NOT_FOUND));
-    assertThat(origin.list(ref + "/", ListPage.ANY_NAME, null, 1, in(20_000)).entries()).isEmpty();
+    assertThat(
+            origin
+                .list(new ListPage.Query(ref + "/", ListPage.ANY_NAME, "", 1), in(20_000))
+                .entries())
+        .isEmpty();
   }
 
   private Identity weights(Repository repository, String commit) throws Exception {

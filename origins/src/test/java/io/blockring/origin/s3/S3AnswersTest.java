@@ -5,6 +5,7 @@ import static io.blockring.origin.s3.ScriptedBucket.error;
 import static io.blockring.origin.s3.ScriptedBucket.unmarked;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.s3.ScriptedBucket.Reply;
 import java.nio.charset.StandardCharsets;
@@ -79,7 +80,8 @@ class S3AnswersTest extends ScriptedBucketTests {
     assertFails(Kind.UNAVAILABLE, () -> origin.head("key", in(60_000)));
     assertFails(Kind.UNAVAILABLE, () -> origin.getFirst("key", 4096, in(60_000)));
     assertFails(Kind.UNAVAILABLE, () -> getRange(0, 5000));
-    assertFails(Kind.UNAVAILABLE, () -> origin.list("", "/", null, 10, in(60_000)));
+    assertFails(
+        Kind.UNAVAILABLE, () -> origin.list(new ListPage.Query("", "/", "", 10), in(60_000)));
     var first = new BucketDetails.Marker("", "");
     BucketDetails details = new BucketDetails((S3Origin) origin);
     assertFails(Kind.UNAVAILABLE, () -> details.versions("", "", first, 10, in(60_000)));
@@ -92,7 +94,7 @@ class S3AnswersTest extends ScriptedBucketTests {
   void a_listing_can_only_miss_its_bucket(String code, Kind kind) {
     bucket.then(error(404, code, Map.of()));
 
-    assertFails(kind, () -> origin.list("", "/", null, 10, in(60_000)), "404");
+    assertFails(kind, () -> origin.list(new ListPage.Query("", "/", "", 10), in(60_000)), "404");
   }
 
   @ParameterizedTest

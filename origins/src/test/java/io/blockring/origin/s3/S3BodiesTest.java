@@ -6,6 +6,7 @@ import static io.blockring.origin.s3.ScriptedBucket.answerAndDrop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.names.Identity;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
 import io.blockring.origin.Origin;
@@ -193,7 +194,10 @@ class S3BodiesTest extends ScriptedBucketTests {
     long start = System.nanoTime();
     assertFails(Kind.UNAVAILABLE, () -> origin.head("key", in(200)), "no answer within");
     assertFails(Kind.UNAVAILABLE, () -> origin.getFirst("key", 4096, in(200)), "no answer within");
-    assertFails(Kind.UNAVAILABLE, () -> origin.list("", "", null, 10, in(200)), "no answer");
+    assertFails(
+        Kind.UNAVAILABLE,
+        () -> origin.list(new ListPage.Query("", "", "", 10), in(200)),
+        "no answer");
     assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(5));
   }
 

@@ -254,7 +254,8 @@ class S3MetadataTest extends ScriptedBucketTests {
   void a_name_that_could_leave_the_volume_never_reaches_the_bucket(String name) {
     assertFails(Kind.DENIED, () -> origin.head(name, in(60_000)), name, "has a segment '..'");
     assertFails(Kind.DENIED, () -> origin.getFirst(name, 9, in(60_000)), name);
-    assertFails(Kind.DENIED, () -> origin.list(name, "/", null, 9, in(60_000)), name);
+    assertFails(
+        Kind.DENIED, () -> origin.list(new ListPage.Query(name, "/", "", 9), in(60_000)), name);
     assertThat(bucket.requests()).isEmpty();
 
     bucket.then(answer(206, withVersion("v2"), slice(0, 5000)));
@@ -294,11 +295,12 @@ class S3MetadataTest extends ScriptedBucketTests {
         """;
     bucket.then(ScriptedBucket.text(200, page + "</ListBucketResult>"));
     bucket.then(ScriptedBucket.text(200, page));
-    assertThat(origin.list("", "/", null, 10, in(60_000)).entries())
+    assertThat(origin.list(new ListPage.Query("", "/", "", 10), in(60_000)).entries())
         .containsExactly(
             new ListPage.Entry("a %20", false, 7, "\"e\"", 1_002, "COLD"),
             new ListPage.Entry("b/", true, 0, "", 0));
-    assertFails(Kind.UNAVAILABLE, () -> origin.list("", "/", null, 10, in(60_000)));
+    assertFails(
+        Kind.UNAVAILABLE, () -> origin.list(new ListPage.Query("", "/", "", 10), in(60_000)));
   }
 
   @Test
@@ -306,8 +308,8 @@ class S3MetadataTest extends ScriptedBucketTests {
     bucket.then(
         ScriptedBucket.text(
             200, "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>"));
-    origin.list("sd/", "", "sd.", 10, in(10_000)); // as if there were no start
-    origin.list("sd/", "", "sd/a", 10, in(10_000));
+    origin.list(new ListPage.Query("sd/", "", "sd.", 10), in(10_000)); // as if there were no start
+    origin.list(new ListPage.Query("sd/", "", "sd/a", 10), in(10_000));
     assertThat(bucket.requests().getFirst().target()).doesNotContain("start-after");
     assertThat(bucket.requests().getLast().target()).contains("start-after=prod%2Fsd%2Fa");
   }

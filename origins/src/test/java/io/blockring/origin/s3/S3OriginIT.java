@@ -100,7 +100,7 @@ class S3OriginIT extends OriginContract {
   void a_changed_object_is_refused_with_the_servers_status() throws Exception {
     put("changing", new byte[] {1, 2, 3});
     Identity before = identity(origin.head("changing", in(10_000)));
-    assertThat(origin.list("changing", "", null, 1, in(10_000)).entries())
+    assertThat(origin.list(new ListPage.Query("changing", "", "", 1), in(10_000)).entries())
         .extracting(ListPage.Entry::identity)
         .containsExactly(before);
 
@@ -118,7 +118,10 @@ class S3OriginIT extends OriginContract {
     try (Origin nowhere = Origins.open(at("s3://nowhere"), new OriginCounters())) {
       assertFails(Kind.NO_BUCKET, () -> nowhere.head("key", in(10_000)), "nowhere");
       assertFails(Kind.NO_BUCKET, () -> nowhere.getFirst("key", 1, in(10_000)), "NoSuchBucket");
-      assertFails(Kind.NO_BUCKET, () -> nowhere.list("", "", null, 1, in(10_000)), "NoSuchBucket");
+      assertFails(
+          Kind.NO_BUCKET,
+          () -> nowhere.list(new ListPage.Query("", "", "", 1), in(10_000)),
+          "NoSuchBucket");
     }
     assertFails(Kind.NOT_FOUND, () -> origin.head("missing", in(10_000)), "prod/missing");
   }
@@ -141,7 +144,9 @@ class S3OriginIT extends OriginContract {
           () -> denied.getFirst("model.safetensors", 1, in(10_000)),
           "SignatureDoesNotMatch");
       assertFails(
-          Kind.DENIED, () -> denied.list("", "", null, 1, in(10_000)), "SignatureDoesNotMatch");
+          Kind.DENIED,
+          () -> denied.list(new ListPage.Query("", "", "", 1), in(10_000)),
+          "SignatureDoesNotMatch");
       assertFails(Kind.DENIED, () -> denied.head("model.safetensors", in(10_000)), "403");
     }
   }
@@ -176,8 +181,9 @@ class S3OriginIT extends OriginContract {
     putInBucket("disorder/\uFFFD", new byte[1]);
     putInBucket("disorder/😀", new byte[1]);
     try (Origin disorder = Origins.open(at("s3://bucket/disorder"), counters)) {
-      ListPage first = disorder.list("", "", null, 1, in(10_000));
-      ListPage second = disorder.list("", "", first.nextStartAfter(), 1, in(10_000));
+      ListPage first = disorder.list(new ListPage.Query("", "", "", 1), in(10_000));
+      ListPage second =
+          disorder.list(new ListPage.Query("", "", first.nextStartAfter(), 1), in(10_000));
       assertThat(first.entries()).extracting(ListPage.Entry::name).containsExactly("\uFFFD");
       assertThat(second.entries()).extracting(ListPage.Entry::name).containsExactly("😀");
       assertThat(second.isLast()).isTrue();
@@ -188,7 +194,7 @@ class S3OriginIT extends OriginContract {
   void the_volumes_prefix_is_a_directory_and_not_just_the_beginning_of_keys() throws Exception {
     putInBucket(prefix + "uction/other", new byte[1]);
 
-    assertThat(origin.list("", "/", null, 100, in(10_000)).entries())
+    assertThat(origin.list(new ListPage.Query("", "/", "", 100), in(10_000)).entries())
         .extracting(ListPage.Entry::name)
         .contains("model.safetensors")
         .noneMatch(name -> name.contains("other"));

@@ -344,7 +344,9 @@ public record BlocksHandler(
       return volumes
           .of(volume.name(), volume.id())
           .origin()
-          .list(query.prefix(), "", query.startAfter(), PAGE, scope.deadlineNanos());
+          .list(
+              new ListPage.Query(query.prefix(), "", query.startAfter(), PAGE),
+              scope.deadlineNanos());
     } catch (OriginException e) {
       throw MetadataClient.refusal(volume, query.prefix(), e);
     }

@@ -101,7 +101,8 @@ public record BucketChecks(VolumeTable volumes, NodeSettings node, Supplier<Stri
   static List<Finding> bulkChecks(String volume, Origin origin, long deadlineNanos) {
     String reason;
     try {
-      ListPage page = origin.list("", ListPage.ANY_NAME, null, SAMPLE_NAMES, deadlineNanos);
+      ListPage page =
+          origin.list(new ListPage.Query("", ListPage.ANY_NAME, "", SAMPLE_NAMES), deadlineNanos);
       if (page.isSortedHere()) {
         reason = "is not in key order";
       } else if (page.entries().stream().anyMatch(BucketChecks::lacksIdentity)) {

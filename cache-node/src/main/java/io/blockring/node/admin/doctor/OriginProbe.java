@@ -31,7 +31,8 @@ public final class OriginProbe {
       OriginSettings settings, OriginCounters counters, long deadlineNanos) {
     List<Step> steps = new ArrayList<>();
     try (Origin origin = Origins.open(settings, counters)) {
-      ListPage page = origin.list("", ListPage.ANY_NAME, null, NAMES, deadlineNanos);
+      ListPage page =
+          origin.list(new ListPage.Query("", ListPage.ANY_NAME, "", NAMES), deadlineNanos);
       steps.add(new Step("list", true, page.entries().size() + " names on the first page"));
       for (ListPage.Entry entry : page.entries()) {
         if (entry.size() > 0) {

@@ -121,18 +121,16 @@ public final class FakeOrigin implements Origin {
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, @Nullable String startAfter, int maxKeys, long deadlineNanos)
-      throws OriginException {
+  public ListPage list(ListPage.Query query, long deadlineNanos) throws OriginException {
     OriginException.Kind kind = refusal;
     if (kind != null) {
       throw new OriginException(kind, "scripted " + kind);
     }
     List<ListPage.Entry> entries =
         objects.entrySet().stream()
-            .filter(object -> object.getKey().startsWith(prefix))
+            .filter(object -> object.getKey().startsWith(query.prefix()))
             .sorted(Map.Entry.comparingByKey())
-            .limit(maxKeys)
+            .limit(query.maxKeys())
             .map(object ->
                 new ListPage.Entry(
                     object.getKey(),
