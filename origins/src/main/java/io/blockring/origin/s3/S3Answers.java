@@ -165,7 +165,7 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
   }
 
   /** One answer of ListObjectsV2 or ListObjectVersions. */
-  record Page(Element root, boolean isEncoded) {
+  record Page(Element root, boolean isEncoded, boolean isFromMinio) {
     /** Returns the key or the prefix in a field of this page. */
     String name(Element parent, String field) {
       return isEncoded
@@ -203,7 +203,9 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
         throw foreign(answer.head(), "without a listing");
       }
       counters.lastListingEpochMillis.set(answer.head().epochMillis("date"));
-      return new Page(root, root.text("EncodingType").equals("url"));
+      // A proxy replaces the header "server". MinIO's id of its host is a SHA-256.
+      boolean isFromMinio = answer.head().header("x-amz-id-2").matches("[0-9a-f]{64}");
+      return new Page(root, root.text("EncodingType").equals("url"), isFromMinio);
     } catch (S3Refusal refusal) {
       // A listing names no key, so only its bucket can be missing.
       if (refusal.status() == 404 && !refusal.code.equals("NoSuchBucket")) {

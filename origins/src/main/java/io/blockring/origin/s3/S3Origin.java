@@ -208,8 +208,35 @@ public final class S3Origin extends BucketOrigin {
       entries.add(new ListPage.Entry(relative(page.name(folded, "Prefix"), asked), true, 0, "", 0));
     }
     entries.removeIf(entry -> !entry.name().startsWith(folder));
-    return new Batch(
-        entries, page.isTruncated() ? page.root().text("NextContinuationToken") : null);
+    boolean startsDeeper = start.startsWith(folder) && start.indexOf('/', folder.length()) >= 0;
+    if (page.isTruncated()) {
+      return new Batch(entries, page.root().text("NextContinuationToken"));
+    }
+    boolean mayBeShort = page.isFromMinio() && startsDeeper && "/".contains(delimiter);
+    return mayBeShort ? namesByFolder(query, delimiter, maxKeys) : new Batch(entries, null);
+  }
+
+  /**
+   * MinIO counts the keys {@code a-…} against a page that starts in {@code a/}, and then calls a
+   * short page the last. So this lists the rest of {@code a/}, then {@code a0}, then what follows.
+   */
+  private Batch namesByFolder(Query query, String delimiter, int maxKeys)
+      throws IOException, OriginException {
+    String start = query.startAfter();
+    String name = start.substring(0, start.indexOf('/', query.prefix().length()));
+    Batch inside =
+        delimiter.isEmpty() && !(prefix + name).endsWith("/") // MinIO refuses two slashes.
+            ? names(new Query(name + "/", "", start), "", "", maxKeys)
+            : new Batch(new ArrayList<>(), null);
+    if (inside.nextCursor() != null) {
+      return inside;
+    }
+    String next = name + '0'; // This character follows the slash.
+    var exact = names(new Query(next, delimiter, ""), delimiter, "", 1).entries().stream();
+    Batch rest = names(query.after(next), delimiter, "", maxKeys);
+    rest.entries().addAll(0, exact.filter(entry -> entry.name().equals(next)).toList());
+    rest.entries().addAll(0, inside.entries());
+    return rest;
   }
 
   /** Returns a listed key without the volume's prefix. */
