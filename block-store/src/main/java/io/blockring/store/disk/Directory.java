@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.Objects;
@@ -70,7 +69,7 @@ public record Directory(Path path, FileChannel lockFile, @Nullable Object identi
 
   /** Makes new and removed names durable. */
   public void sync() throws IOException {
-    try (FileChannel directory = FileChannel.open(path, StandardOpenOption.READ)) {
+    try (FileChannel directory = FileChannel.open(path)) {
       directory.force(true);
     }
   }

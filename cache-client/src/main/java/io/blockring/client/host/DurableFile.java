@@ -7,7 +7,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 
 /**
  * Replaces small files so that a crash leaves the old content or the new, never a part. It also
@@ -26,8 +25,7 @@ public final class DurableFile {
     }
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     boolean wasInterrupted = Thread.interrupted();
-    try (FileChannel directory =
-        FileChannel.open(file.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
+    try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent())) {
       directory.force(true);
     } finally {
       if (wasInterrupted) {

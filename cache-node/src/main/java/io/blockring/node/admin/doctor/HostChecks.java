@@ -15,13 +15,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Compares what the kernel grants this process with what the node's settings need. */
 public final class HostChecks {
   private static final Path MAX_BACKLOG = Path.of("/proc/sys/net/core/somaxconn");
-  private static final Pattern RELEASE = Pattern.compile("(\\d+)\\.(\\d+)");
   private static final int[] RELEASE_FOR_MOUNTS = {6, 9};
 
   private static final String CONTAINER = "the limit of the node's container or unit";
@@ -114,14 +111,12 @@ public final class HostChecks {
 
   static List<Finding> kernel(String release, int backlog) {
     List<Finding> findings = new ArrayList<>();
-    Matcher numbers = RELEASE.matcher(release);
-    if (numbers.lookingAt()) {
-      int[] version = {Integer.parseInt(numbers.group(1)), Integer.parseInt(numbers.group(2))};
-      if (Arrays.compare(version, RELEASE_FOR_MOUNTS) < 0) {
-        String message =
-            "on Linux " + release + " a mount has no passthrough, and ends with its daemon";
-        findings.add(Diagnosis.KERNEL_OLD.of("", message));
-      }
+    int[] version =
+        Arrays.stream(release.split("\\D+"), 0, 2).mapToInt(Integer::parseInt).toArray();
+    if (Arrays.compare(version, RELEASE_FOR_MOUNTS) < 0) {
+      String message =
+          "on Linux " + release + " a mount has no passthrough, and ends with its daemon";
+      findings.add(Diagnosis.KERNEL_OLD.of("", message));
     }
     if (backlog < HttpPort.BACKLOG) {
       String message =
