@@ -13,17 +13,15 @@ import org.jspecify.annotations.Nullable;
 public final class TreePage {
   public final String prefix;
   public final String startAfter;
-  private final String delimiter;
-  private final int maxKeys;
+  private final ListPage.Query query;
   private final List<ListPage.Entry> entries = new ArrayList<>();
   private boolean isFull;
 
   public TreePage(ListPage.Query query) {
     Origin.requirePositive("maxKeys", query.maxKeys());
     this.prefix = query.prefix();
-    this.delimiter = query.delimiter();
+    this.query = query;
     this.startAfter = query.startAfter();
-    this.maxKeys = query.maxKeys();
   }
 
   /** Returns whether a file or directory of this name, without a slash at its end, can matter. */
@@ -52,7 +50,7 @@ public final class TreePage {
     if (!name.startsWith(prefix) || !isNew(name)) {
       return;
     }
-    if (entries.size() == maxKeys) {
+    if (entries.size() == query.maxKeys()) {
       isFull = true;
     } else {
       entries.add(fold == null ? file : new ListPage.Entry(name, true, 0, "", 0));
@@ -71,10 +69,10 @@ public final class TreePage {
 
   /** The common prefix that a key is folded into; null for none. */
   private @Nullable String folded(String key) {
-    if (delimiter.isEmpty() || !key.startsWith(prefix)) {
+    if (query.delimiter().isEmpty() || !key.startsWith(prefix)) {
       return null;
     }
-    int at = key.indexOf(delimiter, prefix.length());
-    return at < 0 ? null : key.substring(0, at + delimiter.length());
+    int at = key.indexOf(query.delimiter(), prefix.length());
+    return at < 0 ? null : key.substring(0, at + query.delimiter().length());
   }
 }

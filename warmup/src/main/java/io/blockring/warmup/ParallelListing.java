@@ -41,13 +41,9 @@ public final class ParallelListing {
   /** Lists one page, and retries when that may help. Many threads call it at once. */
   public interface Source {
     /**
-     * Returns a page in key order. It may be empty and yet not the last.
-     *
-     * @param delimiter empty for a flat page, or a slash
-     * @param startAfter empty for the first page; it need not be the name of an object
+     * Returns a page as {@link WarmupCluster#list} does. Its start need not be an object's name.
      */
-    ListPage list(String prefix, String delimiter, String startAfter, int maxKeys)
-        throws ReadException, InterruptedException;
+    ListPage list(ListPage.Query query) throws ReadException, InterruptedException;
   }
 
   /** The names after {@code last}, up to and including {@code end}. An empty end means no end. */
@@ -146,7 +142,7 @@ public final class ParallelListing {
     try {
       for (Range range = take(); range != null; range = take()) {
         while (!range.isOver) {
-          count(range, source.list(prefix, "", range.last, PAGE));
+          count(range, source.list(new ListPage.Query(prefix, "", range.last, PAGE)));
         }
       }
       end.complete(true);
@@ -262,7 +258,7 @@ public final class ParallelListing {
     synchronized (this) {
       extraRequests++;
     }
-    return source.list(parent, delimiter, after, maxKeys);
+    return source.list(new ListPage.Query(parent, delimiter, after, maxKeys));
   }
 
   /** Finds folders at which the rest of a range can be divided. */

@@ -83,7 +83,7 @@ final class SetListing {
   private void list(Root root) throws InterruptedException {
     try {
       if (!root.path.equals(root.folder)) {
-        root.findItselfIn(fromBucket(root.path, "", "", 1));
+        root.findItselfIn(fromBucket(new ListPage.Query(root.path, "", "", 1)));
       }
       ParallelListing listing = new ParallelListing(this::fromBucket, root.folder);
       listings.put(root.path, listing);
@@ -96,11 +96,9 @@ final class SetListing {
     }
   }
 
-  private ListPage fromBucket(String prefix, String delimiter, String after, int maxKeys)
-      throws ReadException, InterruptedException {
-    BoundedCalls.Call<ListPage> call =
-        scope -> cluster.list(prefix, delimiter, after, maxKeys, scope);
-    return isGate || cluster.servesKnownNames(prefix)
+  private ListPage fromBucket(ListPage.Query query) throws ReadException, InterruptedException {
+    BoundedCalls.Call<ListPage> call = scope -> cluster.list(query, scope);
+    return isGate || cluster.servesKnownNames(query.prefix())
         ? calls.askBriefly(1, call)
         : calls.ask(1, call);
   }

@@ -45,11 +45,9 @@ public interface WarmupCluster {
    * metadata cache keeps the page. It may be empty and yet not the last, because objects whose
    * names end with a slash are left out.
    *
-   * @param delimiter empty for all objects, or a slash for those of one folder and its folders
-   * @param startAfter the page begins after this path; empty for the first page
+   * @param query has paths for names, and no delimiter or a slash
    */
-  ListPage list(String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
-      throws ReadException;
+  ListPage list(ListPage.Query query, ReadScope scope) throws ReadException;
 
   /**
    * Returns a page as {@link #list} does without a delimiter, but from the metadata cache, however

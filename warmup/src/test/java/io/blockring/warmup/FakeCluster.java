@@ -161,11 +161,9 @@ class FakeCluster implements WarmupCluster {
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
-      throws ReadException {
-    faults.onList(prefix, startAfter);
-    return page(prefix, delimiter, startAfter, maxKeys);
+  public ListPage list(ListPage.Query query, ReadScope scope) throws ReadException {
+    faults.onList(query.prefix(), query.startAfter());
+    return page(query.prefix(), query.delimiter(), query.startAfter(), query.maxKeys());
   }
 
   /** This metadata cache hears of every change at once. */

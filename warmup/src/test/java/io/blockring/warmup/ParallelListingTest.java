@@ -49,14 +49,15 @@ class ParallelListingTest {
   }
 
   /** Lists in pages of a few names, and hides the objects whose names end with a slash. */
-  private ListPage list(String prefix, String delimiter, String after, int maxKeys)
-      throws ReadException, InterruptedException {
+  private ListPage list(ListPage.Query query) throws ReadException, InterruptedException {
+    String prefix = query.prefix();
+    String after = query.startAfter();
     assertThat(prefix).startsWith(PREFIX);
     assertThat(after.isEmpty() || after.startsWith(prefix)).as(after).isTrue();
     assertThat(StandardCharsets.UTF_8.newEncoder().canEncode(after)).as(after).isTrue();
     requests.incrementAndGet();
-    boolean isFlat = delimiter.isEmpty();
-    if (isFlat && maxKeys > 1) {
+    boolean isFlat = query.delimiter().isEmpty();
+    if (isFlat && query.maxKeys() > 1) {
       script.beforePage(after);
     }
     List<ListPage.Entry> page = new ArrayList<>();
@@ -69,7 +70,7 @@ class ParallelListingTest {
       int slash = isFlat ? -1 : key.indexOf('/', prefix.length());
       String name = slash < 0 ? key : key.substring(0, slash + 1);
       if (KeyOrder.UTF_8.compare(name, last) > 0) {
-        if (page.size() == Math.min(PAGE, maxKeys)) {
+        if (page.size() == Math.min(PAGE, query.maxKeys())) {
           next = last;
           break;
         }
@@ -191,8 +192,7 @@ class ParallelListingTest {
 
   @Test
   void fails_when_the_pages_do_not_move_on() {
-    ParallelListing listing =
-        new ParallelListing((_, _, _, _) -> new ListPage(List.of(), "set/a"), PREFIX);
+    ParallelListing listing = new ParallelListing(_ -> new ListPage(List.of(), "set/a"), PREFIX);
     assertThatThrownBy(listing::run).hasMessage("the listing does not get beyond 'set/a'");
   }
 }

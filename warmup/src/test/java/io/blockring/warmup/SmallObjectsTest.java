@@ -148,10 +148,8 @@ class SmallObjectsTest {
     FakeCluster many =
         new FakeCluster() {
           @Override
-          public ListPage list(
-              String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
-              throws ReadException {
-            ListPage page = super.list(prefix, delimiter, startAfter, maxKeys, scope);
+          public ListPage list(ListPage.Query query, ReadScope scope) throws ReadException {
+            ListPage page = super.list(query, scope);
             namesListed.addAndGet(page.entries().size());
             return page;
           }

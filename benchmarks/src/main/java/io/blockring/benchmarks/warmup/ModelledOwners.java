@@ -154,11 +154,9 @@ final class ModelledOwners implements WarmupCluster {
 
   /** The set has no folders, so the delimiter changes nothing. */
   @Override
-  public ListPage list(
-      String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
-      throws ReadException {
+  public ListPage list(ListPage.Query query, ReadScope scope) throws ReadException {
     take(LIST);
-    ListPage page = page(startAfter, maxKeys);
+    ListPage page = page(query.startAfter(), query.maxKeys());
     listRequests.incrementAndGet();
     namesListed.addAndGet(page.entries().size());
     return page;

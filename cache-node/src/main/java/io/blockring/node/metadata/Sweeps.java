@@ -342,12 +342,9 @@ public final class Sweeps {
     private Shard list(Volume volume) throws OriginException {
       Folder parent = range.folder();
       String start = behind(range.after());
-      long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+      ListPage.Query query = new ListPage.Query(parent.prefix(), "", start, maxKeys);
       long sent = clock.now();
-      ListPage listed =
-          volume
-              .origin()
-              .list(new ListPage.Query(parent.prefix(), "", start, maxKeys), deadlineNanos);
+      ListPage listed = volume.origin().list(query, System.nanoTime() + TIMEOUT.toNanos());
       Span span = new Span(sent, clock.now());
       String unfinished = parent.bound(listed.nextStartAfter());
       if (!listed.isLast() && reaches(unfinished)) {

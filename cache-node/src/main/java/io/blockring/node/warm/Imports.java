@@ -106,15 +106,14 @@ public final class Imports implements AutoCloseable {
       this.thread = Thread.ofVirtual().name(order.getId()).unstarted(this::run);
     }
 
-    private ListPage page(String prefix, String delimiter, String startAfter, int maxKeys)
-        throws ReadException, InterruptedException {
-      ListPage.Query query = new ListPage.Query(prefix, delimiter, startAfter, maxKeys);
+    private ListPage page(ListPage.Query query) throws ReadException, InterruptedException {
       try {
         Listings.Loaded loaded = calls.ask(1, scope -> listings.load(info, query, scope));
         changes.accumulateAndGet(loaded.changes(), OwnedPages::sum);
         return loaded.page();
       } catch (ReadException e) {
-        String why = "the bucket refused the page after '" + startAfter + "': " + e.getMessage();
+        String why =
+            "the bucket refused the page after '" + query.startAfter() + "': " + e.getMessage();
         throw new ReadException(e.kind(), why, e.retryAfter(), e);
       }
     }

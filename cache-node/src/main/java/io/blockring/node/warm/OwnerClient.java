@@ -119,11 +119,10 @@ public record OwnerClient(
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope)
-      throws ReadException {
-    VolumePath path = VolumePath.of(namespace, prefix);
-    ListPage.Query query = new ListPage.Query(path.key(), delimiter, key(startAfter), maxKeys);
+  public ListPage list(ListPage.Query asked, ReadScope scope) throws ReadException {
+    VolumePath path = VolumePath.of(namespace, asked.prefix());
+    var query =
+        new ListPage.Query(path.key(), asked.delimiter(), key(asked.startAfter()), asked.maxKeys());
     return withPaths(path, listings.deliver(path.volume(), query, scope));
   }
 

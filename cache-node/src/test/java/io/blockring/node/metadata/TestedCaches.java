@@ -466,13 +466,7 @@ final class TestedCaches implements AutoCloseable {
   void load(String prefix) throws Exception {
     Listings listings = nodes.getFirst().cache.listings;
     new ParallelListing(
-            (below, delimiter, after, maxKeys) ->
-                listings
-                    .load(
-                        volume,
-                        new ListPage.Query(below, delimiter, after, maxKeys),
-                        ReadScope.of(TrafficClass.WARM_UP, WAIT))
-                    .page(),
+            query -> listings.load(volume, query, ReadScope.of(TrafficClass.WARM_UP, WAIT)).page(),
             prefix)
         .run();
     handOff();

@@ -345,15 +345,14 @@ class WarmupsTest {
   /** Says that there is nothing when the test lets it. */
   private final class SlowBucket extends EmptyCluster {
     @Override
-    public ListPage list(
-        String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope) {
+    public ListPage list(ListPage.Query query, ReadScope scope) {
       listing.countDown();
       try {
         mayList.await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      return super.list(prefix, delimiter, startAfter, maxKeys, scope);
+      return super.list(query, scope);
     }
   }
 }

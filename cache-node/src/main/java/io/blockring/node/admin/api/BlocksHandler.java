@@ -341,12 +341,7 @@ public record BlocksHandler(
   private ListPage listUnkept(VolumeInfo volume, ListPage.Query query, ReadScope scope)
       throws ReadException {
     try {
-      return volumes
-          .of(volume.name(), volume.id())
-          .origin()
-          .list(
-              new ListPage.Query(query.prefix(), "", query.startAfter(), PAGE),
-              scope.deadlineNanos());
+      return volumes.of(volume.name(), volume.id()).origin().list(query, scope.deadlineNanos());
     } catch (OriginException e) {
       throw MetadataClient.refusal(volume, query.prefix(), e);
     }

@@ -55,8 +55,7 @@ public class EmptyCluster implements WarmupCluster {
   }
 
   @Override
-  public ListPage list(
-      String prefix, String delimiter, String startAfter, int maxKeys, ReadScope scope) {
+  public ListPage list(ListPage.Query query, ReadScope scope) {
     return new ListPage(List.of(), "");
   }
 
