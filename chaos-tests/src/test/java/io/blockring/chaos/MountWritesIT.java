@@ -343,6 +343,25 @@ class MountWritesIT {
   }
 
   @Test
+  void bench_writes_into_no_folder_that_covers_its_path() throws Exception {
+    String name = "bench-" + UUID.randomUUID();
+    Path cover = Files.createDirectories(here.path(name + "-cover"));
+    List<Path> covered = List.of(Files.createDirectories(here.path(name)), there.path(name));
+    try {
+      for (Path folder : covered) {
+        MountedDirectory.run("mount", "--bind", "" + cover, "" + folder);
+      }
+
+      assertThat(CachectlRun.at(stage.node(1), "bench", "/models/team/" + name, "--time=1ms").err())
+          .contains("is no directory in a mount");
+    } finally {
+      for (Path folder : covered) {
+        MountedDirectory.run("umount", "-l", "" + folder);
+      }
+    }
+  }
+
+  @Test
   @Tag("long")
   void three_users_share_two_mounts() throws Exception {
     try (MountedDirectory one = mountAt("/models", "one");

@@ -123,7 +123,7 @@ final class BenchCommand extends Subcommand {
     List<Mounted> mounts = Mounted.read(Mounted.TABLE).stream().filter(Mounted::isOurs).toList();
     for (Mounted mount : mounts) {
       Path folder = Path.of(mount.target()).resolve(mount.path().relativize(wanted));
-      if (wanted.startsWith(mount.path()) && isMounted(folder)) {
+      if (Path.of(invocation.path("" + folder)).equals(wanted) && isMounted(folder)) {
         return folder;
       }
     }
