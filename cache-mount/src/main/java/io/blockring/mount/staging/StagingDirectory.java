@@ -1,6 +1,5 @@
 package io.blockring.mount.staging;
 
-import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.common.util.concurrent.ExecutionError;
@@ -228,7 +227,7 @@ public final class StagingDirectory implements AutoCloseable {
 
   /** Writes a file or a directory through to the disk. */
   static boolean force(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, READ)) {
+    try (FileChannel channel = FileChannel.open(file)) {
       channel.force(true);
       return true;
     }

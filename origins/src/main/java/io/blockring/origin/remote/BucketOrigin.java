@@ -209,7 +209,8 @@ public abstract class BucketOrigin implements Origin, OriginCalls.Errors {
     return listings.page(query, asked.maxKeys(), deadlineNanos);
   }
 
-  Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos) throws OriginException {
+  protected Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos)
+      throws OriginException {
     String delimiter = query.delimiter().equals(ListPage.ANY_NAME) ? "" : query.delimiter();
     return ask(
         "LIST", query.prefix(), deadlineNanos, () -> names(query, delimiter, cursor, maxKeys));

@@ -165,7 +165,7 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
   }
 
   /** One answer of ListObjectsV2 or ListObjectVersions. */
-  record Page(Element root, boolean isEncoded, boolean isFromMinio) {
+  record Page(Element root, boolean isEncoded, ResponseHead head) {
     /** Returns the key or the prefix in a field of this page. */
     String name(Element parent, String field) {
       return isEncoded
@@ -203,9 +203,7 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
         throw foreign(answer.head(), "without a listing");
       }
       counters.lastListingEpochMillis.set(answer.head().epochMillis("date"));
-      // A proxy replaces the header "server". MinIO's id of its host is a SHA-256.
-      boolean isFromMinio = answer.head().header("x-amz-id-2").matches("[0-9a-f]{64}");
-      return new Page(root, root.text("EncodingType").equals("url"), isFromMinio);
+      return new Page(root, root.text("EncodingType").equals("url"), answer.head());
     } catch (S3Refusal refusal) {
       // A listing names no key, so only its bucket can be missing.
       if (refusal.status() == 404 && !refusal.code.equals("NoSuchBucket")) {

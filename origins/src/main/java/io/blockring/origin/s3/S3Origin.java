@@ -41,12 +41,12 @@ import software.amazon.awssdk.utils.DateUtils;
  * means.
  */
 public final class S3Origin extends BucketOrigin {
-
   static final Map<String, String> WITH_CHECKSUMS = Map.of("x-amz-checksum-mode", "ENABLED");
 
   final String bucket;
   final S3Answers answers;
   private final S3Identities identities;
+  private volatile boolean isMinio;
 
   S3Origin(OriginSettings settings, OriginCounters counters) {
     super(settings, counters, isDirectoryBucket(settings.location().bucket()));
@@ -208,33 +208,38 @@ public final class S3Origin extends BucketOrigin {
       entries.add(new ListPage.Entry(relative(page.name(folded, "Prefix"), asked), true, 0, "", 0));
     }
     entries.removeIf(entry -> !entry.name().startsWith(folder));
-    boolean startsDeeper = start.startsWith(folder) && start.indexOf('/', folder.length()) >= 0;
-    if (page.isTruncated()) {
-      return new Batch(entries, page.root().text("NextContinuationToken"));
-    }
-    boolean mayBeShort = page.isFromMinio() && startsDeeper && "/".contains(delimiter);
-    return mayBeShort ? namesByFolder(query, delimiter, maxKeys) : new Batch(entries, null);
+    // A proxy replaces the header "server". MinIO's id of its host is a SHA-256.
+    isMinio = page.head().header("x-amz-id-2").matches("[0-9a-f]{64}");
+    return new Batch(
+        entries, page.isTruncated() ? page.root().text("NextContinuationToken") : null);
   }
 
   /**
-   * MinIO counts the keys {@code a-…} against a page that starts in {@code a/}, and then calls a
-   * short page the last. So this lists the rest of {@code a/}, then {@code a0}, then what follows.
+   * Each drive of MinIO counts the keys {@code a-…} against a page that starts in {@code a/}, and
+   * so leaves keys out. Then this lists the rest of {@code a/}, then {@code a0}, then what follows.
    */
-  private Batch namesByFolder(Query query, String delimiter, int maxKeys)
-      throws IOException, OriginException {
+  @Override
+  protected Batch batch(Query query, String cursor, int maxKeys, long deadlineNanos)
+      throws OriginException {
     String start = query.startAfter();
-    String name = start.substring(0, start.indexOf('/', query.prefix().length()));
+    int slash = start.startsWith(query.prefix()) ? start.indexOf('/', query.prefix().length()) : -1;
+    boolean isAtRisk = slash >= 0 && "/".contains(query.delimiter());
+    if (!isAtRisk || !isMinio) {
+      Batch whole = super.batch(query, cursor, maxKeys, deadlineNanos);
+      return isAtRisk && isMinio ? batch(query, cursor, maxKeys, deadlineNanos) : whole;
+    }
+    String name = start.substring(0, slash);
     Batch inside =
-        delimiter.isEmpty() && !(prefix + name).endsWith("/") // MinIO refuses two slashes.
-            ? names(new Query(name + "/", "", start), "", "", maxKeys)
+        query.delimiter().isEmpty() && !(prefix + name).endsWith("/") // MinIO refuses two slashes.
+            ? batch(new Query(name + "/", "", start), "", maxKeys, deadlineNanos)
             : new Batch(new ArrayList<>(), null);
     if (inside.nextCursor() != null) {
       return inside;
     }
     String next = name + '0'; // This character follows the slash.
-    var exact = names(new Query(next, delimiter, ""), delimiter, "", 1).entries().stream();
-    Batch rest = names(query.after(next), delimiter, "", maxKeys);
-    rest.entries().addAll(0, exact.filter(entry -> entry.name().equals(next)).toList());
+    var exact = batch(new Query(next, query.delimiter(), ""), "", 1, deadlineNanos).entries();
+    Batch rest = batch(query.after(next), "", maxKeys, deadlineNanos);
+    rest.entries().addAll(0, exact.stream().filter(entry -> entry.name().equals(next)).toList());
     rest.entries().addAll(0, inside.entries());
     return rest;
   }

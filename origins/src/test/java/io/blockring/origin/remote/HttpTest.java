@@ -74,7 +74,7 @@ class HttpTest {
   private ServerSocket server;
   private HostNetwork network;
   private Http http;
-  private volatile Thread connecting;
+  private volatile boolean connectsOnCarrier = true;
 
   @BeforeAll
   static void makeCertificate(@TempDir Path home) throws Exception {
@@ -100,7 +100,7 @@ class HttpTest {
         new HostNetwork(environment, List.of(caFile)) {
           @Override
           List<InetAddress> addresses(String host) {
-            connecting = Thread.currentThread();
+            connectsOnCarrier = Thread.currentThread().isVirtual();
             return new ArrayList<>(addresses.stream().map(InetAddress::ofLiteral).toList());
           }
         };
@@ -139,7 +139,7 @@ class HttpTest {
     http.connectAhead(store().replace("/key", ""));
     accept();
 
-    assertThat(connecting.isVirtual()).isFalse();
+    assertThat(connectsOnCarrier).isFalse();
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,12 +22,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The bucket walks its folders as MinIO does, and stops a few names after a page is full. */
+/**
+ * Each pool of the bucket walks its folders as MinIO does, and stops a few names after a page is
+ * full.
+ */
 class MinioListingTest extends ScriptedBucketTests {
   private static final int PAGE = 32;
 
   private final NavigableSet<String> keys = new TreeSet<>();
   private final AtomicInteger requests = new AtomicInteger();
+  private volatile Predicate<String> inNewPool = _ -> false;
   private volatile String hostId = "d".repeat(64);
 
   @BeforeEach
@@ -47,21 +52,25 @@ class MinioListingTest extends ScriptedBucketTests {
 
   private ScriptedBucket.Reply respond(ScriptedBucket.Request request) {
     requests.incrementAndGet();
-    Map<String, String> query = new HashMap<>(Map.of("start-after", "", "delimiter", ""));
+    Map<String, String> query = new HashMap<>();
     new QueryStringDecoder(request.target())
         .parameters()
         .forEach((name, values) -> query.put(name, values.getFirst()));
-    String prefix = query.get("prefix");
-    String start = query.get("start-after");
+    String prefix = query.getOrDefault("prefix", "");
+    String start = query.getOrDefault("start-after", "");
     int most = Integer.parseInt(query.get("max-keys"));
     if (prefix.contains("//")) {
       return ScriptedBucket.error(400, "XMinioInvalidObjectName", Map.of());
     }
     List<String> found =
-        names(prefix, query.get("delimiter"))
-            .filter(name -> name.compareTo(start) > 0 || isSibling(name, prefix, start))
-            .limit(most + 5)
+        Stream.of(true, false)
+            .flatMap(isNewPool ->
+                names(prefix, query.getOrDefault("delimiter", ""))
+                    .filter(name -> isNewPool == inNewPool.test(name))
+                    .filter(name -> name.compareTo(start) > 0 || isSibling(name, prefix, start))
+                    .limit(most + 5))
             .filter(name -> name.compareTo(start) > 0)
+            .sorted()
             .toList();
     String xml =
         found.stream()
@@ -126,6 +135,23 @@ class MinioListingTest extends ScriptedBucketTests {
       String prefix, String delimiter, String start) throws Exception {
     assertThat(listed(prefix, delimiter, start))
         .isEqualTo(names(prefix, delimiter).filter(name -> name.compareTo(start) > 0).toList());
+  }
+
+  @Test
+  void a_pool_without_siblings_fills_no_page_alone() throws Exception {
+    inNewPool = name -> name.matches("run/(train/|val/).*[02468]");
+
+    assertThat(listed("run/", "", "run/train/100"))
+        .containsExactlyElementsOf(keys.subSet("run/train/100", false, "s", false));
+  }
+
+  @Test
+  void each_request_counts_and_a_known_minio_costs_one_inside_a_folder() throws Exception {
+    listed("run/", "", "run/train/a/120");
+    assertThat(counters.succeeded.sum()).isEqualTo(requests.getAndSet(0));
+
+    origin.list(new ListPage.Query("run/", "", "run/train/a/100", PAGE), in(60_000));
+    assertThat(requests).hasValue(1);
   }
 
   @Test
