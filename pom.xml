@@ -51,7 +51,7 @@
     <grpc.version>1.86.0</grpc.version>
     <guava.version>33.8.0-jre</guava.version>
     <gson.version>2.15.0</gson.version>
-    <h2-mvstore.version>2.5.252</h2-mvstore.version>
+    <h2-mvstore.version>2.6.260</h2-mvstore.version>
     <hazelcast.version>5.7.0</hazelcast.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
