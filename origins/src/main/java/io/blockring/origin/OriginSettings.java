@@ -27,34 +27,20 @@ public record OriginSettings(
   /** The mark of an origin outside a cluster. */
   public static final Supplier<String> NO_MARK = () -> "";
 
-  public OriginSettings(
-      OriginLocation location,
-      String endpoint,
-      OriginOptions options,
-      OriginOptions credentials,
-      IdentityMode identityMode,
-      OriginLimits limits,
-      Supplier<String> clusterMark) {
+  public OriginSettings {
     requireEndpoint(endpoint, location.provider().isRegistry());
-    this.location = location;
-    this.endpoint = endpoint;
-    this.options = options;
-    this.credentials = credentials;
-    this.identityMode = identityMode;
-    this.limits = limits;
-    this.clusterMark = clusterMark;
-    location.provider().check(this);
   }
 
   public static OriginSettings at(String url, String endpoint, Map<String, String> options) {
     return new OriginSettings(
-        OriginLocation.parse(url),
-        endpoint,
-        new OriginOptions(options),
-        OriginOptions.NONE,
-        IdentityMode.AUTO,
-        OriginLimits.DEFAULT,
-        NO_MARK);
+            OriginLocation.parse(url),
+            endpoint,
+            new OriginOptions(options),
+            OriginOptions.NONE,
+            IdentityMode.AUTO,
+            OriginLimits.DEFAULT,
+            NO_MARK)
+        .checked();
   }
 
   public OriginSettings withCredentials(OriginOptions other) {
@@ -63,7 +49,8 @@ public record OriginSettings(
   }
 
   public OriginSettings withIdentityMode(IdentityMode mode) {
-    return new OriginSettings(location, endpoint, options, credentials, mode, limits, clusterMark);
+    return new OriginSettings(location, endpoint, options, credentials, mode, limits, clusterMark)
+        .checked();
   }
 
   public OriginSettings withLimits(OriginLimits other) {
@@ -73,6 +60,11 @@ public record OriginSettings(
 
   public OriginSettings withClusterMark(Supplier<String> mark) {
     return new OriginSettings(location, endpoint, options, credentials, identityMode, limits, mark);
+  }
+
+  private OriginSettings checked() {
+    location.provider().check(this);
+    return this;
   }
 
   /** Refuses a key that is set although this kind of origin has no use for it. */
