@@ -17,6 +17,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -310,15 +311,15 @@ public final class ParallelListing {
         next = behind;
       }
     }
-    List<String> found = new ArrayList<>();
     String beginning = new String(characters, 0, shared);
-    if (next.length() > beginning.length()) {
-      int first = next.codePointAt(beginning.length());
-      for (int c = first; c <= lastOfKind(first); c++) {
-        found.add(beginning + Character.toString(c));
-      }
+    if (next.length() <= beginning.length()) {
+      return List.of();
     }
-    return found;
+    int first = next.codePointAt(beginning.length());
+    return IntStream.rangeClosed(first, lastOfKind(first))
+        .filter(Character::isLetterOrDigit) // MinIO refuses a start whose last segment is a dot.
+        .mapToObj(c -> beginning + Character.toString(c))
+        .toList();
   }
 
   /** What follows a digit is most likely a digit. */

@@ -55,6 +55,7 @@ class ParallelListingTest {
     assertThat(prefix).startsWith(PREFIX);
     assertThat(after.isEmpty() || after.startsWith(prefix)).as(after).isTrue();
     assertThat(StandardCharsets.UTF_8.newEncoder().canEncode(after)).as(after).isTrue();
+    assertThat(after).as("MinIO refuses a segment of dots").doesNotContainPattern("/\\.\\.?(/|$)");
     requests.incrementAndGet();
     boolean isFlat = query.delimiter().isEmpty();
     if (isFlat && query.maxKeys() > 1) {
@@ -123,6 +124,12 @@ class ParallelListingTest {
   void workers_divide_the_names_at_folders() throws Exception {
     put(2_000, i -> "d%d/f%04d".formatted(i / 200, i));
     requireAnotherWorker("d0/f0060", "d1/");
+    assertListsAll();
+  }
+
+  @Test
+  void no_worker_starts_at_a_dot() throws Exception {
+    put(2_000, i -> i == 0 ? ".gitkeep" : "-%04d".formatted(i));
     assertListsAll();
   }
 
