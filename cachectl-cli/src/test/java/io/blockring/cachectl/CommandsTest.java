@@ -100,6 +100,16 @@ class CommandsTest {
   }
 
   @Test
+  void gate_says_when_it_goes_by_old_names() {
+    String answer = node.example("GET /api/v1/gate").replaceAll("\"hasStaleNames\": ?false,?", "");
+    node.script(
+        "GET /api/v1/gate", Reply.json(answer.replaceFirst("\\{", "{\"hasStaleNames\": true,")));
+
+    assertThat(cli.run("gate", "/models/sd").out())
+        .contains("open: ", "a new upload is not counted");
+  }
+
+  @Test
   void gate_opens_for_no_state_but_complete() {
     for (String state : List.of("fits", "does_not_fit", "incomplete", "checking", "unheard_of")) {
       node.script("GET /api/v1/gate", gate(state));

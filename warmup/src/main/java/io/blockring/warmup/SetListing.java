@@ -2,6 +2,7 @@ package io.blockring.warmup;
 
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup;
@@ -119,13 +120,6 @@ final class SetListing {
       throw failure;
     }
     cluster.originIsAway();
-    try {
-      if (!root.path.equals(root.folder)) {
-        root.findItselfIn(calls.askBriefly(0, scope -> cluster.listKnown(path, "", scope)));
-      }
-    } catch (ReadException e) {
-      // Nobody knows an object of this name. That matters only if the path is no folder either.
-    }
     if (!read(root, pages)) {
       throw failure; // Old names do not show that a path is empty.
     }
@@ -134,10 +128,20 @@ final class SetListing {
   }
 
   private static boolean isOutage(ReadException e) {
-    return e.kind() == ReadException.Kind.UNAVAILABLE || e.kind() == ReadException.Kind.THROTTLED;
+    return (e.kind() == ReadException.Kind.UNAVAILABLE || e.kind() == ReadException.Kind.THROTTLED)
+        && !(e.getCause() instanceof OriginException why
+            && why.kind() == OriginException.Kind.BROKEN);
   }
 
   private boolean read(Root root, Pages pages) throws ReadException, InterruptedException {
+    try {
+      // Only the known names have the version that a fetch has learnt.
+      if (!root.path.equals(root.folder) && (root.failure != null || !root.itself.isEmpty())) {
+        root.findItselfIn(calls.askBriefly(0, scope -> cluster.listKnown(root.path, "", scope)));
+      }
+    } catch (ReadException e) {
+      // Nobody knows an object of this name. That matters only if the path is no folder either.
+    }
     boolean isFound = pages.take(root.itself);
     if (root.isOnlyObject) {
       return isFound;

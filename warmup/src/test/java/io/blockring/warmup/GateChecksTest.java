@@ -2,6 +2,7 @@ package io.blockring.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.wire.v1.WarmSet;
 import io.blockring.wire.v1.Warmup.State;
@@ -87,6 +88,19 @@ class GateChecksTest {
     failListings(ReadException.Kind.UNAVAILABLE, SD + "/a/");
     assertThat(check(SD)).isEqualTo(State.INCOMPLETE);
     assertThat(check(SD + "/a")).isEqualTo(State.INCOMPLETE);
+  }
+
+  @Test
+  void a_refused_listing_is_no_outage() {
+    cluster.faults =
+        new FakeCluster.Faults() {
+          @Override
+          void onList(String prefix, String startAfter) throws ReadException {
+            var refusal = new OriginException(OriginException.Kind.BROKEN, "400");
+            throw new ReadException(ReadException.Kind.UNAVAILABLE, "400", Duration.ZERO, refusal);
+          }
+        };
+    assertThat(check(SD)).isEqualTo(State.INCOMPLETE);
   }
 
   @Test

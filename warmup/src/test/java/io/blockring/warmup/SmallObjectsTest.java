@@ -63,7 +63,11 @@ class SmallObjectsTest {
   }
 
   private static Warmup run(FakeCluster cluster) {
-    WarmSet set = WarmSet.newBuilder().setName("test").addPaths("/models").build();
+    return run(cluster, "/models");
+  }
+
+  private static Warmup run(FakeCluster cluster, String path) {
+    WarmSet set = WarmSet.newBuilder().setName("test").addPaths(path).build();
     return new WarmupRun(
             cluster,
             WarmSets.checked(set),
@@ -136,6 +140,35 @@ class SmallObjectsTest {
 
     assertThat(end.getState()).isEqualTo(State.COMPLETE);
     assertThat(end.getBytes().getResident()).isEqualTo(20);
+  }
+
+  @Test
+  void one_named_file_stays_warm_although_the_bucket_lists_another_identity() {
+    FakeCluster versioned =
+        new FakeCluster() {
+          @Override
+          public ListPage list(ListPage.Query query, ReadScope scope) throws ReadException {
+            var entries = super.list(query, scope).entries().stream();
+            return new ListPage(
+                entries.map(one -> new ListPage.Entry(one.name(), false, 5, "md5", 0)).toList(),
+                "");
+          }
+        };
+    versioned.isListingVersions = true;
+    versioned.put("/models/config.json", 5);
+
+    run(versioned, "/models/config.json");
+    AtomicInteger stats = new AtomicInteger();
+    versioned.faults =
+        new FakeCluster.Faults() {
+          @Override
+          void onStat(String path) {
+            stats.incrementAndGet();
+          }
+        };
+
+    assertThat(run(versioned, "/models/config.json").getState()).isEqualTo(State.COMPLETE);
+    assertThat(stats).as("requests for the file in a second run").hasValue(0);
   }
 
   /** No fetch ends until as many are in flight as 16 owners can make, at 32 for each. */

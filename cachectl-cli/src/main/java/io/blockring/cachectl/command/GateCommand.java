@@ -190,8 +190,10 @@ final class GateCommand extends Subcommand {
                 Human.bytes(answer.object("bytes").number("total")));
     List<Json> failures = answer.objects("firstFailures");
     String why = failures.isEmpty() ? "" : ": " + failures.getFirst().text("reason");
+    boolean isStale = answer.has("hasStaleNames") && answer.flag("hasStaleNames");
+    String stale = isStale ? "; the bucket did not answer, so a new upload is not counted" : "";
     return switch (answer.text("state")) {
-      case "complete" -> "open: " + amounts + excused(answer);
+      case "complete" -> "open: " + amounts + stale + excused(answer);
       case "fits" -> "closed: " + amounts + "; a warm-up has to fetch the rest";
       case "does_not_fit" -> "closed: " + amounts + "; the rest does not fit" + why;
       case "not_found" -> "closed: no bytes are at or below " + path;
