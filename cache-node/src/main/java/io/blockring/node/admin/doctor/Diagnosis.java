@@ -51,8 +51,8 @@ enum Diagnosis {
       Severity.NOTE, "Check the prefix in the volume's url, or read a file with cachectl cat."),
   BUCKET_WRITE_UNTRIED(
       Severity.NOTE,
-      "Check that the credentials allow writes and deletions: docs/operate/origins.md has the"
-          + " rights for each kind."),
+      "Check that the credentials allow writes and deletions, and that MinIO keeps no versions"
+          + " there. docs/operate/origins.md has the rights for each kind, and the reason."),
   NAMES_CHECKED_SINGLY(
       Severity.NOTE,
       "Each name in use costs one request in every period of freshness, and readers may wait for"
