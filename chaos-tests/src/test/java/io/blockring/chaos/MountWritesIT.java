@@ -332,6 +332,7 @@ class MountWritesIT {
   }
 
   @Test
+  @Tag("long")
   void bench_finds_the_mount_that_shows_a_path_of_the_cluster() throws Exception {
     String name = "bench-" + UUID.randomUUID(); // Other clusters of this host have no such folder.
     Files.createDirectories(here.path(name));
