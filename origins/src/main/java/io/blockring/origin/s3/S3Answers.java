@@ -229,6 +229,11 @@ record S3Answers(S3Connection connection, OriginCounters counters, AtomicBoolean
     return !head.header("x-amz-request-id").isEmpty();
   }
 
+  /** A proxy replaces the header "server". MinIO's id of its host is a SHA-256. */
+  static boolean isMinio(ResponseHead head) {
+    return head.header("x-amz-id-2").matches("[0-9a-f]{64}");
+  }
+
   static boolean isHtml(ResponseHead head) {
     return head.header("content-type").toLowerCase(Locale.ROOT).startsWith("text/html");
   }

@@ -45,6 +45,7 @@ public final class S3Origin extends BucketOrigin {
 
   final String bucket;
   final S3Answers answers;
+  final AtomicBoolean hasWarnedOfVersions = new AtomicBoolean();
   private final S3Identities identities;
   private volatile boolean isMinio;
 
@@ -208,8 +209,7 @@ public final class S3Origin extends BucketOrigin {
       entries.add(new ListPage.Entry(relative(page.name(folded, "Prefix"), asked), true, 0, "", 0));
     }
     entries.removeIf(entry -> !entry.name().startsWith(folder));
-    // A proxy replaces the header "server". MinIO's id of its host is a SHA-256.
-    isMinio = page.head().header("x-amz-id-2").matches("[0-9a-f]{64}");
+    isMinio = S3Answers.isMinio(page.head());
     return new Batch(
         entries, page.isTruncated() ? page.root().text("NextContinuationToken") : null);
   }

@@ -40,6 +40,10 @@ record S3Writer(S3Origin origin) implements OriginWriter {
   private static final String COPY_SOURCE = "x-amz-copy-source";
   private static final String NO_OBJECTS_ETAG = "\"" + "0".repeat(32) + "\"";
 
+  private static final String VERSIONS_WARNING =
+      "{}: MinIO keeps versions here, so its listings can hide saved files and show deleted"
+          + " folders. Save to a place without versions: see docs/operate/origins.md#minio";
+
   /** The probes whose keys differ only in their last word run one after the other. */
   private static final Pattern PROBE_SERIES =
       Pattern.compile("(.*" + Pattern.quote(Origin.PROBE_KEY) + "-\\w+-)\\w+");
@@ -143,7 +147,12 @@ record S3Writer(S3Origin origin) implements OriginWriter {
 
   @Override
   public void delete(String key, @Nullable String etag) throws OriginException {
-    send("DELETE", key, Map.of(), expecting(etag, Map.of()));
+    Answer answer = send("DELETE", key, Map.of(), expecting(etag, Map.of()));
+    if (answer.head.header("x-amz-delete-marker").equals("true")
+        && S3Answers.isMinio(answer.head)
+        && !origin.hasWarnedOfVersions.getAndSet(true)) {
+      LoggerFactory.getLogger(getClass()).warn(VERSIONS_WARNING, answer.what);
+    }
   }
 
   @Override
