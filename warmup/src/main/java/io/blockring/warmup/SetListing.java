@@ -140,7 +140,7 @@ final class SetListing {
         root.findItselfIn(calls.askBriefly(0, scope -> cluster.listKnown(root.path, "", scope)));
       }
     } catch (ReadException e) {
-      // Nobody knows an object of this name. That matters only if the path is no folder either.
+      // The bucket's own entry stays, if it has listed one. Otherwise the path must be a folder.
     }
     boolean isFound = pages.take(root.itself);
     if (root.isOnlyObject) {

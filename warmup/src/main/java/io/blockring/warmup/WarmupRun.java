@@ -190,6 +190,11 @@ final class WarmupRun {
     return calls.requests();
   }
 
+  /** Returns what a failure of the whole set names. No single one of several paths is to blame. */
+  private String subject() {
+    return set.getPathsCount() == 1 ? set.getPaths(0) : set.getName();
+  }
+
   private WarmupPass pass(Kind kind) {
     return new WarmupPass(kind, cluster, set, calls, progress, pins, isKeptBeside);
   }
@@ -212,7 +217,7 @@ final class WarmupRun {
       state = State.CHECKING;
       pass(Kind.HASH).run(listing);
     } else if (set.getNeedsHashes()) {
-      progress.failure(set.getPaths(0), "its origin names no hashes, so it cannot be verified");
+      progress.failure(subject(), "its origin names no hashes, so it cannot be verified");
     }
     return endOr(State.COMPLETE);
   }
@@ -270,7 +275,7 @@ final class WarmupRun {
         spare.accept(room - need.getValue());
         if (room < need.getValue()) {
           progress.failure(
-              set.getPaths(0),
+              subject(),
               "needs %s on %s, which has %s beside pins, kept sets and what is reserved for other volumes: short by %s"
                   .formatted(
                       Human.bytes(need.getValue()),
@@ -281,7 +286,7 @@ final class WarmupRun {
       } catch (ReadException e) {
         // A dry run cannot say that the set fits. A real run goes on with the next owners.
         progress.add(Outcome.FAILED, 0, 0);
-        progress.failure(set.getPaths(0), String.valueOf(e.getMessage()));
+        progress.failure(subject(), String.valueOf(e.getMessage()));
       }
     }
     spareBytes = spare.getCount() == 0 ? 0 : spare.getMin();
@@ -338,7 +343,7 @@ final class WarmupRun {
       return checkHashes(look, endOr(State.COMPLETE));
     }
     progress.failure(
-        set.getPaths(0),
+        subject(),
         "blocks were missing each time the set was checked: "
             + (isEvicted ? "the owners evict them for lack of room" : "objects are being written"));
     return isEvicted ? State.DOES_NOT_FIT : State.INCOMPLETE;

@@ -561,6 +561,15 @@ class WarmupRunTest {
   }
 
   @Test
+  void a_set_of_several_paths_that_does_not_fit_blames_none_of_them() {
+    cluster.room = 0;
+
+    assertThat(warm("/models/sdxl/c", "/models/sd/a").getFirstFailures(0).getPath())
+        .isEqualTo("test");
+    assertThat(warm("/models/sd/a").getFirstFailures(0).getPath()).isEqualTo("/models/sd/a");
+  }
+
+  @Test
   void the_dry_run_and_the_run_count_the_room_on_the_fullest_owners_disk() {
     long most = Collections.max(cluster.needs(cluster.current("/models/sd/a")).values());
     cluster.room = most - 1;
