@@ -190,8 +190,7 @@ final class GateCommand extends Subcommand {
                 Human.bytes(answer.object("bytes").number("total")));
     List<Json> failures = answer.objects("firstFailures");
     String why = failures.isEmpty() ? "" : ": " + failures.getFirst().text("reason");
-    boolean isStale = answer.has("hasStaleNames") && answer.flag("hasStaleNames");
-    String stale = isStale ? "; the bucket did not answer, so a new upload is not counted" : "";
+    String stale = WarmupView.staleNames(answer).map(names -> "; " + names).orElse("");
     return switch (answer.text("state")) {
       case "complete" -> "open: " + amounts + stale + excused(answer);
       case "fits" -> "closed: " + amounts + "; a warm-up has to fetch the rest";

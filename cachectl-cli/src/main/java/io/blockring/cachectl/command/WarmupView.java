@@ -8,6 +8,7 @@ import io.blockring.cachectl.admin.Request;
 import io.blockring.client.units.Human;
 import java.io.PrintStream;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Shows the progress and the result of warm-ups. */
@@ -33,6 +34,12 @@ record WarmupView(Invocation invocation) {
     return end(answer);
   }
 
+  static Optional<String> staleNames(Json answer) throws CommandFailure {
+    return answer.has("hasStaleNames") && answer.flag("hasStaleNames")
+        ? Optional.of("the bucket did not answer, so a new upload is not counted")
+        : Optional.empty();
+  }
+
   /** Shows the end, and returns the exit status. */
   private ExitCode end(Json answer) throws CommandFailure {
     if (answer.text("state").equals("not_found") && !invocation.isJson()) {
@@ -43,11 +50,7 @@ record WarmupView(Invocation invocation) {
               ? "all objects were deleted meanwhile"
               : Human.oneLine(why.getFirst().text("path") + ": " + why.getFirst().text("reason")));
     }
-    if (answer.has("hasStaleNames") && answer.flag("hasStaleNames")) {
-      invocation
-          .err()
-          .println("warning: the bucket did not answer, so a new upload is not counted");
-    }
+    staleNames(answer).ifPresent(why -> invocation.err().println("warning: " + why));
     invocation.print(answer, this::printEnd);
     return switch (answer.text("state")) {
       case "complete", "fits", "verified" -> ExitCode.OK;
