@@ -124,7 +124,7 @@ class RereadsTest {
   void first_reads_of_more_blocks_than_the_table_has_seldom_look_like_second_ones()
       throws IOException {
     for (int block = 0; block < 2_000_000; block++) {
-      isServed(BlockRange.whole(FILE, block));
+      read(OWNER, BlockRange.whole(FILE, block));
     }
     assertThat(requests()).isLessThan(200);
   }
