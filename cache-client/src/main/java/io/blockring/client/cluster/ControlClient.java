@@ -166,7 +166,7 @@ public class ControlClient implements AutoCloseable {
 
   /** Refuses the answer of a node of another version, and logs that once a minute. */
   protected final void checkVersion(ControlAddress node, String named) throws ControlException {
-    String conflict = WireVersion.conflict("the node at " + node, named).orElse(null);
+    String conflict = WireVersion.conflict("the node at " + node, named);
     if (conflict != null) {
       if (versionWarnings.isDue()) {
         LOG.warn("{}", conflict);

@@ -1,6 +1,6 @@
 package io.blockring.client.cluster;
 
-import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The version of what nodes and clients say to each other. Different versions do not mix, so the
@@ -13,18 +13,17 @@ public final class WireVersion {
   private WireVersion() {}
 
   /**
-   * Returns the sentence that tells an operator of another version; empty if it is this one.
+   * Returns the sentence that tells an operator of another version; null if it is this one.
    *
    * @param sender names who has sent the message, such as "node gpu-01"
    * @param named the version in the message, which may be any text
    */
-  public static Optional<String> conflict(String sender, String named) {
+  public static @Nullable String conflict(String sender, String named) {
     if (named.equals(CURRENT)) {
-      return Optional.empty();
+      return null;
     }
     String version = named.isEmpty() ? "0.2" : named.matches("[0-9.]{1,10}") ? named : "unknown";
-    return Optional.of(
-        "%s has version %s of Blockring, which does not mix with version %s: upgrade all nodes, mounts and Java clients together, as docs/operate/upgrade.md says"
-            .formatted(sender, version, CURRENT));
+    return "%s has version %s of Blockring, which does not mix with version %s: upgrade all nodes, mounts and Java clients together, as docs/operate/upgrade.md says"
+        .formatted(sender, version, CURRENT);
   }
 }

@@ -133,7 +133,7 @@ public final class ControlService extends Service {
   private static void checkVersion(String caller, String named) {
     InetAddress address = CallCheck.CALLER.get();
     String sender = address == null ? caller : caller + " at " + address.getHostAddress();
-    String conflict = WireVersion.conflict(sender, named).orElse(null);
+    String conflict = WireVersion.conflict(sender, named);
     if (conflict != null) {
       if (VERSION_WARNINGS.isDue(sender)) {
         LOG.warn("{}", conflict);
