@@ -16,7 +16,6 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.YAMLException;
-import org.yaml.snakeyaml.representer.Representer;
 
 /**
  * The contexts of one file: {@code current} and {@code contexts}, each with {@code addresses} and
@@ -173,7 +172,7 @@ public final class ContextFile {
       Path directory = path.toAbsolutePath().getParent();
       Files.createDirectories(directory);
       Path temporary = Files.createTempFile(directory, "config", ".tmp");
-      Files.writeString(temporary, new Yaml(new Representer(block), block).dump(top));
+      Files.writeString(temporary, new Yaml(block).dump(top));
       Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new ContextException(

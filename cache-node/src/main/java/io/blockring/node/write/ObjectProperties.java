@@ -42,10 +42,7 @@ final class ObjectProperties {
     String key = change.getKey();
     String ending = key.substring(Math.max(0, key.lastIndexOf('.'))).toLowerCase(Locale.ROOT);
     if (headers.getOrDefault(TYPE, NO_TYPE).equals(NO_TYPE) && ending.matches("\\.\\w+")) {
-      String type =
-          TYPES.containsKey(ending)
-              ? TYPES.get(ending)
-              : URLConnection.guessContentTypeFromName(ending);
+      String type = TYPES.getOrDefault(ending, URLConnection.guessContentTypeFromName(ending));
       if (type != null) {
         headers.put(TYPE, type);
       }

@@ -77,21 +77,17 @@ final class HeldRecords {
   /** Adds the slots that this node has lost to its held slots, and removes those that it owns. */
   void ringChanged(Ring before, Ring after) {
     all();
-    RoaringBitmap own = after.slotsOf(nodeId);
     // Blocks that were stored under another number of slots may be in any slot.
     RoaringBitmap slots =
         before.parameters().equals(after.parameters())
             ? RoaringBitmap.or(of(nodeId), before.slotsOf(nodeId))
             : RoaringBitmap.bitmapOfRange(0, after.parameters().slotCount());
-    slots.andNot(own);
-    write(slots);
+    write(RoaringBitmap.andNot(slots, after.slotsOf(nodeId)));
   }
 
   void handedOver(RoaringBitmap given) {
     all();
-    RoaringBitmap slots = of(nodeId);
-    slots.andNot(given);
-    write(slots);
+    write(RoaringBitmap.andNot(of(nodeId), given));
   }
 
   /**

@@ -17,7 +17,6 @@ import io.blockring.origin.s3.BucketDetails.Owner;
 import io.blockring.origin.s3.BucketDetails.Part;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -90,10 +89,7 @@ final class Details {
    */
   String etag(VolumeInfo volume, String given, long size, long modifiedEpochMillis) {
     return given.isEmpty() && !hasBucket(volume)
-        ? "\""
-            + HexFormat.of().toHexDigits(modifiedEpochMillis)
-            + HexFormat.of().toHexDigits(size)
-            + "-1\""
+        ? "\"%016x%016x-1\"".formatted(modifiedEpochMillis, size)
         : given;
   }
 
