@@ -16,13 +16,9 @@ public record Reply(int status, String type, byte[] body, Map<String, String> he
 
   /** Returns a message, a record or a map as JSON. */
   public static Reply json(int status, Object document) {
-    return json(status, document, Map.of());
-  }
-
-  private static Reply json(int status, Object document, Map<String, String> headers) {
     try {
       return new Reply(
-          status, "application/json", MessageJson.MAPPER.writeValueAsBytes(document), headers);
+          status, "application/json", MessageJson.MAPPER.writeValueAsBytes(document), Map.of());
     } catch (JsonProcessingException e) {
       throw new IllegalStateException("not JSON: " + document, e);
     }
@@ -47,7 +43,8 @@ public record Reply(int status, String type, byte[] body, Map<String, String> he
     if (e.kind() == OperationException.Kind.UNAUTHORIZED) {
       headers.put("www-authenticate", "Bearer realm=\"blockring\"");
     }
-    return json(status(e.kind()), Map.of("error", error), headers);
+    Reply plain = json(status(e.kind()), Map.of("error", error));
+    return new Reply(plain.status, plain.type, plain.body, headers);
   }
 
   static int status(OperationException.Kind kind) {

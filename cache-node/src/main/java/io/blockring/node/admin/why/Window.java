@@ -19,9 +19,8 @@ record Window(long untilMillis) {
    * @return whether any does
    */
   boolean mark(BitSet ticks, long fromMillis, long toMillis) {
-    long first = untilMillis / TICK_MILLIS - TICKS;
-    int from = Math.clamp(fromMillis / TICK_MILLIS - first, 0, TICKS);
-    int to = Math.clamp(toMillis / TICK_MILLIS - first + 1, from, TICKS);
+    int from = ticksBefore(fromMillis);
+    int to = Math.max(from, ticksBefore(toMillis + TICK_MILLIS));
     ticks.set(from, to);
     return to > from;
   }
