@@ -207,6 +207,16 @@ class ReachingNodesTest {
   }
 
   @Test
+  void a_context_finds_its_files_from_every_folder() throws IOException {
+    cli.run(
+        "context set prod gpu-01 --ca-file=ca.pem --token-file=a --reader-token-file=b".split(" "));
+
+    Path here = Path.of("").toAbsolutePath();
+    assertThat(Files.readString(directory.resolve("blockring/config.yaml")))
+        .contains(here + "/ca.pem", here + "/a", here + "/b");
+  }
+
+  @Test
   void contexts_that_are_not_there_are_told_with_those_that_are() {
     assertThat(cli.run("context", "set", "prod", "gpu-01").code()).isZero();
     Cli.Run run = cli.run("nodes", "--context", "prd");

@@ -223,7 +223,12 @@ public final class Invocation {
 
   /** Returns a context that keeps {@code --token-file} and {@code --ca-file}. */
   public ContextFile.Context newContext(List<String> addresses, String readerTokenFile) {
-    return new ContextFile.Context(addresses, tokenFile, caFile, readerTokenFile);
+    return new ContextFile.Context(
+        addresses, absolute(tokenFile), absolute(caFile), absolute(readerTokenFile));
+  }
+
+  private static String absolute(String file) {
+    return file.isEmpty() ? "" : Path.of(file).toAbsolutePath().toString();
   }
 
   /** Returns the context's name; empty when addresses were given, or no context is chosen. */
