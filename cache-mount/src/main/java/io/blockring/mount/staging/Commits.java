@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -203,7 +204,7 @@ public final class Commits {
           file.save();
         }
         file.changedNanos = System.nanoTime();
-        String etag = store(file, end, false);
+        String etag = store(file, end, file.state.isFailed());
         synchronized (file.growth) {
           file.isPublishing = false;
           file.committed(etag, end);
@@ -216,6 +217,7 @@ public final class Commits {
         file.isPublishing = false;
       }
       if (file.journaledSize >= 0 || file.state.isFailed()) {
+        file.holdsBack &= !isOutdone(file, stateAfter(e));
         enterJournal(file, stateAfter(e), e);
       } else {
         log.warn("the log {} is not published: {}", file, e.getMessage());
@@ -265,11 +267,7 @@ public final class Commits {
       file.saveIfPossible();
     } catch (ErrnoException e) {
       State state = file.writeErrno != 0 ? State.LOST : stateAfter(e);
-      // The name has been saved, though by somebody else.
-      boolean isOutdone =
-          state == State.CONFLICT
-              && (file.changes.isExclusive() || file.changes.mayReplace(file.size));
-      file.holdsBack = !isOutdone && (file.holdsBack || !(isRetry || isAppend));
+      file.holdsBack = !isOutdone(file, state) && (file.holdsBack || !(isRetry || isAppend));
       enterJournal(file, state, e);
       throw new ErrnoException(e.errno(), file + " is not saved: " + e.getMessage());
     }
@@ -280,6 +278,12 @@ public final class Commits {
     if (!isAppend && !hasNewer) {
       endFailures(file.user, file.volume, file.key);
     }
+  }
+
+  /** Whether the name has been saved, though by somebody else. */
+  private static boolean isOutdone(StagedFile file, State state) {
+    return state == State.CONFLICT
+        && (file.changes.isExclusive() || file.changes.mayReplace(file.size));
   }
 
   private static State stateAfter(ErrnoException failure) {
@@ -519,16 +523,26 @@ public final class Commits {
     if (replaced != null) {
       discard(replaced);
     }
-    // A folder's marker goes last, because some stores keep the marker of a folder that has files.
-    for (List<Move> wave : deletionOrder(moves)) {
-      forEach(wave, move -> deleteObject(move.file.actor, move.file, move.file.baseEtag, move.key));
-    }
-    for (Move move : moves) {
-      saved(move.file, Objects.requireNonNull(etags.get(move)));
-      files.rekey(move.file, move.key);
-      // The next daemon must not write in the name of the renamer.
-      move.file.actor = Objects.requireNonNull(writers.get(move.file));
-      files.settle(move.file);
+    Set<Move> done = ConcurrentHashMap.newKeySet();
+    try {
+      // A folder's marker goes last, because some stores keep that of a folder that has files.
+      for (List<Move> wave : deletionOrder(moves)) {
+        forEach(
+            wave,
+            move -> {
+              deleteObject(move.file.actor, move.file, move.file.baseEtag, move.key);
+              done.add(move);
+            });
+      }
+    } finally {
+      // An open log without its old key would begin anew there, if it did not follow.
+      for (Move move : moves.stream().filter(done::contains).toList()) {
+        saved(move.file, Objects.requireNonNull(etags.get(move)));
+        files.rekey(move.file, move.key);
+        // The next daemon must not write in the name of the renamer.
+        move.file.actor = Objects.requireNonNull(writers.get(move.file));
+        files.settle(move.file);
+      }
     }
   }
 

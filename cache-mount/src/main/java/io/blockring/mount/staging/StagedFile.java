@@ -435,7 +435,7 @@ public final class StagedFile {
 
   /** Whether the journal retries this log while a program may go on writing it. */
   boolean isPendingLog() {
-    return state == State.PENDING && writeErrno == 0 && changes.isAppend() && hasWriters();
+    return state == State.PENDING && writeErrno == 0 && changes.isLog() && hasWriters();
   }
 
   void abandonUpload() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
+import io.blockring.mount.kernel.FuseRequest.Write.Way;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Mode;
 import io.blockring.wire.v1.MountReport;
@@ -13,6 +14,7 @@ import io.blockring.wire.v1.User;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -246,6 +248,45 @@ class CommitsTest extends TwoHosts {
     assertThat(here.states()).isEmpty();
     assertThat(log.close()).isZero();
     assertThat(bucket.text("run/file")).isEqualTo("ab");
+  }
+
+  @Test
+  void the_output_of_a_job_grows_while_the_journal_retries_it() throws Exception {
+    Host.Handle log = pendingOutput();
+    var line = Host.request(2, "b\n", false, Way.CACHED);
+    AtomicBoolean isWritten = new AtomicBoolean();
+    bucket.duringPut =
+        () ->
+            assertThatCode(
+                    () -> isWritten.set(here.files.write(log.file(), line, false, () -> true)))
+                .doesNotThrowAnyException();
+    here.journal.retryPending();
+    bucket.duringPut = () -> {};
+
+    assertThat(isWritten).isTrue();
+    assertThat(here.states()).isEmpty();
+    assertThat(log.close()).isZero();
+    assertThat(bucket.text("run/file")).isEqualTo("a\nb\n");
+  }
+
+  @Test
+  void the_retry_of_a_jobs_output_leaves_a_newer_version_and_holds_nothing_back() throws Exception {
+    pendingOutput();
+    save(there, Mode.TRUNCATE, "newer");
+
+    here.journal.retryPending();
+
+    assertThat(bucket.text("run/file")).isEqualTo("newer");
+    assertThat(here.states()).containsExactly("conflict");
+    here.unlink(1, "run/old");
+  }
+
+  private Host.Handle pendingOutput() throws ErrnoException {
+    Host.Handle log = here.open(1, "run/file", Mode.TRUNCATE).write("a\n");
+    bucket.fault = Fault.AWAY;
+    Host.assertFails(Errno.EIO, () -> here.commits.commit(log.file()));
+    bucket.fault = Fault.NONE;
+    return log;
   }
 
   @Test

@@ -62,6 +62,7 @@ class FakeBucket implements Namespace, WriteClient.Nodes {
   volatile int shutOutUser = -1;
   volatile Fault fault = Fault.NONE;
   volatile Runnable duringPut = () -> {};
+  volatile Runnable afterDelete = () -> {};
   final List<Change> sent = new CopyOnWriteArrayList<>();
 
   /** The next request of each kind gets this answer, and changes nothing. */
@@ -157,6 +158,7 @@ class FakeBucket implements Namespace, WriteClient.Nodes {
     }
     if (!isPut) {
       objects.remove(change.getKey());
+      afterDelete.run();
       return reply(Status.DONE, ABSENT);
     }
     var stored =

@@ -94,6 +94,21 @@ class RenamesTest extends TwoHosts {
   }
 
   @Test
+  void an_open_log_follows_a_rename_that_breaks_off_after_its_old_key_is_gone() throws Exception {
+    put("run/", "");
+    Handle log = open(Mode.APPEND).write("1\n");
+    here.commits.commit(log.file());
+    List<Move> moves = List.of(new Move(log.file(), "new/file", "", false), move("run/", "new/"));
+    bucket.afterDelete = () -> bucket.next.put(Kind.DELETE, Status.DENIED);
+
+    assertFails(Errno.EACCES, () -> here.commits.move(user(1), moves, null));
+
+    assertThat(log.write("2\n").close()).isZero();
+    assertThat(bucket.objects).containsOnlyKeys("run/", "new/", "new/file");
+    assertThat(bucket.text("new/file")).isEqualTo("1\n2\n");
+  }
+
+  @Test
   void a_failed_rename_leaves_a_file_to_its_writer() throws Exception {
     Handle open = open(Mode.TRUNCATE).write("new");
     bucket.next.put(Kind.PUT, Status.DENIED);
