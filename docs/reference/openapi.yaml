@@ -353,7 +353,7 @@ paths:
                   minimum: 0
                   default: 0
                   description: The highest rate. With 0 it is the setting `handoff.rate`.
-                force: {type: boolean, default: false, description: Goes on in spite of a conflict about room. Pins without room are lost.}
+                force: {type: boolean, default: false, description: Goes on in spite of a conflict about room or votes. Pins without room are lost.}
             example: {bytesPerSecond: 2000000000}
       responses:
         '200':

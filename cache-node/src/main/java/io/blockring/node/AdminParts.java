@@ -256,7 +256,7 @@ final class AdminParts {
     return Stream.of(
             new StatusHandler(name, cluster, gatherer, history::now, problems, System.nanoTime())
                 .routes(),
-            new NodesHandler(cluster, gatherer, ring).routes(),
+            new NodesHandler(cluster, gatherer, ring, node.metadata.quorum::needs).routes(),
             ring.routes(),
             List.of(StatusHandler.forgetting(unsaved), events.route()),
             List.of(doctor.route(), audit.route(), AdminServer.readiness(isReady)),

@@ -133,7 +133,7 @@ public final class Quorum implements AutoCloseable {
     witness.expire();
     unreachableSeeds = cluster.unreachableSeeds().keySet();
     Roster roster = follow(currentRoster());
-    boolean isNeeded = volumes.all().stream().anyMatch(volume -> volume.settings().writable());
+    boolean isNeeded = isNeeded();
     if (!isNeeded || right().isHeld()) {
       contentAt = clock.uptimeMicros();
     }
@@ -142,6 +142,15 @@ public final class Quorum implements AutoCloseable {
         : roster.witnesses.stream()
             .map(id -> Thread.startVirtualThread(() -> askForVote(roster, id)))
             .toList();
+  }
+
+  private boolean isNeeded() {
+    return volumes.all().stream().anyMatch(volume -> volume.settings().writable());
+  }
+
+  /** Whether writes would lack votes if this member stopped, because others are away already. */
+  public boolean needs(String member) {
+    return isNeeded() && tally.roster().needs(member, cluster.view().members());
   }
 
   private Roster currentRoster() {

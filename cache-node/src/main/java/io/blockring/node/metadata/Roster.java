@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Says who owns the names that show writes, and who votes on that. It follows from the records of
@@ -77,6 +78,12 @@ public final class Roster {
   /** A writer needs this many votes, because they overlap with every majority. */
   int half() {
     return seats - majority() + 1;
+  }
+
+  boolean needs(String member, List<Member> members) {
+    Stream<String> alive = members.stream().filter(Member::isAlive).map(Member::id);
+    long others = alive.filter(id -> witnesses.contains(id) && !id.equals(member)).count();
+    return witnesses.contains(member) && others < Math.min(half(), witnesses.size() - 1);
   }
 
   /** Returns the ids of the members that own a name, even those that are away. */

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Votes, fences and marks, on a simulated clock. */
 @Timeout(120)
@@ -138,6 +140,25 @@ class QuorumTest {
     assertThat(new Roster(node.cache.pages.placement(), _ -> true, true).majority())
         .as("the survivor of two")
         .isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "1, 0, false",
+    "2, 0, false",
+    "2, 1, true",
+    "3, 0, false",
+    "3, 1, true",
+    "4, 1, false",
+    "4, 2, true"
+  })
+  void writes_need_a_member_only_while_too_many_others_are_away(
+      int count, int away, boolean isNeeded) throws Exception {
+    start(1);
+    var view = Views.of(count, away);
+    Roster roster = new Roster(new Placement(view, Map.of()), _ -> true, false);
+
+    assertThat(roster.needs("n0", view.members())).isEqualTo(isNeeded);
   }
 
   @Test

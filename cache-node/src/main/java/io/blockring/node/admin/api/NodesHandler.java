@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -29,7 +30,8 @@ import java.util.function.UnaryOperator;
  *
  * @param ring says whether the pinned blocks have room after a change
  */
-public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring) {
+public record NodesHandler(
+    Cluster cluster, Gatherer gatherer, RingHandler ring, Predicate<String> writesNeed) {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "nodes", call -> Map.of("nodes", nodesFor(call))),
@@ -60,7 +62,7 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
 
   static Member removable(Member member) throws OperationException {
     if (member.isAlive()) {
-      throw conflict(member, "alive: drain and stop it first; a running node puts its record back");
+      throw conflict(member, "alive: drain and stop it first, and wait some seconds for its end");
     }
     return member;
   }
@@ -138,6 +140,12 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
             : 0;
     boolean isForced = fields.flag("force", false);
     Member member = drainable(member(call));
+    if (!isForced && writesNeed.test(member.id())) {
+      throw RingHandler.refusedUnlessForced(
+          "no save would work without "
+              + member.id()
+              + ". Start or remove the nodes that are down");
+    }
     reweigh(member, 0, isForced, its -> its.setDraining(true).setDrainRateBytes(rate));
     return handoff(member.id());
   }

@@ -156,6 +156,12 @@ class AdminServerTest {
     assertThat(changed.path("draining").asBoolean()).isTrue();
     assertThat(node.cluster.view().member("gpu-01").orElseThrow().drainRateBytes()).isEqualTo(1000);
     post(at + "undrain", "{}");
+    node.writesNeedIt = true;
+    assertThat(post(at + "drain", "{}").body()).contains("no save would work without gpu-01");
+    assertThat(node.cluster.view().member("gpu-01").orElseThrow().isDraining()).isFalse();
+    assertThat(post(at + "drain", "{\"force\": true}").statusCode()).isEqualTo(200);
+    node.writesNeedIt = false;
+    post(at + "undrain", "{}");
     error(post(at + "remove", "{\"force\": true}"), 409, "conflict");
     error(post("/api/v1/nodes/gpu-07/weight", "{\"weight\": 7}"), 404, "not_found");
   }

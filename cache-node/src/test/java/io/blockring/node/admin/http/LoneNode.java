@@ -85,6 +85,7 @@ final class LoneNode implements AutoCloseable {
   private final Warmups warmups;
   private final MetadataCache metadata;
   private volatile long skippedNanos;
+  volatile boolean writesNeedIt;
 
   LoneNode(Path folder) throws SettingsException, IOException {
     ClusterState clusterState = ClusterState.open(folder.resolve("cluster-state"), "gpu-01");
@@ -175,7 +176,7 @@ final class LoneNode implements AutoCloseable {
                         List.of(() -> problems),
                         System.nanoTime())
                     .routes(),
-                new NodesHandler(cluster, gatherer, ring).routes(),
+                new NodesHandler(cluster, gatherer, ring, _ -> writesNeedIt).routes(),
                 ring.routes(),
                 List.of(StatusHandler.forgetting(unsaved), events.route()),
                 List.of(
