@@ -215,7 +215,7 @@ class OverwriteIT {
   private static boolean isClear(Exception error) {
     return switch (error) {
       case ReadException e -> e.kind() == ReadException.Kind.CHANGED;
-      case SdkServiceException e -> e.statusCode() == 503;
+      case SdkServiceException e -> e.statusCode() == 503 || e.statusCode() == 412;
       case SdkClientException _ -> true;
       default -> false;
     };

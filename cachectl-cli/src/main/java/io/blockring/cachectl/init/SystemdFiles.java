@@ -148,6 +148,8 @@ public final class SystemdFiles implements InitDirectory.Launch {
     aws_access_key_id = %s
     aws_secret_access_key = %s
     region = us-east-1
+    s3 =
+      signature_version = s3v4
     endpoint_url = %s
     """
             .formatted(installation.jobKey(), secret, s3Endpoint(installation))

@@ -70,6 +70,7 @@ final class ObjectHandler {
       throws S3Exception, ReadException, IOException {
     reply.connection().trace().opens(new ObjectName(volume.id(), request.key()));
     Intent intent = request.isHead() ? Intent.STAT : Intent.READ;
+    String goneEtag = null;
     for (int opens = 1; ; opens++) {
       OpenObject object = null;
       try {
@@ -77,13 +78,22 @@ final class ObjectHandler {
         if (expectsAnother(object, request)) {
           object = openAnew(object, reply);
         }
-        begin(object, request, reply).send(namespace, reply);
+        ObjectResponse response = begin(object, request, reply);
+        // The client would join this part to the parts or the size of the old version.
+        boolean isAnother =
+            goneEtag != null && (goneEtag.isEmpty() || !goneEtag.equals(object.etag()));
+        if (isAnother && response.status() == 206 && response.length() < object.size()) {
+          throw new S3Exception(
+              S3Code.PRECONDITION_FAILED,
+              "The object was overwritten. Read it again from its start.");
+        }
+        response.send(namespace, reply);
         return;
       } catch (ReadException e) {
-        boolean wasOverwritten = object != null && e.kind() == Kind.CHANGED;
-        if (!wasOverwritten || reply.isBegun() || opens == MAX_OPENS) {
+        if (object == null || e.kind() != Kind.CHANGED || reply.isBegun() || opens == MAX_OPENS) {
           throw e;
         }
+        goneEtag = object.etag();
       }
     }
   }

@@ -35,6 +35,7 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
           "accelerate",
           "acl",
           "analytics",
+          "annotation",
           "cors",
           "encryption",
           "intelligent-tiering",
@@ -220,6 +221,10 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
     String path = "/" + request.bucket() + "/" + name;
     boolean isAllowed =
         (isOfBucket && !isListing) ? asker.maySee(request.bucket()) : asker.mayRead(path);
+    if (!isAllowed && request.isHead() && asker.mayRead(path + "/")) {
+      // pyarrow asks for a file of this name before it lists a folder, and gives up after a 403.
+      throw new S3Exception(S3Code.NO_SUCH_KEY, path + " is a folder to this key");
+    }
     if (!isAllowed) {
       throw S3Exception.denied(
           "key %s reads %s, not %s"

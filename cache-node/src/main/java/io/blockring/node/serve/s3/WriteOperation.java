@@ -41,7 +41,7 @@ enum WriteOperation {
           "content-(type|encoding|language|disposition|md5)|cache-control|expires|if-(none-)?match"
               + "|x-amz-(meta-[\\w!#$%&'*+.^`|~-]+|(checksum|if-match|copy-source-if)-[\\w-]+"
               + "|copy-source(-range)?|sdk-checksum-algorithm|metadata-directive|tagging(-directive)?"
-              + "|storage-class|mp-object-size|(source-)?expected-bucket-owner"
+              + "|storage-class|mp-object-size|(source-)?expected-bucket-owner|object-annotation-directive"
               + "|server-side-encryption(-aws-kms-key-id|-context|-bucket-key-enabled)?)");
 
   /** These concern only the way from the client to this node. */

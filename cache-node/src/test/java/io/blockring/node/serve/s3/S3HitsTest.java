@@ -243,7 +243,8 @@ class S3HitsTest {
 
   /** Only an answer that begins anew can open the object again. */
   @Test
-  void a_small_range_that_rots_after_an_overwrite_comes_from_the_new_version() throws Exception {
+  void a_small_range_that_rots_after_an_overwrite_fails_once_and_is_then_of_the_new_version()
+      throws Exception {
     byte[] old = Arrays.copyOfRange(CONTENT, BLOCK, 2 * BLOCK);
     Path object = Files.write(folder.resolve("bucket/overwritten"), old);
     Files.setLastModifiedTime(object, FileTime.fromMillis(0));
@@ -258,7 +259,25 @@ class S3HitsTest {
         response = http.get("/m/overwritten", range(0, 110_000));
       } while (Arrays.equals(response.body(), Arrays.copyOf(old, 110_000)));
 
-      assertRight(response, 0, 110_000);
+      assertThat(response.status()).isEqualTo(412);
+      assertRight(http.get("/m/overwritten", range(0, 110_000)), 0, 110_000);
+    }
+  }
+
+  @Test
+  void no_part_of_a_new_version_follows_the_size_of_the_old_one_but_all_of_it_may()
+      throws Exception {
+    try (RawHttp http = connect(new Socket())) {
+      for (int size : List.of(100, 101)) {
+        Path object = Files.write(folder.resolve("bucket/grown" + size), new byte[99]);
+        Files.setLastModifiedTime(object, FileTime.fromMillis(0));
+        assertThat(http.exchange("HEAD", "/m/grown" + size).header("Content-Length"))
+            .isEqualTo("99");
+        Files.write(object, Arrays.copyOf(CONTENT, size));
+
+        assertThat(http.get("/m/grown" + size, range(0, 100)).status())
+            .isEqualTo(size == 100 ? 206 : 412);
+      }
     }
   }
 

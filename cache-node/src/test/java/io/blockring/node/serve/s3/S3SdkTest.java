@@ -224,7 +224,9 @@ class S3SdkTest {
         assertCode(403, "AccessDenied", () -> limited.getObject(g -> g.bucket("models").key(key)));
         assertThatThrownBy(() -> limited.headObject(h -> h.bucket("models").key(key)))
             .isInstanceOfSatisfying(
-                S3Exception.class, e -> assertThat(e.statusCode()).isEqualTo(403));
+                S3Exception.class,
+                // The name of its own folder is no file to it, even if there is such an object.
+                e -> assertThat(e.statusCode()).isEqualTo(key.equals("sd") ? 404 : 403));
       }
       assertThat(limited.listObjectsV2(l -> l.bucket("models").prefix("sd/")).contents())
           .extracting(S3Object::key)

@@ -679,6 +679,23 @@ class S3WritesTest {
     assertThat(line.requests).noneMatch(request -> request.matches("(PUT|POST|DELETE) .*"));
   }
 
+  /** Version 2 of the AWS CLI sends this header with each copy. */
+  @Test
+  void a_copy_may_leave_annotations_out() {
+    put(one, "data", "annotated", content(5));
+
+    one.copyObject(copy ->
+        copy.sourceBucket("data")
+            .sourceKey("annotated")
+            .destinationBucket("data")
+            .destinationKey("bare")
+            .overrideConfiguration(
+                request -> request.putHeader("x-amz-object-annotation-directive", "EXCLUDE")));
+
+    assertThat(one.headObject(head -> head.bucket("data").key("bare")).contentLength())
+        .isEqualTo(5);
+  }
+
   /** The last column counts bytes from the end of the body, as it travels. */
   @ParameterizedTest
   @CsvSource({
