@@ -204,7 +204,7 @@ final class DiskWatch {
       }
     } catch (KernelException e) {
       // A file that is gone, or cannot be read directly, says nothing of the device.
-      if (!e.isNoSuchFile() && !e.isInvalidArgument()) {
+      if (!e.isGoneOrRefused()) {
         throw e;
       }
     }

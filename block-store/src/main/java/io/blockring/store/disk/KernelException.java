@@ -24,20 +24,15 @@ public final class KernelException extends IOException {
     this.errno = errno;
   }
 
-  /** Whether the error is EINVAL, with which a file system refuses direct reads. */
-  public boolean isInvalidArgument() {
-    return errno == EINVAL;
+  /** Whether there is no such file, or the file system refuses direct reads with EINVAL. */
+  public boolean isGoneOrRefused() {
+    return errno == ENOENT || errno == EINVAL;
   }
 
   /** Whether the file system or a quota is full, which is no fault of the device. */
   public static boolean isOutOfSpace(IOException e) {
     return e instanceof KernelException kernel
         && (kernel.errno == ENOSPC || kernel.errno == EDQUOT);
-  }
-
-  /** Whether there is no such file. */
-  public boolean isNoSuchFile() {
-    return errno == ENOENT;
   }
 
   boolean isUnsupported() {
