@@ -30,10 +30,8 @@ final class FingerprintMap {
 
   FingerprintMap(IntToLongFunction fingerprints) {
     this.fingerprints = fingerprints;
-    for (int i = 0; i < shards.length; i++) {
-      shards[i] = new int[FIRST_PLACES];
-      locks[i] = new Object();
-    }
+    Arrays.setAll(shards, _ -> new int[FIRST_PLACES]);
+    Arrays.setAll(locks, _ -> new Object());
   }
 
   /**

@@ -1,8 +1,8 @@
 package io.blockring.store;
 
 import io.blockring.store.Disk.Capacity;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What the store holds at one moment. {@link StoreCounters} has what it has done so far.
@@ -71,8 +71,6 @@ public record StoreStatistics(
 
   /** Returns the sum of both statistics. */
   StoreStatistics plus(StoreStatistics other) {
-    List<Disk> all = new ArrayList<>(disks);
-    all.addAll(other.disks);
     return new StoreStatistics(
         blocks + other.blocks,
         bytes + other.bytes,
@@ -82,7 +80,7 @@ public record StoreStatistics(
         usedBytes + other.usedBytes,
         copyBytes + other.copyBytes,
         copyBlocks + other.copyBlocks,
-        all);
+        Stream.concat(disks.stream(), other.disks.stream()).toList());
   }
 
   /** What a disk is good for at the moment. */

@@ -1,5 +1,6 @@
 package io.blockring.store.eviction;
 
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -106,9 +107,7 @@ public final class Eviction {
     this.counts = new UseCounts(entries);
     this.fingerprints = fingerprints;
     this.recent = new long[Math.clamp(entries / ENTRIES_PER_RECENT, 1, MAX_RECENT)];
-    for (int share = 0; share < orders.length; share++) {
-      orders[share] = new Order();
-    }
+    Arrays.setAll(orders, _ -> new Order());
   }
 
   /**
