@@ -69,7 +69,7 @@ final class Disk implements AutoCloseable {
   /** Until then, local copies go to the page cache. It is a time of {@link System#nanoTime}. */
   volatile long spillsCopiesUntil = System.nanoTime();
 
-  private final DiskFormat format;
+  final DiskFormat format;
 
   /** Whether the files are closed. Only the closing thread uses this field. */
   private boolean isLeft;
@@ -184,10 +184,6 @@ final class Disk implements AutoCloseable {
   @Override
   public String toString() {
     return directory.path().toString();
-  }
-
-  long id() {
-    return format.diskId();
   }
 
   @Nullable StoredBlock lease(BlockKey key, long fingerprint) {

@@ -205,10 +205,6 @@ final class IndexLog {
     file = fresh;
     endBytes = end;
     isIncomplete = false;
-    closeReplaced(old);
-  }
-
-  private static void closeReplaced(DiskFile old) {
     try {
       old.close();
     } catch (IOException e) {

@@ -227,7 +227,7 @@ public final class SsdBlockStore implements BlockStore {
    * budget as their rate, which gives each disk its fair share.
    */
   private static double score(long fingerprint, Disk disk) {
-    long hash = Digest.mix(fingerprint ^ Digest.mix(disk.id()));
+    long hash = Digest.mix(fingerprint ^ Digest.mix(disk.format.diskId()));
     double uniform = ((hash >>> 11) + 0.5) * 0x1.0p-53;
     return -Math.log(uniform) / disk.capacity.budgetBytes();
   }

@@ -40,7 +40,7 @@ final class PeerConnection {
   /** An unused connection is closed after this time, which is shorter than the node's own. */
   private static final long IDLE_NANOS = Duration.ofSeconds(30).toNanos();
 
-  private final PeerAddress peer;
+  final PeerAddress peer;
   private final WatchedSocket socket;
   // The socket itself, or TLS over it.
   private volatile ByteChannel channel;
@@ -160,10 +160,6 @@ final class PeerConnection {
       }
     } while (line.get(line.position() - 1) != '\n');
     return new String(line.array(), 0, line.position() - 1, StandardCharsets.US_ASCII);
-  }
-
-  PeerAddress peer() {
-    return peer;
   }
 
   /** Begins an exchange on a new or kept connection. */

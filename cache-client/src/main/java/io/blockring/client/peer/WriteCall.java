@@ -76,7 +76,7 @@ final class WriteCall {
   private WriteReply exchange(PeerConnection connection, String token)
       throws PeerFault, IOException {
     StringBuilder text = new StringBuilder(BlockWire.WRITE_LINE).append("\r\n");
-    BlockExchange.field(text, "host", connection.peer().toString());
+    BlockExchange.field(text, "host", connection.peer.toString());
     BlockExchange.field(text, BlockWire.SIZE, Integer.toString(request.length));
     if (!token.isEmpty()) {
       BlockExchange.field(text, BlockWire.WRITE_TOKEN, WireText.escapeValue(token));
@@ -89,8 +89,7 @@ final class WriteCall {
       if (reply == null) {
         isTurnedAway = !isRequestSent;
         return unanswered(
-            connection.peer(),
-            "takes no writes: " + head.readRefusal(connection).message().strip());
+            connection.peer, "takes no writes: " + head.readRefusal(connection).message().strip());
       } else if (!reply.getIsWorking()) {
         mayBeKept = !head.isLast();
         return reply;
@@ -99,7 +98,7 @@ final class WriteCall {
       } else if (reply.getHasAdvanced()) {
         progress.advanced();
       } else if (progress.remainingNanos() <= 0) {
-        return unanswered(connection.peer(), "waits for " + reply.getMessage());
+        return unanswered(connection.peer, "waits for " + reply.getMessage());
       }
     }
   }
