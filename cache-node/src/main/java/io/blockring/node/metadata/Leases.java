@@ -1,6 +1,8 @@
 package io.blockring.node.metadata;
 
 import com.github.benmanes.caffeine.cache.LoadingCache;
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlClient;
 import io.blockring.client.flow.Caches;
@@ -13,9 +15,7 @@ import io.blockring.wire.v1.RevocationRequest;
 import io.blockring.wire.v1.Revoked;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -72,7 +72,7 @@ public final class Leases {
   private final MetadataCounters counters;
 
   @GuardedBy("this")
-  private final Map<Folder, Map<Long, Lease>> byFolder = new HashMap<>();
+  private final Table<Folder, Long, Lease> byFolder = HashBasedTable.create();
 
   @GuardedBy("this")
   private int count;
@@ -103,7 +103,7 @@ public final class Leases {
    */
   synchronized long grant(long holder, Folder folder, long micros, boolean isForMarker) {
     long now = clock.uptimeMicros();
-    Lease lease = byFolder.getOrDefault(folder, Map.of()).get(holder);
+    Lease lease = byFolder.get(folder, holder);
     if (lease == null ? count >= MAX_LEASES : lease.isRevoked && now < lease.until) {
       return 0;
     }
@@ -111,7 +111,7 @@ public final class Leases {
       count += lease == null ? weight(folder) : 0;
       lease = new Lease(holder, folder);
       lease.isForMarker = isForMarker;
-      byFolder.computeIfAbsent(folder, _ -> new HashMap<>()).put(holder, lease);
+      byFolder.put(folder, holder, lease);
     }
     lease.until = Math.max(lease.until, now + micros);
     return micros;
@@ -135,7 +135,7 @@ public final class Leases {
     long now = clock.uptimeMicros();
     List<Lease> held = new ArrayList<>();
     for (Folder folder : folders) {
-      held.addAll(byFolder.getOrDefault(folder, Map.of()).values());
+      held.addAll(byFolder.row(folder).values());
     }
     held.removeIf(lease -> now >= lease.until);
     held.removeIf(lease ->
@@ -189,12 +189,8 @@ public final class Leases {
   /** Forgets the leases that have ended. */
   synchronized void expire() {
     long now = clock.uptimeMicros();
-    byFolder.values().forEach(leases -> leases.values().removeIf(lease -> lease.until <= now));
-    byFolder.values().removeIf(Map::isEmpty);
-    count =
-        byFolder.entrySet().stream()
-            .mapToInt(one -> weight(one.getKey()) * one.getValue().size())
-            .sum();
+    byFolder.values().removeIf(lease -> lease.until <= now);
+    count = byFolder.values().stream().mapToInt(lease -> weight(lease.folder)).sum();
   }
 
   /** A long name counts as several, so that a limit on leases also limits memory. */

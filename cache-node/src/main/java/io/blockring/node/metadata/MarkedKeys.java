@@ -1,5 +1,7 @@
 package io.blockring.node.metadata;
 
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.cluster.ControlWire;
 import io.blockring.client.flow.Caches;
@@ -127,7 +129,7 @@ public final class MarkedKeys {
 
   /** The number of writes of each name. */
   @GuardedBy("this")
-  private final Map<Folder, Map<String, Integer>> writes = new HashMap<>();
+  private final Table<Folder, String, Integer> writes = HashBasedTable.create();
 
   /** The latest ends of writes, because an end may overtake a beginning that was late. */
   private final Set<String> ended;
@@ -374,10 +376,9 @@ public final class MarkedKeys {
   }
 
   synchronized Marked in(Folder folder) {
-    Set<String> names = writes.getOrDefault(folder, Map.of()).keySet();
+    Set<String> names = writes.row(folder).keySet();
     Name all = Name.allOf(folder.volume());
-    boolean isWhole =
-        names.contains("") || writes.getOrDefault(all.folder(), Map.of()).containsKey(all.name());
+    boolean isWhole = names.contains("") || writes.contains(all.folder(), all.name());
     return new Marked(List.copyOf(names), isWhole);
   }
 
@@ -442,7 +443,7 @@ public final class MarkedKeys {
   }
 
   private synchronized boolean isCrowded(Name name) {
-    return writes.getOrDefault(name.folder(), Map.of()).size() >= MAX_IN_FOLDER;
+    return writes.row(name.folder()).size() >= MAX_IN_FOLDER;
   }
 
   @GuardedBy("this")
@@ -465,11 +466,8 @@ public final class MarkedKeys {
   @SuppressWarnings("NonAtomicVolatileUpdate") // Only a holder of the lock writes it.
   private void count(Set<Name> names, int step) {
     for (Name one : names) {
-      Map<String, Integer> counts = writes.computeIfAbsent(one.folder(), _ -> new HashMap<>());
+      Map<String, Integer> counts = writes.row(one.folder());
       counts.merge(one.name(), step, (old, more) -> old + more == 0 ? null : old + more);
-      if (counts.isEmpty()) {
-        writes.remove(one.folder());
-      }
     }
     weight += step * weight(names);
   }

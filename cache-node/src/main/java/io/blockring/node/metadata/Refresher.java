@@ -1,5 +1,7 @@
 package io.blockring.node.metadata;
 
+import com.google.common.collect.Table;
+import com.google.common.collect.Tables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Caches;
@@ -23,7 +25,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -156,7 +157,8 @@ final class Refresher implements AutoCloseable {
 
   /** The pages of each folder are ordered by their first bounds. */
   @GuardedBy("this")
-  private final Map<Folder, NavigableMap<String, Use>> uses = new HashMap<>();
+  private final Table<Folder, String, Use> uses =
+      Tables.newCustomTable(new HashMap<>(), () -> new TreeMap<>(KeyOrder.UTF_8));
 
   /** The pages that are being listed. They are not noted again meanwhile. */
   private final Set<Shard> running = ConcurrentHashMap.newKeySet();
@@ -206,22 +208,16 @@ final class Refresher implements AutoCloseable {
    * A use just after a check causes no check, but it shows that a planned one is worth its cost.
    */
   private synchronized void noteEarlyUse(Used used) {
-    Use use = followed(used.page());
+    Use use = uses.get(used.page().folder(), used.page().after());
     if (use != null && use.idleListingsLeft > 0) {
       use.count(used);
     }
   }
 
-  @GuardedBy("this")
-  private @Nullable Use followed(Page page) {
-    NavigableMap<String, Use> ofFolder = uses.get(page.folder());
-    return ofFolder == null ? null : ofFolder.get(page.after());
-  }
-
   private synchronized void noteUse(Volume volume, Used used) {
     Page page = used.page();
     long now = clock.now();
-    Use use = followed(page);
+    Use use = uses.get(page.folder(), page.after());
     if (use != null && use.listedAt > page.listed().sent()) {
       return; // The page was read just before its check.
     }
@@ -255,9 +251,7 @@ final class Refresher implements AutoCloseable {
 
   @GuardedBy("this")
   private void follow(Use use) {
-    NavigableMap<String, Use> ofFolder =
-        uses.computeIfAbsent(use.range.folder(), _ -> new TreeMap<>(KeyOrder.UTF_8));
-    count += ofFolder.put(use.range.after(), use) == null ? 1 : 0;
+    count += uses.put(use.range.folder(), use.range.after(), use) == null ? 1 : 0;
   }
 
   /** Returns how long the use of a page is still counted after its freshness has ended. */
@@ -297,7 +291,7 @@ final class Refresher implements AutoCloseable {
     long now = clock.now();
     markDataSets();
     List<Check> checks = new ArrayList<>();
-    for (NavigableMap<String, Use> ofFolder : uses.values()) {
+    for (Map<String, Use> ofFolder : uses.rowMap().values()) {
       List<Use> run = new ArrayList<>();
       int size = 0;
       for (Use use : ofFolder.values()) {
@@ -327,10 +321,10 @@ final class Refresher implements AutoCloseable {
   @GuardedBy("this")
   private void markDataSets() {
     Map<Folder, List<Use>> neighbours = new HashMap<>();
-    uses.forEach((folder, ofFolder) ->
-        neighbours
-            .computeIfAbsent(folder.isRoot() ? folder : folder.parent(), _ -> new ArrayList<>())
-            .addAll(ofFolder.values()));
+    for (Folder folder : uses.rowKeySet()) {
+      Folder parent = folder.isRoot() ? folder : folder.parent();
+      neighbours.computeIfAbsent(parent, _ -> new ArrayList<>()).addAll(uses.row(folder).values());
+    }
     for (List<Use> near : neighbours.values()) {
       List<Use> busy = near.stream().filter(Use::isBusy).toList();
       if (busy.size() >= BUSY_PAGES_OF_DATA_SET) {
@@ -354,16 +348,14 @@ final class Refresher implements AutoCloseable {
     }
     for (Use use : check.run()) {
       running.add(use.range);
-      NavigableMap<String, Use> ofFolder = uses.get(use.range.folder());
-      count -= ofFolder != null && ofFolder.remove(use.range.after(), use) ? 1 : 0;
+      count -= uses.row(use.range.folder()).remove(use.range.after(), use) ? 1 : 0;
     }
   }
 
   private synchronized void forgetOld() {
     long now = clock.now() - 2 * TICK.toNanos() / 1_000;
-    uses.values().forEach(ofFolder -> ofFolder.values().removeIf(use -> use.forgetAt < now));
-    uses.values().removeIf(Map::isEmpty);
-    count = uses.values().stream().mapToInt(Map::size).sum();
+    uses.values().removeIf(use -> use.forgetAt < now);
+    count = uses.size();
   }
 
   /** The check has taken one request from the budget, and pays for what it really causes. */
@@ -481,7 +473,7 @@ final class Refresher implements AutoCloseable {
       next.idleListingsLeft = idleListingsLeft;
       next.dueAt = endsAt - lead(freshness);
       synchronized (this) {
-        Use use = followed(page);
+        Use use = uses.get(page.folder(), page.after());
         boolean isPlanned = use != null && use.listedAt == next.listedAt && use.isWorthListing();
         if (next.listedAt != 0 && !isPlanned && count < MAX_PAGES_IN_USE) {
           follow(next);
