@@ -198,11 +198,11 @@ public final class MetadataCache implements AutoCloseable {
    * Begins to check names, and to keep pages with their owners. Call it after the cluster's start.
    */
   public void start() {
-    quorum.start();
+    quorum.task.startNow();
     expiry.start();
-    refresher.start();
+    refresher.task.start();
     renewals.start();
-    handoff.start();
+    handoff.task.startNow();
     dead.task.start();
   }
 
@@ -229,11 +229,11 @@ public final class MetadataCache implements AutoCloseable {
 
   @Override
   public void close() {
-    quorum.close();
+    quorum.task.close();
     expiry.close();
     renewals.close();
     refresher.close();
-    handoff.close();
+    handoff.task.close();
     dead.task.close();
     marked.awaitRecorded(_ -> true);
     store.close();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * ring, splits large shards, and evicts. What a member has yet to get is noted on disk, so a member
  * that was away catches up, whichever of the two restarts meanwhile (hinted handoff, as in Dynamo).
  */
-final class PageHandoff implements AutoCloseable {
+final class PageHandoff {
   /** A shard has up to 128,000 names, so that no node has to keep all of a large folder. */
   static final int MAX_PAGES_IN_SHARD = 1_024;
 
@@ -38,7 +38,7 @@ final class PageHandoff implements AutoCloseable {
   private final Predicate<VolumeId> maySplit;
   private final MetadataCounters counters;
   private final int maxPagesInShard;
-  private final PeriodicTask task = PeriodicTask.onVirtualThread("page-handoff", PAUSE, this::step);
+  final PeriodicTask task = PeriodicTask.onVirtualThread("page-handoff", PAUSE, this::step);
 
   /** The placement for which all sending is planned; null before the first step. */
   @GuardedBy("this")
@@ -57,10 +57,6 @@ final class PageHandoff implements AutoCloseable {
     this.maySplit = maySplit;
     this.counters = counters;
     this.maxPagesInShard = maxPagesInShard;
-  }
-
-  void start() {
-    task.startNow();
   }
 
   /** Returns when every member that answers has its pages. */
@@ -160,10 +156,5 @@ final class PageHandoff implements AutoCloseable {
         .readStored(bounds, Folder.justAfter(range.after()), Folder.END, Integer.MAX_VALUE)
         .stream()
         .filter(page -> !page.isUnknown());
-  }
-
-  @Override
-  public void close() {
-    task.close();
   }
 }

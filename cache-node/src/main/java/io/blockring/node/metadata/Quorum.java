@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A vote counts from the sending of its request. Only the rates of the clocks have to agree.
  */
-public final class Quorum implements AutoCloseable {
+public final class Quorum {
   private static final Duration PAUSE = Duration.ofSeconds(1);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(200);
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
@@ -80,7 +80,7 @@ public final class Quorum implements AutoCloseable {
   private final EvidenceClock clock;
   private final MetadataCounters counters;
   private final Witness witness;
-  private final PeriodicTask task =
+  final PeriodicTask task =
       PeriodicTask.onVirtualThread("quorum", PAUSE, this::renew).gatheringWakeUps(RETRY_PAUSE);
 
   /** When each witness's last vote ends. An agreement is any vote that was not refused. */
@@ -115,10 +115,6 @@ public final class Quorum implements AutoCloseable {
     this.witness = new Witness(clock, cluster.view().members().size() > 1);
     this.tally = new Tally(currentRoster(), 0, 0, 0);
     this.unreachableSeeds = cluster.unreachableSeeds().keySet();
-  }
-
-  void start() {
-    task.startNow();
   }
 
   /** Asks for votes soon, because the roster may have changed. */
@@ -361,10 +357,5 @@ public final class Quorum implements AutoCloseable {
             missing.isEmpty()
                 ? "the other member is gone"
                 : "it has none from " + String.join(", ", missing));
-  }
-
-  @Override
-  public void close() {
-    task.close();
   }
 }

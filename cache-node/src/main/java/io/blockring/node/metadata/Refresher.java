@@ -147,7 +147,7 @@ final class Refresher implements AutoCloseable {
   private final Sweeps sweeps;
   private final EvidenceClock clock;
   private final MetadataCounters counters;
-  private final PeriodicTask task = PeriodicTask.onVirtualThread("refresher", TICK, this::step);
+  final PeriodicTask task = PeriodicTask.onVirtualThread("refresher", TICK, this::step);
   final BoundedThreads threads = new BoundedThreads(MAX_CONCURRENT);
 
   /** The budgets, by the names and rates of their volumes. */
@@ -177,10 +177,6 @@ final class Refresher implements AutoCloseable {
     this.sweeps = sweeps;
     this.clock = clock;
     this.counters = counters;
-  }
-
-  void start() {
-    task.start();
   }
 
   /**
