@@ -115,9 +115,8 @@ public final class MetadataCache implements AutoCloseable {
     boolean hasRunBefore = Files.exists(limits.file());
     store = new PageStore(limits.file(), limits.maxBytes(), clock);
     pages = new OwnedPages(store, clock, members);
-    Runnable followSplits = () -> pages.followSplits(Placement.splitsIn(members.state()));
-    members.state().onChange(Placement.SPLIT, followSplits);
-    followSplits.run();
+    members.state().onChange(Placement.SPLIT, pages::followSplits);
+    pages.followSplits();
     quorum = new Quorum(members.cluster(), control, volumes, pages, clock, counters);
     leases = new Leases(clock, counters, hasRunBefore);
     handoff =

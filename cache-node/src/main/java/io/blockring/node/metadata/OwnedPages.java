@@ -100,8 +100,8 @@ public final class OwnedPages {
     return new Placement(members.cluster().view(), splits);
   }
 
-  void followSplits(Map<Folder, NavigableSet<String>> now) {
-    splits = now;
+  void followSplits() {
+    splits = Placement.splitsIn(members.state());
     unsettle();
   }
 
