@@ -43,6 +43,10 @@ public final class GateChecks implements AutoCloseable {
     private long restsUntilNanos;
     private long askedNanos;
 
+    Gate(long nowNanos) {
+      this.restsUntilNanos = nowNanos;
+    }
+
     void cancel() {
       if (running != null) {
         running.cancel();
@@ -83,7 +87,8 @@ public final class GateChecks implements AutoCloseable {
    */
   public synchronized Warmup ask(WarmSet set, Duration maxAge, String asker) {
     long now = clock.nanoTime();
-    Gate gate = gateOf(set, now);
+    Gate gate = gates.getOrDefault(set, new Gate(now));
+    gate.askedNanos = now;
     Result result = gate.result;
     if (result != null && result.owners().equals(owners.get())) {
       Duration age = Duration.ofNanos(now - result.beganNanos());
@@ -102,17 +107,6 @@ public final class GateChecks implements AutoCloseable {
         .setObjects(WarmupAmount.getDefaultInstance())
         .setBytes(WarmupAmount.getDefaultInstance())
         .build();
-  }
-
-  @GuardedBy("this")
-  private Gate gateOf(WarmSet set, long now) {
-    Gate gate = gates.get(set);
-    if (gate == null) {
-      gate = new Gate();
-      gate.restsUntilNanos = now;
-    }
-    gate.askedNanos = now;
-    return gate;
   }
 
   /** Only a check that begins displaces a result, and nothing displaces a running check. */
