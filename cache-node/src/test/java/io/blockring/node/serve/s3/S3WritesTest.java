@@ -688,11 +688,11 @@ class S3WritesTest {
         copy.sourceBucket("data")
             .sourceKey("annotated")
             .destinationBucket("data")
-            .destinationKey("bare")
+            .destinationKey("unannotated")
             .overrideConfiguration(
                 request -> request.putHeader("x-amz-object-annotation-directive", "EXCLUDE")));
 
-    assertThat(one.headObject(head -> head.bucket("data").key("bare")).contentLength())
+    assertThat(one.headObject(head -> head.bucket("data").key("unannotated")).contentLength())
         .isEqualTo(5);
   }
 
