@@ -79,10 +79,12 @@ final class ObjectHandler {
           object = openAnew(object, reply);
         }
         ObjectResponse response = begin(object, request, reply);
-        // The client would join this part to the parts or the size of the old version.
-        boolean isAnother =
-            goneEtag != null && (goneEtag.isEmpty() || !goneEtag.equals(object.etag()));
-        if (isAnother && response.status() == 206 && response.length() < object.size()) {
+        // A client that names both ends may join the part to the old version's parts or size.
+        if (goneEtag != null
+            && (goneEtag.isEmpty() || !goneEtag.equals(object.etag()))
+            && response.status() == 206
+            && response.length() < object.size()
+            && String.valueOf(request.header("Range")).matches(".*\\d-\\d+")) {
           throw new S3Exception(
               S3Code.PRECONDITION_FAILED,
               "The object was overwritten. Read it again from its start.");

@@ -21,6 +21,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -265,18 +266,19 @@ class S3HitsTest {
   }
 
   @Test
-  void no_part_of_a_new_version_follows_the_size_of_the_old_one_but_all_of_it_may()
-      throws Exception {
+  void an_overwrite_fails_only_a_part_whose_ends_may_come_from_the_old_size() throws Exception {
+    var statuses = Map.of("0-98", 412, "50-98", 412, "0-200", 206, "-8", 206, "50-", 206);
     try (RawHttp http = connect(new Socket())) {
-      for (int size : List.of(100, 101)) {
-        Path object = Files.write(folder.resolve("bucket/grown" + size), new byte[99]);
+      for (var expected : statuses.entrySet()) {
+        String name = "grown" + expected.getKey();
+        Path object = Files.write(folder.resolve("bucket/" + name), new byte[99]);
         Files.setLastModifiedTime(object, FileTime.fromMillis(0));
-        assertThat(http.exchange("HEAD", "/m/grown" + size).header("Content-Length"))
-            .isEqualTo("99");
-        Files.write(object, Arrays.copyOf(CONTENT, size));
+        assertThat(http.exchange("HEAD", "/m/" + name).header("Content-Length")).isEqualTo("99");
+        Files.write(object, Arrays.copyOf(CONTENT, 120));
 
-        assertThat(http.get("/m/grown" + size, range(0, 100)).status())
-            .isEqualTo(size == 100 ? 206 : 412);
+        assertThat(http.get("/m/" + name, "Range: bytes=" + expected.getKey()).status())
+            .as(name)
+            .isEqualTo(expected.getValue());
       }
     }
   }
