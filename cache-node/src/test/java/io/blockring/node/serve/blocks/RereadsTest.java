@@ -123,9 +123,11 @@ class RereadsTest {
   @Test
   void first_reads_of_more_blocks_than_the_table_has_seldom_look_like_second_ones()
       throws IOException {
+    int absent = 0;
     for (int block = 0; block < 2_000_000; block++) {
-      read(OWNER, BlockRange.whole(FILE, block));
+      absent += read(OWNER, BlockRange.whole(FILE, block)) instanceof Answer.Absent ? 1 : 0;
     }
+    assertThat(absent).isEqualTo(2_000_000);
     assertThat(requests()).isLessThan(200);
   }
 
