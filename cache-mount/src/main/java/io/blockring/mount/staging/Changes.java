@@ -69,9 +69,7 @@ final class Changes {
   synchronized void created(boolean isExclusive, boolean isTruncating) {
     traits.addAll(List.of(Trait.WHOLE, Trait.TEXT));
     keepIf(Trait.APPENDED, !isExclusive && !isTruncating);
-    if (isExclusive) {
-      traits.add(Trait.EXCLUSIVE);
-    }
+    addIf(Trait.EXCLUSIVE, isExclusive);
   }
 
   /** Notes a new writer of a saved file. That writer builds on old bytes. */
@@ -82,9 +80,7 @@ final class Changes {
 
   /** Notes an open with {@code O_APPEND}, which counts like an append of no bytes. */
   synchronized void openedForAppends() {
-    if (isAppend()) {
-      traits.add(Trait.APPENDING);
-    }
+    addIf(Trait.APPENDING, isAppend());
   }
 
   synchronized boolean isAppending() {
@@ -119,18 +115,20 @@ final class Changes {
     for (int at = bytes.position(); at < bytes.limit() && traits.contains(Trait.TEXT); at++) {
       int one = Byte.toUnsignedInt(bytes.get(at));
       keepIf(Trait.TEXT, one >= ' ' || CONTROLS_OF_TEXT.indexOf(one) >= 0);
-      if (one == '\n' || one == '\r') {
-        traits.add(Trait.HAS_LINE);
-      }
+      addIf(Trait.HAS_LINE, one == '\n' || one == '\r');
     }
-    if (offset > size) {
-      traits.add(Trait.SKIPPED);
-    }
+    addIf(Trait.SKIPPED, offset > size);
     written.add(Range.closedOpen(offset, end));
     if (written.asRanges().size() > MAX_RANGES) {
       written.remove(Range.closedOpen(offset, end));
     }
     return !traits.equals(before);
+  }
+
+  private void addIf(Trait trait, boolean isTrue) {
+    if (isTrue) {
+      traits.add(trait);
+    }
   }
 
   private void keepIf(Trait trait, boolean isStillTrue) {
@@ -144,9 +142,7 @@ final class Changes {
     baseSize = objectSize(end);
     savedEnd = end;
     traits.remove(Trait.EXCLUSIVE);
-    if (traits.contains(Trait.APPENDING)) {
-      traits.add(Trait.APPENDED);
-    }
+    addIf(Trait.APPENDED, isAppending());
   }
 
   /** Notes that the base has all staged bytes now. */

@@ -13,14 +13,12 @@ final class Shares {
   /** The state, the sums and the last block of a file take this much of the disk. */
   static final int SLACK_BYTES = 3 * 4096;
 
-  record Use(int files, long bytes) {
-    static final Use NONE = new Use(0, 0);
-  }
+  record Use(int files, long bytes) {}
 
   private final Map<Integer, Use> byUser = new HashMap<>();
 
   synchronized Use of(int user) {
-    return byUser.getOrDefault(user, Use.NONE);
+    return byUser.getOrDefault(user, new Use(0, 0));
   }
 
   /** Adds a file with so many bytes for the sign 1, and takes it away for -1. */

@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
@@ -219,10 +218,8 @@ public final class StagingDirectory implements AutoCloseable {
   private static byte[] encode(Properties state) throws IOException {
     StringWriter text = new StringWriter();
     state.store(text, null);
-    byte[] bytes = text.toString().getBytes(StandardCharsets.UTF_8);
-    byte[] padded = Arrays.copyOf(bytes, Math.max(BLOCK_BYTES, bytes.length));
-    Arrays.fill(padded, bytes.length, padded.length, (byte) '\n');
-    return padded;
+    int room = BLOCK_BYTES - text.toString().getBytes(StandardCharsets.UTF_8).length;
+    return (text + "\n".repeat(Math.max(0, room))).getBytes(StandardCharsets.UTF_8);
   }
 
   /** Writes a file or a directory through to the disk. */

@@ -164,7 +164,7 @@ class CommitsTest extends TwoHosts {
     open.close();
     assertThat(here.directory.shares.of(1).bytes()).isEqualTo(Shares.SLACK_BYTES);
     here.files.all().forEach(here.files::drop);
-    assertThat(here.directory.shares.of(1)).isEqualTo(Shares.Use.NONE);
+    assertThat(here.directory.shares.of(1)).isEqualTo(new Shares.Use(0, 0));
   }
 
   @Test

@@ -298,7 +298,7 @@ class StagedFilesTest extends TwoHosts {
         .isEqualTo(new Shares.Use(1, 40_000 + Shares.SLACK_BYTES));
     here.files.resize(open.file(), 10, true);
     here.open(2, KEY, Mode.IN_PLACE);
-    assertThat(here.directory.shares.of(1)).isEqualTo(Shares.Use.NONE);
+    assertThat(here.directory.shares.of(1)).isEqualTo(new Shares.Use(0, 0));
     assertThat(here.directory.shares.of(2).bytes()).isEqualTo(10 + Shares.SLACK_BYTES);
   }
 
