@@ -720,6 +720,38 @@ class MountWritesIT {
 
   @Test
   @Tag("long")
+  void a_retry_keeps_a_later_save_that_has_the_old_bytes() throws Exception {
+    Path status = Files.createDirectories(there.path("resaved")).resolve("status");
+    Files.writeString(status, "running");
+    try (MountedDirectory first = mount("outdone", "--timeout=5s")) {
+      await("the mount has found the file", () -> Files.exists(first.path("resaved/status")));
+      stage
+          .bucket()
+          .proxy()
+          .breakWith(request ->
+              request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+      assertThatThrownBy(() -> Files.writeString(first.path("resaved/status"), "done"))
+          .hasMessageContaining("Input/output error");
+    } finally {
+      stage.bucket().proxy().heal();
+    }
+    // The bucket's times have whole seconds, and the clocks may differ by two.
+    long later = System.currentTimeMillis() + 3_000;
+    await("the clock is past the failure", () -> System.currentTimeMillis() > later);
+    Files.writeString(status, "running");
+
+    try (MountedDirectory second = mount("outdone")) {
+      Path folder = second.path("resaved");
+      await("the retry has ended", () -> !journal(folder).output().contains("pending"));
+      assertThat(status).hasContent("running");
+      assertThat(journal(folder).output()).contains("conflict");
+      assertThat(journal(folder, "--discard").status()).isZero();
+      await("the nodes know that it is over", () -> failedCommits() == 0);
+    }
+  }
+
+  @Test
+  @Tag("long")
   void a_job_with_an_unsaved_file_dies_of_sigterm_in_an_outage() throws Exception {
     Path file = Files.createDirectories(here.path("ended")).resolve("file");
     String program = "import os, sys; f = open(sys.argv[1], 'wb'); os.kill(os.getpid(), 15)";

@@ -80,12 +80,12 @@ public interface OriginWriter {
    * An object in the origin.
    *
    * @param versionId empty when the origin keeps no versions
-   * @param writeId the id that its writer gave to the object; empty when it has none
-   * @param receipts the value of {@link #RECEIPTS}, if the answer has one
+   * @param headers those of the answer, such as {@link #RECEIPTS}
    */
-  record Stored(String etag, String versionId, String writeId, String receipts) {
-    public Stored(String etag, String versionId, Map<String, String> headers) {
-      this(etag, versionId, headers.getOrDefault(WRITE_ID, ""), headers.getOrDefault(RECEIPTS, ""));
+  record Stored(String etag, String versionId, Map<String, String> headers) {
+    /** Returns the id that its writer gave to the object; empty when it has none. */
+    public String writeId() {
+      return headers.getOrDefault(WRITE_ID, "");
     }
   }
 

@@ -330,9 +330,7 @@ public final class Commits {
     for (StagedFile old : failed.of(volume, key)) {
       old.holdsBack = false;
       old.saveIfPossible();
-      if (old.user == user && !old.hasWriters()) {
-        old.unlessLocked(() -> discard(old));
-      }
+      old.unlessLocked(_ -> old.user == user && !old.hasWriters(), this::discard);
     }
   }
 
@@ -346,11 +344,14 @@ public final class Commits {
       return etag;
     }
     if (isRetry) {
-      return etagOf(objects.store(file, end, file.key, file.etagAtFailure, false));
+      // An earlier daemon may have ended long before this one noted the failure.
+      long at = file.isInherited ? file.path().toFile().lastModified() : file.failedAt / 1_000_000;
+      long limit = file.etagAtFailure.equals(file.baseEtag) ? at : 0;
+      return etagOf(objects.store(file, end, file.key, file.etagAtFailure, false, limit));
     }
     file.etagAtFailure = file.baseEtag;
     WriteReply reply =
-        objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end));
+        objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end), 0);
     file.etagAtFailure = reply.getEtag();
     // Python's filelock asks for O_EXCL, but would take another host's empty file just as well.
     boolean mayShare = !Bucket.isDone(reply) && end == 0 && file.isLockFile;
@@ -584,7 +585,7 @@ public final class Commits {
       files.catchUp(move.file);
     }
     String expected = replaced == null ? move.expectedEtag : replaced.baseEtag;
-    return etagOf(objects.store(move.file, move.file.size, move.key, expected, move.mayReplace));
+    return etagOf(objects.store(move.file, move.file.size, move.key, expected, move.mayReplace, 0));
   }
 
   /** After one failure, the other files do not wait for the same one. */

@@ -175,18 +175,17 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
     if (file.isPendingLog()) {
       commits.publish(file);
     } else {
-      file.unlessLocked(() -> retryLocked(file));
+      // A file that a program is writing anew waits for that program's next commit.
+      Predicate<StagedFile> isWhole =
+          _ -> file.isSynced || !file.hasWriters() || file.changes.isLog();
+      file.unlessLocked(isWhole.and(_ -> file.state == State.PENDING), this::retryLocked);
     }
   }
 
   private void retryLocked(StagedFile file) {
     try {
-      // A file that a program is writing anew waits for that program's next commit.
-      if (file.state == State.PENDING
-          && (file.isSynced || !file.hasWriters() || file.changes.isLog())) {
-        commitAndSettle(file);
-        log.info("{} is {} now", file, file.state);
-      }
+      commitAndSettle(file);
+      log.info("{} is {} now", file, file.state);
     } catch (ErrnoException e) {
       log.debug("{}", e.getMessage());
     }
@@ -279,9 +278,9 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
         file ->
             System.nanoTime() - file.beganNanos >= lateBegin.toNanos()
                 || file.openUploads.stream().noneMatch(upload -> upload.id().isEmpty());
-    List<StagedFile> due =
-        files.all().stream().filter(isSettled.and(Journal::hasOnlyAbandonedUploads)).toList();
-    BoundedThreads.forEach(CONCURRENT, due, file -> file.unlessLocked(() -> abortUploads(file)));
+    Predicate<StagedFile> isDue = isSettled.and(Journal::hasOnlyAbandonedUploads);
+    List<StagedFile> due = files.all().stream().filter(isDue).toList();
+    BoundedThreads.forEach(CONCURRENT, due, file -> file.unlessLocked(isDue, this::abortUploads));
   }
 
   private static boolean hasOnlyAbandonedUploads(StagedFile file) {
@@ -289,36 +288,24 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
   }
 
   private void abortUploads(StagedFile file) {
-    if (hasOnlyAbandonedUploads(file)) {
-      List.copyOf(file.openUploads).forEach(upload -> abort(file, upload));
-    }
-  }
-
-  private void abort(StagedFile file, StagedFile.OpenUpload upload) {
-    try {
-      Change.Builder abort =
-          Bucket.change(file.actor, Change.Kind.ABORT_UPLOAD, file.volumeId, upload.key());
-      bucket.send(abort.setUploadId(upload.id()), null, 0, () -> false);
-    } catch (ErrnoException e) {
-      if (e.errno() == Errno.EIO) {
-        return;
+    for (StagedFile.OpenUpload upload : List.copyOf(file.openUploads)) {
+      try {
+        Change.Builder abort =
+            Bucket.change(file.actor, Change.Kind.ABORT_UPLOAD, file.volumeId, upload.key());
+        bucket.send(abort.setUploadId(upload.id()), null, 0, () -> false);
+      } catch (ErrnoException e) {
+        if (e.errno() == Errno.EIO) {
+          continue;
+        }
+        log.warn("an upload of {} may stay open in the bucket: {}", upload.key(), e.getMessage());
       }
-      log.warn("an upload of {} may stay open in the bucket: {}", upload.key(), e.getMessage());
+      file.openUploads.remove(upload);
+      file.saveIfPossible();
     }
-    file.openUploads.remove(upload);
-    file.saveIfPossible();
   }
 
   void dropUnused() {
-    files.all().stream()
-        .filter(this::isUnused)
-        .forEach(file -> file.unlessLocked(() -> dropIfUnused(file)));
-  }
-
-  private void dropIfUnused(StagedFile file) {
-    if (isUnused(file)) {
-      files.drop(file);
-    }
+    files.all().forEach(file -> file.unlessLocked(this::isUnused, files::drop));
   }
 
   private boolean isUnused(StagedFile file) {

@@ -31,23 +31,26 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
    * Stores a file's bytes up to an offset under a key.
    *
    * @param mayReplace whether any other object gives way, and not only the expected one
+   * @param failedAt in milliseconds since 1970. No later object of another writer gives way; or 0
    * @return a reply with the status DONE or CONFLICT
    */
-  WriteReply store(StagedFile file, long end, String key, String expectedEtag, boolean mayReplace)
+  WriteReply store(
+      StagedFile file, long end, String key, String expected, boolean mayReplace, long failedAt)
       throws ErrnoException {
     if (file.changes.isMerged() && file.state != State.SAVED) {
       throw new ErrnoException(Errno.ESTALE, "another host has appended to it meanwhile");
     }
     Retry retry = retry();
-    String expected = expectedEtag;
     for (int round = 1; ; round++) {
-      WriteReply reply = send(file, end, file.newWrite(key), expected);
+      WriteReply reply =
+          send(file, end, file.newWrite(key).setFailedEpochMillis(failedAt), expected);
       if (reply.getStatus() != WriteReply.Status.UPLOAD_LOST) {
         // An earlier commit of this file may have succeeded, although its answer was lost.
         if (Bucket.isDone(reply) || !(mayReplace || file.hasWritten(reply.getWriteId()))) {
           return reply;
         }
         expected = reply.getEtag();
+        failedAt = 0;
       }
       pause(retry, round, reply);
     }
@@ -68,9 +71,8 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
         if (e.errno() != Errno.ESTALE) {
           throw e;
         }
-        reply =
-            bucket.lookUp(
-                file.actor, file.volumeId, file.key); // The base has gone before it was read.
+        // The base has gone before it was read.
+        reply = bucket.lookUp(file.actor, file.volumeId, file.key);
       }
       if (reply.getStatus() != WriteReply.Status.UPLOAD_LOST) {
         OpenObject current = files.current(file);

@@ -24,7 +24,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -360,11 +362,13 @@ public final class StagedFile {
     return lock::release;
   }
 
-  /** Does background work under the lock, unless somebody else has that. */
-  void unlessLocked(Runnable work) {
-    if (lock.tryAcquire()) {
+  /** Does background work that is still due under the lock, unless somebody else has that. */
+  void unlessLocked(Predicate<StagedFile> isDue, Consumer<StagedFile> work) {
+    if (isDue.test(this) && lock.tryAcquire()) {
       try (Held _ = lock::release) {
-        work.run();
+        if (isDue.test(this)) {
+          work.accept(this);
+        }
       }
     }
   }

@@ -98,10 +98,43 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
+  void only_a_retry_names_the_time_of_its_failure() throws Exception {
+    put(KEY, "good");
+    long before = System.currentTimeMillis();
+    failedSave(Fault.AWAY, KEY);
+    assertThat(bucket.lastCommit.getFailedEpochMillis()).isZero();
+    here.journal.retryPending();
+    assertThat(bucket.lastCommit.getFailedEpochMillis())
+        .isBetween(before, System.currentTimeMillis());
+  }
+
+  @Test
+  void the_failure_of_a_log_that_was_open_in_a_crash_dates_from_its_last_write() throws Exception {
+    put(KEY, "running\n");
+    Path staged = open(Mode.TRUNCATE).write("done\n").file().path();
+    assertThat(staged.toFile().setLastModified(5_000)).isTrue();
+    here.restart(false);
+    here.journal.retry(1, "/", here.journal.entries(1, "/").getFirst().id());
+    assertThat(bucket.lastCommit.getFailedEpochMillis()).isEqualTo(5_000);
+  }
+
+  @Test
+  void a_command_replaces_the_winner_of_a_conflict_also_after_a_restart() throws Exception {
+    Handle loser = open(Mode.EXCLUSIVE).write("loser");
+    put(KEY, "winner");
+    assertThat(loser.close()).isEqualTo(Errno.ESTALE);
+    here.restart(false);
+    here.journal.retry(1, "/", "");
+    assertThat(bucket.lastCommit.getFailedEpochMillis()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("loser");
+  }
+
+  @Test
   void a_retry_knows_its_own_object_whose_answer_was_lost() throws Exception {
     failedSave(Fault.ANSWER_LOST, KEY);
     here.journal.retryPending();
     assertThat(here.states()).isEmpty();
+    assertThat(bucket.lastCommit.getFailedEpochMillis()).as("its object is later").isZero();
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.blockring.client.flow.BoundedThreads;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.Version;
+import io.blockring.client.peer.HttpHead;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
@@ -33,6 +34,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConditionalWrite {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+  private static final long SKEW_MILLIS = 2_000;
 
   /** The id of an upload with CRCs begins like this for the mount. */
   private static final String WITH_CRCS = "crc32c-";
@@ -106,6 +109,7 @@ final class ConditionalWrite {
     try {
       progress.awaits(ReadCause.SAVE_BUCKET);
       WriteReply.Builder refusal = ifIgnored();
+      refusal = refusal != null ? refusal : ifOutdone();
       return (refusal != null ? refusal : answer(bytes)).build();
     } catch (IOException e) {
       return reply(Status.TRY_AGAIN, e.getMessage()).setNodeIsCutOff(true).build();
@@ -213,6 +217,18 @@ final class ConditionalWrite {
                 ignored.operation() == Operation.PUT
                     ? "a put"
                     : "the completion of an upload (or has no uploads in parts)"));
+  }
+
+  /** Returns a retry's conflict with a later save, which may have the expected ETag; or null. */
+  private WriteReply.@Nullable Builder ifOutdone() throws IOException, OriginException {
+    if (change.getFailedEpochMillis() == 0 || change.getExpectedEtag().isEmpty()) {
+      return null;
+    }
+    writes.requireOrigin(volume);
+    Stored now = origin.current(key);
+    Instant saved = now == null ? null : HttpHead.parseDate(now.headers().get("last-modified"));
+    long delay = saved == null ? 0 : saved.toEpochMilli() - change.getFailedEpochMillis();
+    return delay > SKEW_MILLIS && !isDone(now) ? conflict(now) : null;
   }
 
   private WriteReply.Builder put(WriteBytes bytes) throws IOException, OriginException {
@@ -327,18 +343,14 @@ final class ConditionalWrite {
   }
 
   private WriteReply.Builder complete(WriteBytes bytes) throws IOException, OriginException {
+    CopySource from = change.getSource();
     // An append copies from its own key, so its own condition covers the source.
-    boolean isAppend =
-        change.getSource().getKey().equals(key)
-            && change.getSource().getEtag().equals(change.getExpectedEtag());
+    boolean isAppend = from.getKey().equals(key) && from.getEtag().equals(change.getExpectedEtag());
     // A store that ignores the condition of a part's copy may have mixed two versions.
     if (change.hasSource()
         && !isAppend
-        && !change
-            .getSource()
-            .getEtag()
-            .equals(etag(origin.current(change.getSource().getKey())))) {
-      throw new OriginException(Kind.CHANGED, change.getSource().getKey() + " has changed");
+        && !from.getEtag().equals(etag(origin.current(from.getKey())))) {
+      throw new OriginException(Kind.CHANGED, from.getKey() + " has changed");
     }
     List<String> etags = change.getPartEtagsList();
     List<CacheOnWrite.Listed> parts =
@@ -445,11 +457,16 @@ final class ConditionalWrite {
           ? new OriginException(Kind.UNAVAILABLE, "" + failure.getMessage())
           : failure;
     }
-    String what = current == null ? "deleted" : "written";
-    return reply(Status.CONFLICT, "somebody else has " + what + " the file meanwhile")
-        .setEtag(etag(current))
-        .setReceipts(current == null ? "" : current.receipts())
-        .setWriteId(current == null ? "" : current.writeId());
+    return conflict(current);
+  }
+
+  private static WriteReply.Builder conflict(@Nullable Stored current) {
+    return current == null
+        ? reply(Status.CONFLICT, "somebody else has deleted the file meanwhile")
+        : reply(Status.CONFLICT, "somebody else has written the file meanwhile")
+            .setEtag(current.etag())
+            .setReceipts(current.headers().getOrDefault(OriginWriter.RECEIPTS, ""))
+            .setWriteId(current.writeId());
   }
 
   private static String etag(@Nullable Stored object) {
@@ -466,12 +483,9 @@ final class ConditionalWrite {
   private void cache(Stored stored, Body body) {
     Identity identity = identity(stored);
     if (identity != null && change.getLength() > 0) {
-      writes
-          .cache()
-          .put(
-              new Version(
-                  body.blocks.name, identity, change.getLength(), volume.info().blockBytes()),
-              body.blocks);
+      int blockBytes = volume.info().blockBytes();
+      Version version = new Version(body.blocks.name, identity, change.getLength(), blockBytes);
+      writes.cache().put(version, body.blocks);
     }
   }
 

@@ -1041,6 +1041,21 @@ class S3WritesTest {
     assertThat(line.requests.contains(kind + " /bucket/prod/" + key)).isEqualTo(waits);
   }
 
+  @ParameterizedTest
+  @CsvSource({"-600, CONFLICT, 3", "0, DONE, 0"})
+  void a_retry_replaces_the_expected_bytes_only_if_they_were_saved_before_its_failure(
+      int secondsToFailure, Status answer, int length) throws Exception {
+    String key = "retried" + secondsToFailure + "/file";
+    put(bucket, "bucket", "prod/" + key, content(3));
+    String etag = bucket.headObject(h -> h.bucket("bucket").key("prod/" + key)).eTag();
+    long failedAt = System.currentTimeMillis() + secondsToFailure * 1_000L;
+
+    Change.Builder retry = change(Kind.PUT, key).setExpectedEtag(etag);
+    assertThat(send(0, retry.setFailedEpochMillis(failedAt))).isEqualTo(answer);
+
+    assertThat(get(bucket, "bucket", "prod/" + key)).hasSize(length);
+  }
+
   @Test
   void a_delayed_deletion_is_not_sent_after_its_client_has_left() throws Exception {
     String etag = one.putObject(p -> p.bucket("kept").key("left"), RequestBody.empty()).eTag();
