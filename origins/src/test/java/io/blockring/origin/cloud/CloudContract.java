@@ -3,6 +3,7 @@ package io.blockring.origin.cloud;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.client.names.Identity;
@@ -215,10 +216,9 @@ public abstract class CloudContract extends OriginContract {
     assertFails(Kind.CHANGED, () -> put("a é", first.etag(), new byte[] {4}));
     assertFails(Kind.CHANGED, () -> writer().delete("a é", first.etag()));
 
-    assertThat(writer().current("a é"))
-        .isEqualTo(second)
-        .extracting(Stored::writeId)
-        .isEqualTo(WRITE);
+    assertThat(Arrays.asList(second, writer().current("a é")))
+        .extracting("etag", "versionId", "writeId")
+        .containsOnly(tuple(second.etag(), "", WRITE));
     assertThat(origin.head("a é", in(60_000)).identity()).isEqualTo(Identity.ofEtag(second.etag()));
     writer().delete("a é", second.etag());
     writer().delete("a é", null);
