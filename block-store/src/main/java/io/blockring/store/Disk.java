@@ -415,14 +415,10 @@ final class Disk implements AutoCloseable {
       long bytes = Math.min(budget - index, perExtent * (SmallBlocks.EXTENT_LIMIT - 1));
       long extents = bytes / perExtent;
       if (extents < MIN_EXTENTS) {
+        long minBudget = MIN_EXTENTS * perExtent + MIN_INDEX_BYTES;
         throw new IllegalArgumentException(
             "store: the budget of %s is %d bytes, must be at least %d (%d extents of %d bytes and the index)"
-                .formatted(
-                    disk.path(),
-                    budget,
-                    MIN_EXTENTS * perExtent + MIN_INDEX_BYTES,
-                    MIN_EXTENTS,
-                    EXTENT_BYTES));
+                .formatted(disk.path(), budget, minBudget, MIN_EXTENTS, EXTENT_BYTES));
       }
       long maxBlocks = Math.min(inMemory, maxIndex / INDEX_BYTES_PER_BLOCK);
       return new Capacity(budget, index, bytes, (int) extents, (int) maxBlocks);

@@ -28,16 +28,13 @@ final class LocalStore {
                     disk.freeSpaceFloor().bytes()))
             .toList();
     try {
+      int readThreads = settings.limits().threads(Pool.DISK_READS);
+      int writeThreads = settings.limits().threads(Pool.DISK_WRITES);
+      long budget = settings.store().budgetBytes(settings.node());
+      double copyFraction = settings.store().localCopies().fractionOf(budget);
+      long indexBytes = MemoryPlan.of(settings).indexBytes();
       return SsdBlockStore.open(
-          StoreSettings.of(
-                  disks,
-                  settings.limits().threads(Pool.DISK_READS),
-                  settings.limits().threads(Pool.DISK_WRITES),
-                  settings
-                      .store()
-                      .localCopies()
-                      .fractionOf(settings.store().budgetBytes(settings.node())),
-                  MemoryPlan.of(settings).indexBytes())
+          StoreSettings.of(disks, readThreads, writeThreads, copyFraction, indexBytes)
               .withVolumes(keepings(settings)));
     } catch (IOException | IllegalArgumentException e) {
       throw new StartException("store.disks: " + e.getMessage(), e);

@@ -278,17 +278,13 @@ public final class OriginBudget {
   }
 
   private OriginException tooSlow(Grant grant, long pause) {
-    return OriginException.ofCaller(
-        Kind.THROTTLED,
+    String trafficClass = grant.trafficClass.label();
+    String why =
         "/%s: no budget for a %s before its deadline: budget.bytesPerSecond %d, of which %d %% are for readers,"
-                .formatted(
-                    volume,
-                    grant.trafficClass.label(),
-                    limits.bytesPerSecond().bytes(),
-                    READER_RESERVE)
-            + " %d background requests run".formatted(othersInFlight),
-        Duration.ofNanos(Math.max(pause, TimeUnit.MILLISECONDS.toNanos(100))),
-        null);
+                .formatted(volume, trafficClass, limits.bytesPerSecond().bytes(), READER_RESERVE)
+            + " %d background requests run".formatted(othersInFlight);
+    Duration retryAfter = Duration.ofNanos(Math.max(pause, TimeUnit.MILLISECONDS.toNanos(100)));
+    return OriginException.ofCaller(Kind.THROTTLED, why, retryAfter, null);
   }
 
   /** A request under way. */

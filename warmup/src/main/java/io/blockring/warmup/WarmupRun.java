@@ -272,16 +272,14 @@ final class WarmupRun {
         RoomReply reply = calls.ask(0, scope -> cluster.room(owner, set, reservedBytes, scope));
         calls.limit(owner, reply.getFillBytes());
         long room = reply.getBytes();
-        spare.accept(room - need.getValue());
-        if (room < need.getValue()) {
+        long needed = need.getValue();
+        spare.accept(room - needed);
+        if (room < needed) {
           progress.failure(
               subject(),
               "needs %s on %s, which has %s beside pins, kept sets and what is reserved for other volumes: short by %s"
                   .formatted(
-                      Human.bytes(need.getValue()),
-                      owner,
-                      Human.bytes(room),
-                      Human.bytes(need.getValue() - room)));
+                      Human.bytes(needed), owner, Human.bytes(room), Human.bytes(needed - room)));
         }
       } catch (ReadException e) {
         // A dry run cannot say that the set fits. A real run goes on with the next owners.

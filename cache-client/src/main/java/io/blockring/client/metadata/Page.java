@@ -194,14 +194,10 @@ public final class Page {
       return new Fact(name, null, null, 0, span, trust);
     }
     long modified = wire.getLastModifiedEpochMillis();
+    boolean isPrefix = folder.isChild(name);
     ListPage.Entry entry =
         new ListPage.Entry(
-                name,
-                folder.isChild(name),
-                wire.getSize(),
-                wire.getEtag(),
-                modified,
-                wire.getStorageClass())
+                name, isPrefix, wire.getSize(), wire.getEtag(), modified, wire.getStorageClass())
             .withIdentityText(wire.getIdentity());
     if (wire.getHeaders() == 0) {
       return new Fact(name, entry, null, 0, span, trust);

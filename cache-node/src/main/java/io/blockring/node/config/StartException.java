@@ -27,16 +27,12 @@ public class StartException extends Exception {
   public static StartException port(
       String purpose, String setting, String host, int port, IOException cause) {
     String reason = String.valueOf(Throwables.getRootCause(cause).getMessage());
+    String advice =
+        reason.contains("in use")
+            ? "another process has it (ss -ltnp 'sport = :%d' shows which); stop that one or set %s"
+                .formatted(port, setting)
+            : reason + " (" + setting + ")";
     return new StartException(
-        "the %s cannot listen on %s:%d: %s"
-            .formatted(
-                purpose,
-                host,
-                port,
-                reason.contains("in use")
-                    ? "another process has it (ss -ltnp 'sport = :%d' shows which); stop that one or set %s"
-                        .formatted(port, setting)
-                    : reason + " (" + setting + ")"),
-        cause);
+        "the %s cannot listen on %s:%d: %s".formatted(purpose, host, port, advice), cause);
   }
 }

@@ -131,12 +131,9 @@ public record Listings(
           return request;
         };
     try {
-      return volume
-          .health()
-          .ask(
-              start,
-              () -> mayBeStale ? lastKnown(volume, query, scope) : null,
-              scope.deadlineNanos());
+      var health = volume.health();
+      return health.ask(
+          start, () -> mayBeStale ? lastKnown(volume, query, scope) : null, scope.deadlineNanos());
     } catch (OriginException e) {
       throw MetadataClient.refusal(volume.info(), query.prefix(), e);
     } finally {

@@ -107,12 +107,9 @@ public record WriteService(
       // The users of one mount each get a share.
       int uid =
           request != null && writer.mayStateUser() ? request.getChange().getUser().getUid() : 0;
-      var holder =
-          new Permits.Holder(
-              writer.name(),
-              uid == 0
-                  ? caller.address
-                  : caller.address + " for uid " + Integer.toUnsignedString(uid));
+      String from =
+          uid == 0 ? caller.address : caller.address + " for uid " + Integer.toUnsignedString(uid);
+      var holder = new Permits.Holder(writer.name(), from);
       try (Permits.Permit _ = writes.permits().acquire(holder, 1, TIMEOUT)) {
         asked.learn(writer, request != null ? request : receive(caller, bytes));
         Change change = asked.change;

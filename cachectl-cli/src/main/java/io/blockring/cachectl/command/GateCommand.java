@@ -181,13 +181,10 @@ final class GateCommand extends Subcommand {
   }
 
   private String line(Json answer) throws CommandFailure {
-    String amounts =
-        "%s is %d %% resident, %s of %s"
-            .formatted(
-                path,
-                (int) (WarmupView.fraction(answer) * 100),
-                Human.bytes(answer.object("bytes").number("resident")),
-                Human.bytes(answer.object("bytes").number("total")));
+    int percent = (int) (WarmupView.fraction(answer) * 100);
+    String resident = Human.bytes(answer.object("bytes").number("resident"));
+    String total = Human.bytes(answer.object("bytes").number("total"));
+    String amounts = "%s is %d %% resident, %s of %s".formatted(path, percent, resident, total);
     List<Json> failures = answer.objects("firstFailures");
     String why = failures.isEmpty() ? "" : ": " + failures.getFirst().text("reason");
     String stale = WarmupView.staleNames(answer).map(names -> "; " + names).orElse("");

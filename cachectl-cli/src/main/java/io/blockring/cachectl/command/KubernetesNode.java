@@ -29,12 +29,9 @@ record KubernetesNode(HttpClient http, URI url, Path tokenFile) {
       throw new CommandFailure(
           ExitCode.CONFIG, "KUBERNETES_SERVICE_HOST is not set: run this command in a pod");
     }
-    String url =
-        "https://%s:%s/api/v1/nodes/%s"
-            .formatted(
-                host.contains(":") ? "[" + host + "]" : host,
-                environment.variable("KUBERNETES_SERVICE_PORT"),
-                name);
+    String urlHost = host.contains(":") ? "[" + host + "]" : host;
+    String port = environment.variable("KUBERNETES_SERVICE_PORT");
+    String url = "https://%s:%s/api/v1/nodes/%s".formatted(urlHost, port, name);
     HttpClient http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1) // It drops a connection that has timed out.

@@ -78,13 +78,10 @@ final class StatCommand extends Subcommand {
     facts.add("type", Human.orDash(object.text("contentType")));
     facts.add(
         "blocks", object.number("blocks") + " of " + Human.bytes(object.number("blockBytes")));
-    facts.add(
-        "resident",
-        "%s blocks, %s, %s"
-            .formatted(
-                object.number("residentBlocks"),
-                Human.bytes(object.number("residentBytes")),
-                Human.percent(object.decimal("residentPercent"))));
+    long blocks = object.number("residentBlocks");
+    String bytes = Human.bytes(object.number("residentBytes"));
+    String percent = Human.percent(object.decimal("residentPercent"));
+    facts.add("resident", "%s blocks, %s, %s".formatted(blocks, bytes, percent));
     facts.printRows(out);
     new Columns()
         .add("NODE", node -> node.text("node"))

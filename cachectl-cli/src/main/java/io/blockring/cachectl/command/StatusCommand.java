@@ -54,13 +54,10 @@ final class StatusCommand extends Subcommand {
     table.add("  nodes", answering + " of " + status.number("nodes") + verb);
     table.add(
         "  ring", "epoch " + status.number("ringEpoch") + ", " + status.text("ringFingerprint"));
-    table.add(
-        "  answered by",
-        "%s, version %s, up %s"
-            .formatted(
-                status.text("answeringNode"),
-                status.text("version"),
-                Human.millis(status.number("uptimeMillis"))));
+    String node = status.text("answeringNode");
+    String version = status.text("version");
+    String uptime = Human.millis(status.number("uptimeMillis"));
+    table.add("  answered by", "%s, version %s, up %s".formatted(node, version, uptime));
     table.add(
         "  store",
         "%s of %s used, %s left, %d blocks"
@@ -69,20 +66,14 @@ final class StatusCommand extends Subcommand {
                 Human.bytes(capacity),
                 Human.bytes(Math.max(0, capacity - used)),
                 stats.number("storeBlocks")));
-    table.add(
-        "  of that",
-        "%s pinned, %s local copies"
-            .formatted(
-                Human.bytes(stats.number("storePinnedBytes")),
-                Human.bytes(stats.number("storeCopyBytes"))));
+    String pinned = Human.bytes(stats.number("storePinnedBytes"));
+    String copies = Human.bytes(stats.number("storeCopyBytes"));
+    table.add("  of that", "%s pinned, %s local copies".formatted(pinned, copies));
     table.add(
         "  hit rate", Human.percent(hitRate) + " of " + Human.bytes(delivered) + " delivered");
-    table.add(
-        "  names",
-        "%d waits for the origin, %s in all"
-            .formatted(
-                stats.number("originNameWaits"),
-                Human.millis(stats.number("originNameWaitMillis"))));
+    long waits = stats.number("originNameWaits");
+    String waited = Human.millis(stats.number("originNameWaitMillis"));
+    table.add("  names", "%d waits for the origin, %s in all".formatted(waits, waited));
     table.add(
         "  errors",
         "%d failed reads, %d of them in mounts"

@@ -20,13 +20,9 @@ record Storage(String encryption, String kmsKey, String storageClass) {
 
   /** Reads a volume's settings, and refuses wrong ones. */
   static Storage of(OriginOptions options) {
-    String[] encryption =
-        text(
-                options,
-                "encryption",
-                "AES256|aws:kms(:dsse)?(=[!-~]{1,2048})?",
-                "AES256, aws:kms[=KEY] or aws:kms:dsse[=KEY]")
-            .split("=", 2);
+    String pattern = "AES256|aws:kms(:dsse)?(=[!-~]{1,2048})?";
+    String expected = "AES256, aws:kms[=KEY] or aws:kms:dsse[=KEY]";
+    String[] encryption = text(options, "encryption", pattern, expected).split("=", 2);
     return new Storage(
         encryption[0],
         encryption.length == 1 ? "" : encryption[1],

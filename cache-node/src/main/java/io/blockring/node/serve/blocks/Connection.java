@@ -72,17 +72,14 @@ final class Connection extends HttpConnection {
     boolean isLocal = !(channel() instanceof SocketChannel);
     if (port.admission instanceof PeerAdmission.ByToken(TokenGate gate)) {
       TokenHandshake handshake = handshake(gate);
-      context
-          .pipeline()
-          .addBefore(
-              context.name(),
-              null,
-              new TokenHandshakeHandler(
-                  handshake,
-                  shown -> {
-                    role = isLocal && shown != null ? Role.READER : shown;
-                    credential = handshake.name();
-                  }));
+      var handler =
+          new TokenHandshakeHandler(
+              handshake,
+              shown -> {
+                role = isLocal && shown != null ? Role.READER : shown;
+                credential = handshake.name();
+              });
+      context.pipeline().addBefore(context.name(), null, handler);
     } else if (isLocal) {
       SslHandler tls = context.pipeline().get(SslHandler.class);
       tls.handshakeFuture().addListener(done -> onLoop(() -> endTls(tls, done.isSuccess())));

@@ -244,12 +244,9 @@ final class PortExchange implements HttpConnection.Exchange {
   }
 
   private void deadlinePassed() {
-    Trouble trouble =
-        new Trouble(
-            Refusal.DEADLINE,
-            "not there "
-                + (System.nanoTime() - startedNanos) / 1_000_000
-                + " ms after the request, when its deadline passed");
+    long millis = (System.nanoTime() - startedNanos) / 1_000_000;
+    String why = "not there " + millis + " ms after the request, when its deadline passed";
+    Trouble trouble = new Trouble(Refusal.DEADLINE, why);
     if (isHeadSent && reply != null) {
       reply.breakOff(trouble);
     } else {

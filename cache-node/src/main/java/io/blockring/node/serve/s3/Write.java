@@ -177,15 +177,8 @@ final class Write {
           operation == WriteOperation.UPLOAD_PART
               ? writes.uploads().guessOffset(upload(), partNumber(), body.length())
               : 0;
-      blocks =
-          writes
-              .uploads()
-              .begin(
-                  volume.info(),
-                  request.key(),
-                  offset,
-                  body.length(),
-                  new Permits.Holder(writer.name(), "the S3 port"));
+      var holder = new Permits.Holder(writer.name(), "the S3 port");
+      blocks = writes.uploads().begin(volume.info(), request.key(), offset, body.length(), holder);
     }
     try {
       WriteResult answer = send(body, document, progress, reply);
@@ -442,15 +435,10 @@ final class Write {
         String id = answer.document().text("UploadId");
         writes.uploads().created(Uploads.name(volume.info(), request.key(), id), writeId);
       }
-      case COMPLETE_UPLOAD ->
-          writes
-              .cache()
-              .complete(
-                  written(answer, writes.uploads().writeId(upload())),
-                  upload(),
-                  parts(document, answer.etag()),
-                  List.of(),
-                  null);
+      case COMPLETE_UPLOAD -> {
+        var written = written(answer, writes.uploads().writeId(upload()));
+        writes.cache().complete(written, upload(), parts(document, answer.etag()), List.of(), null);
+      }
       case UPLOAD_PART -> {
         if (blocks != null) {
           blocks.becomePart(upload(), partNumber(), answer.etag());
