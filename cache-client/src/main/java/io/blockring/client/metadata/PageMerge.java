@@ -129,6 +129,7 @@ public final class PageMerge {
       Fact before = firstName(ours).equals(name) ? ours.remove() : old.absence(name);
       Fact heard =
           firstName(theirs).equals(name) ? theirs.remove() : isInNews ? news.absence(name) : null;
+      heard = heard != null && mayBeFile(heard, old) ? heard.with(Fact.Trust.DOUBTED) : heard;
       Fact now =
           before == null || heard == null
               ? Objects.requireNonNull(before == null ? heard : before)
@@ -142,6 +143,14 @@ public final class PageMerge {
         run.facts().add(now);
       }
     }
+  }
+
+  /** MinIO lists a file as a folder while it deletes it. That answer may follow the write's end. */
+  private static boolean mayBeFile(Fact heard, Page old) {
+    String name = heard.name();
+    boolean isFolder = heard.entry() != null && old.folder().isChild(name);
+    Fact file = isFolder ? old.fact(name.substring(0, name.length() - 1)) : null;
+    return file != null && !file.isSettled() && file.span().sent() > heard.span().sent();
   }
 
   private static String firstName(Deque<Fact> facts) {

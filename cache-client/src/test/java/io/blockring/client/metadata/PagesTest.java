@@ -275,6 +275,17 @@ class PagesTest {
   }
 
   @Test
+  void a_folder_is_doubted_if_its_listing_began_before_a_file_of_that_name_was_deleted() {
+    Page deleted = single(Fact.absent("d/f", at(20)).with(Trust.DOUBTED));
+    for (long sent : List.of(10L, 30L)) {
+      Page news = listing(sent, Fact.folder("d/f/", at(sent)), Fact.folder("d/g/", at(sent)));
+      Page merged = new PageMerge().into(List.of(deleted), news).getFirst();
+      assertThat(merged.fact("d/f/").isSettled()).isEqualTo(sent > 20);
+      assertThat(merged.fact("d/g/").isSettled()).isTrue();
+    }
+  }
+
+  @Test
   void a_patch_that_gives_up_merges_no_fact_twice() {
     Page old = single(Fact.listed(new ListPage.Entry("d/a", false, 1, "\"1\"", 5_000), at(40)));
     var finer = new ObjectMetadata(Identity.parse("v:1"), 1, 5_123, "\"1\"", "a/b");

@@ -335,11 +335,12 @@ public final class MarkedKeys {
             facts.entrySet().stream(), one -> one.getKey().folder(), Map.Entry::getValue));
     pages.offer(newFolders);
     if (mark.getOutcome() == Outcome.DELETED) {
-      names.stream()
-          .filter(name -> !name.isFolder())
-          .map(Name::folder)
-          .distinct()
-          .forEach(pages::reportIfEmpty);
+      List<Name> files = names.stream().filter(name -> !name.isFolder()).toList();
+      // MinIO lists a file as a folder while it deletes it.
+      Stream<Name> twins = files.stream().map(file -> new Name(file.folder(), file.name() + "/"));
+      Stream<Name> listed = twins.filter(twin -> twin.isFolder() && exists(twin, known(twin)));
+      pages.keep(Evidence.ofDoubts(listed, span, Fact.Trust.QUESTIONED));
+      files.stream().map(Name::folder).distinct().forEach(pages::reportIfEmpty);
     }
   }
 

@@ -131,6 +131,21 @@ class UnlinkTest {
     assertThat(caches.names(0, "d/", "/")).hasSize(FILES).doesNotContain("d/0");
   }
 
+  /** The bucket has a key below the file's name for a moment, so that it lists as MinIO does. */
+  @Test
+  void a_file_that_was_listed_as_a_folder_during_its_deletion_is_no_folder() throws Exception {
+    caches.run(Duration.ofSeconds(10));
+    WriteMark end = begin("d/0");
+    caches.bucket.objects.remove("d/0");
+    caches.bucket.objects.put("d/0/meta", 1);
+    assertThat(caches.names(0, "d/", "/")).contains("d/0/");
+    caches.bucket.objects.remove("d/0/meta");
+    caches.run(Duration.ofSeconds(5)); // The lease of that listing ends.
+    node.cache.marked.take(end);
+
+    assertThat(caches.client(0).find(caches.volume, "d/0/", TestedCaches.scope()).entry()).isNull();
+  }
+
   @Test
   void a_deletion_without_a_stored_mark_is_recorded_before_the_answer() throws Exception {
     for (int i = 0; i < FILES; i++) {
