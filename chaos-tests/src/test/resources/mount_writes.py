@@ -401,6 +401,16 @@ def an_idle_writer_hides_no_change_of_another_host():
     assert seen("final/read") == b"best"
 
 
+def an_idle_writer_hides_no_change_after_an_appender_has_left():
+    save("file", b"old\n")
+    with open("file", "r+b"):
+        save("file", b"line\n", "ab")
+        save(f"{there}/file", b"new\n")
+        deadline = time.monotonic() + 60  # The kernel reports the appender's end after its close.
+        while open("file", "rb").read() != b"new\n":
+            assert time.monotonic() < deadline
+
+
 def a_save_dates_a_folder_that_a_late_commit_has_brought_back():
     for name in "step-1", "step-2":
         os.mkdir(name)
@@ -482,6 +492,22 @@ def symbolic_links_work_on_every_host():
     assert os.readlink(f"{there}/dangling".encode()) == b"/\xff"
     os.unlink("dangling")
     assert os.listdir(there) == ["old"]
+
+
+def zarr_makes_a_group_once_by_linking_a_partial_file():
+    save("zarr.1.partial", b"first")
+    os.link("zarr.1.partial", "zarr.json")
+    os.unlink("zarr.1.partial")
+    assert os.listdir(there) == ["zarr.json"] and seen("zarr.json") == b"first"
+    save(f"{there}/zarr.2.partial", b"second")
+    fails(errno.EEXIST, os.link, f"{there}/zarr.2.partial", f"{there}/zarr.json")
+    os.mkdir("other")
+    fails(errno.EPERM, os.link, "zarr.2.partial", "other/zarr.json")
+    save("large.partial", content(4096))
+    fails(errno.EPERM, os.link, "large.partial", "large")
+    with open("zarr.2.partial", "r+b", buffering=0) as unsaved:
+        unsaved.write(b"third")
+        fails(errno.EPERM, os.link, "zarr.2.partial", "unsaved")
 
 
 def refusals_have_their_errors():

@@ -160,6 +160,7 @@ class MountWritesIT {
         "a_reader_sees_appends_and_changes_in_place_until_its_file_is_replaced",
         "an_idle_writer_follows_renames_after_the_save_of_another_host",
         "an_idle_writer_hides_no_change_of_another_host",
+        "an_idle_writer_hides_no_change_after_an_appender_has_left",
         "a_save_dates_a_folder_that_a_late_commit_has_brought_back",
         "locks_meet_by_name",
         "a_waiter_sees_that_its_lock_file_was_deleted",
@@ -176,6 +177,7 @@ class MountWritesIT {
         "a_working_directory_follows_its_rename",
         "a_folder_without_a_marker_outlasts_its_last_file",
         "python_imports_a_module_that_it_has_just_written",
+        "zarr_makes_a_group_once_by_linking_a_partial_file",
         "refusals_have_their_errors",
         "tools_of_a_user_without_root_work"
       })

@@ -189,6 +189,9 @@ public sealed interface FuseRequest {
   /** Makes a symbolic link. Its target may be any bytes. */
   record MakeLink(Header header, @Nullable String name, ByteBuffer target) implements Change {}
 
+  /** Asks for a second name of the source inode, in the directory of the header. */
+  record MakeHardLink(Header header, long source, @Nullable String name) implements Change {}
+
   record Unlink(Header header, @Nullable String name) implements Change {}
 
   record RemoveDirectory(Header header, @Nullable String name) implements Change {}

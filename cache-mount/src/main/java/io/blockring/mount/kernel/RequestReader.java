@@ -176,7 +176,8 @@ final class RequestReader {
             header, name(rest), StandardCharsets.UTF_8.decode(value).toString());
       }
       case IOCTL -> new FuseRequest.Unsupported(header, Errno.ENOTTY);
-      case MKNOD, LINK -> new FuseRequest.Unsupported(header, Errno.EPERM);
+      case LINK -> new FuseRequest.MakeHardLink(header, body.getLong(0), name(from(body, 8)));
+      case MKNOD -> new FuseRequest.Unsupported(header, Errno.EPERM);
       // After one ENOSYS, the kernel handles such requests itself.
       default -> new FuseRequest.Unsupported(header, Errno.ENOSYS);
     };

@@ -333,6 +333,11 @@ public final class FileSystem {
         directories.answer(
             parent, asked.name(), names.makeLink(pending.user(), parent, asked), pending);
       }
+      case FuseRequest.MakeHardLink asked -> {
+        Inode.Directory parent = changing(id);
+        names.copyPartial(pending.user(), parent, asked);
+        answer(parent, asked.name(), lookups.find(parent, asked.name(), scope()), pending);
+      }
       case FuseRequest.Unlink asked -> {
         names.unlink(pending.user(), changing(id), asked);
         follow(lockPath(asked) + asked.name() + "/", "");

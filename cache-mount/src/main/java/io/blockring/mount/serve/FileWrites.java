@@ -200,7 +200,7 @@ final class FileWrites {
       return;
     }
     if (isAppend(asked)) {
-      file.noteAppender();
+      file.noteAppender(handle);
     } else {
       file.requireMayChange(asked.header().userId());
     }

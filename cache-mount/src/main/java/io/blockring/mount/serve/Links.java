@@ -24,7 +24,7 @@ import java.time.Duration;
  * bytes are its target. Only the kernel follows it. Safe for many threads.
  */
 final class Links {
-  private static final int MAX_TARGET_BYTES = 4_095;
+  static final int MAX_TARGET_BYTES = 4_095;
   private static final int MAX_TARGETS = 2_000;
 
   private final Lookups lookups;
@@ -84,7 +84,7 @@ final class Links {
     return ByteBuffer.wrap(target);
   }
 
-  private byte[] bytes(OpenObject object, ReadScope scope) throws ErrnoException {
+  byte[] bytes(OpenObject object, ReadScope scope) throws ErrnoException {
     if (object.size() == 0 || object.size() > MAX_TARGET_BYTES) {
       throw new ErrnoException(
           Errno.EIO,

@@ -22,6 +22,7 @@ import io.blockring.mount.tree.Inode;
 import io.blockring.mount.tree.InodeTable;
 import io.blockring.mount.tree.Stamp;
 import io.blockring.wire.v1.User;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -167,15 +168,40 @@ final class NameChanges {
   Lookups.Found makeLink(User user, Inode.Directory parent, FuseRequest.MakeLink asked)
       throws ErrnoException {
     String key = Links.keyOf(key(parent, asked.name()));
-    commits.admit(user.getUid(), parent.volume(), key, false, null);
-    if (!bucket.putLink(user, lookups.volume(parent.volume()), key, asked.target())
-        && !asked.header().isResent()) {
-      throw new ErrnoException(Errno.EEXIST, key + " exists");
-    }
+    putNew(user, lookups.volume(parent.volume()), key, asked.target(), asked);
     // The kernel does not keep this name, so its next look-up brings the ETag and the time.
     Stamp stamp = new Stamp("", asked.target().remaining(), 0);
     return new Lookups.Found(
         new Children.Child(Objects.requireNonNull(asked.name()), stamp, true), Duration.ZERO);
+  }
+
+  /**
+   * Answers {@code link} with a copy, if the source is a small, saved {@code *.partial} in the same
+   * folder. Zarr removes such a file next. Any other program would rely on one shared file.
+   */
+  void copyPartial(User user, Inode.Directory parent, FuseRequest.MakeHardLink asked)
+      throws ErrnoException {
+    String key = key(parent, asked.name());
+    StagedFile staged = files.get(asked.source());
+    String path = staged == null ? inodes.pathOf(asked.source()) : staged + "/";
+    String folder = inodes.pathOf(parent.id());
+    String name = path.startsWith(folder) ? path.substring(folder.length()) : "";
+    boolean isPartial = name.matches("[^/]+[.]partial/") && (staged == null || staged.isSaved());
+    VolumeInfo volume = lookups.volume(parent.volume());
+    var source = isPartial ? files.current(volume, key(parent, name.replace("/", ""))) : null;
+    if (source == null || source.size() == 0 || source.size() > Links.MAX_TARGET_BYTES) {
+      throw new ErrnoException(Errno.EPERM, "a bucket has no hard links");
+    }
+    Links.requirePlain(key);
+    putNew(user, volume, key, ByteBuffer.wrap(links.bytes(source, files.scope())), asked);
+  }
+
+  private void putNew(User user, VolumeInfo volume, String key, ByteBuffer bytes, FuseRequest asked)
+      throws ErrnoException {
+    commits.admit(user.getUid(), volume.name(), key, false, null);
+    if (!bucket.putSmall(user, volume, key, bytes) && !asked.header().isResent()) {
+      throw new ErrnoException(Errno.EEXIST, key + " exists");
+    }
   }
 
   /** Returns what a name stands for. A staged file gets no stamp here. */
@@ -308,7 +334,7 @@ final class NameChanges {
       Inode link = parent.child(moved);
       String newLink = Links.keyOf(to);
       if (replaces(volume, link.key(), to, asked)) {
-        bucket.putLink(user, volume, newLink, links.read(link, files.scope()));
+        bucket.putSmall(user, volume, newLink, links.read(link, files.scope()));
         remove(user, volume, to, asked);
       }
       move(user, volume, link.key(), newLink, asked);
@@ -506,6 +532,7 @@ final class NameChanges {
       case FuseRequest.Rename asked -> report(pending, "rename", asked.name());
       case FuseRequest.Create asked -> report(pending, "write", asked.name());
       case FuseRequest.MakeLink asked -> report(pending, "write", asked.name());
+      case FuseRequest.MakeHardLink asked -> report(pending, "write", asked.name());
       case FuseRequest.Open asked when asked.isForWriting() -> report(pending, "write", "");
       case FuseRequest.SetAttributes asked ->
           report(pending, asked.size() < 0 ? "owner" : "write", "");

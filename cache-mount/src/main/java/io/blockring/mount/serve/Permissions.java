@@ -120,6 +120,7 @@ final class Permissions {
       case FuseRequest.Create _,
           FuseRequest.MakeDirectory _,
           FuseRequest.MakeLink _,
+          FuseRequest.MakeHardLink _,
           FuseRequest.Unlink _,
           FuseRequest.RemoveDirectory _,
           FuseRequest.Rename _ ->

@@ -123,12 +123,12 @@ public final class Bucket {
     return isDone(send(put.setExpectedEtag(etag).setWriteId(ReadScope.newTraceId())));
   }
 
-  /** Writes the object of a symbolic link. Returns false when the key has an object already. */
-  public boolean putLink(User user, VolumeInfo volume, String key, ByteBuffer target)
+  /** Writes a small object, such as a symbolic link. Returns false if the key has one already. */
+  public boolean putSmall(User user, VolumeInfo volume, String key, ByteBuffer content)
       throws ErrnoException {
     Change.Builder put = change(user, Change.Kind.PUT, volume, key);
-    put.setWriteId(ReadScope.newTraceId()).setLength(target.remaining());
-    Source bytes = (offset, room) -> room.put(target.slice((int) offset, room.remaining()));
+    put.setWriteId(ReadScope.newTraceId()).setLength(content.remaining());
+    Source bytes = (offset, room) -> room.put(content.slice((int) offset, room.remaining()));
     return isDone(send(put, bytes, 0, () -> true));
   }
 

@@ -388,6 +388,7 @@ public final class Commits {
   public void release(StagedFile file, long handle) throws ErrnoException {
     file.lock.acquireUninterruptibly();
     try {
+      file.appenders.remove(handle);
       // A program may have been killed between the two halves of its truncating open.
       boolean wasReader = Boolean.FALSE.equals(file.handles.remove(handle));
       boolean hasNewGap = file.writeErrno != 0 && file.state != State.LOST && !file.isDeleted;

@@ -152,6 +152,9 @@ public final class StagedFile {
   volatile boolean isPublishing;
   volatile boolean wasPublished;
 
+  /** The open handles that were opened for appends, or have appended. */
+  final Set<Long> appenders = ConcurrentHashMap.newKeySet();
+
   /** Whether a program has asked for a lock on this file. */
   public volatile boolean isLockFile;
 
@@ -608,7 +611,8 @@ public final class StagedFile {
     return process == 0 || writers.isEmpty() || writers.contains(process) || writers.contains(0);
   }
 
-  public void noteAppender() {
+  public void noteAppender(long handle) {
+    appenders.add(handle);
     changes.openedForAppends();
   }
 

@@ -202,10 +202,11 @@ public final class StagedFiles {
       return;
     }
     OpenObject current = current(file);
+    boolean isLog = file.changes.isAppending() && (file.isInherited || !file.appenders.isEmpty());
     // An earlier daemon may have removed the key in a rename. The appenders of a log share a file.
     if (current == null
         ? !(file.isInherited && directory.hasRenames())
-        : !current.etag().equals(file.baseEtag) && !file.changes.isAppending()) {
+        : !current.etag().equals(file.baseEtag) && !isLog) {
       try (var _ = file.locked()) {
         if (file.isSaved() && version.equals(file + file.baseEtag)) {
           unname(file);
@@ -545,6 +546,9 @@ public final class StagedFiles {
     }
     long offset = asked.offset();
     ByteBuffer bytes = asked.bytes();
+    if (asked.isAppend()) {
+      file.appenders.add(asked.handle());
+    }
     if (file.changes.write(offset, bytes, asked.isAppend(), file.size)) {
       file.save();
     }

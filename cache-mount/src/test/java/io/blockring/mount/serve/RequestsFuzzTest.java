@@ -243,6 +243,9 @@ class RequestsFuzzTest {
     void run() {
       nodes.put("a/", "");
       List.of("a/a", "a/b.rclonelink", "b").forEach(key -> nodes.put(key, odd.text("x y")));
+      nodes.put("c.partial", "x"); // Chance would hardly find a link that succeeds.
+      FuseRequest.Header root = lookUp(InodeTable.ROOT, "c.partial");
+      request = new FuseRequest.MakeHardLink(root, inodes.getLast(), "c");
       for (int i = 0; i < 400; i++) {
         nodes.refusePuts(odd.oneIn(5));
         nodes.headers =
@@ -306,7 +309,10 @@ class RequestsFuzzTest {
       return switch (odd.below(18)) {
         case 0, 1 -> new FuseRequest.Create(folder, name(), bits);
         case 2 -> new FuseRequest.MakeDirectory(folder, name(), bits);
-        case 3 -> new FuseRequest.MakeLink(folder, name(), UTF_8.encode(odd.text("../a")));
+        case 3 ->
+            bits % 4 == 0
+                ? new FuseRequest.MakeHardLink(folder, any.inode(), name())
+                : new FuseRequest.MakeLink(folder, name(), UTF_8.encode(odd.text("../a")));
         case 4 -> new FuseRequest.Unlink(folder, name());
         case 5 -> new FuseRequest.RemoveDirectory(folder, name());
         case 6 -> new FuseRequest.Rename(folder, name(), odd.pick(folders), name(), odd.oneIn(2));

@@ -156,9 +156,9 @@ class BucketTest {
   @Test
   void a_link_replaces_nothing_and_a_deletion_takes_only_its_version() throws Exception {
     nodes.next.put(Change.Kind.PUT, Status.TRY_AGAIN);
-    assertThat(bucket.putLink(USER, VOLUME, "link", StandardCharsets.UTF_8.encode("target")))
+    assertThat(bucket.putSmall(USER, VOLUME, "link", StandardCharsets.UTF_8.encode("target")))
         .isTrue();
-    assertThat(bucket.putLink(USER, VOLUME, "link", ByteBuffer.allocate(1))).isFalse();
+    assertThat(bucket.putSmall(USER, VOLUME, "link", ByteBuffer.allocate(1))).isFalse();
     assertThat(nodes.lastCommit.getMadeEpochMillis()).isZero();
     assertThat(
             bucket.delete(USER, VOLUME, "link", new ListPage.Entry("link", false, 6, "\"0\"", 0)))

@@ -112,7 +112,7 @@ final class Host implements AutoCloseable {
               : files.stage(VOLUME, key, object, _ -> {});
     }
     if (mode == Mode.APPEND) {
-      file.noteAppender();
+      file.noteAppender(handles + 1);
     }
     files.open(file, ++handles, true, user(user));
     if (mode == Mode.TRUNCATE) {
