@@ -184,6 +184,12 @@ check_jobs() {
   run_job alice@gpu-01 warm model save
   run_job alice@gpu-02 epochs
   run_job alice@gpu-02 profile
+  check alice@gpu-02 "the profile's presigned URL works without a key" '
+    url=$(/opt/python/bin/python -c "if 1:
+      import boto3
+      cache = boto3.Session(profile_name=\"blockring\").client(\"s3\")
+      print(cache.generate_presigned_url(\"get_object\", dict(Bucket=\"models\", Key=\"minilm/config.json\")))")
+    curl -fsS --cacert /etc/blockring/ca.pem "$url" | cmp - /mnt/models/minilm/config.json'
   check alice@gpu-03 "another server has the checkpoint, and it is the model" '
     cachectl stat /mnt/checkpoints/run-7/step-9000.pt | grep "100"; /opt/python/bin/python -c "if 1:
       import torch, transformers
