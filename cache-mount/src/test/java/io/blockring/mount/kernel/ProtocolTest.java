@@ -103,12 +103,10 @@ class ProtocolTest {
 
   @Test
   void whatever_changes_something_is_a_change_and_the_unknown_is_left_to_the_kernel() {
-    for (int opcode : List.of(4, 6, 9, 10, 11, 12, 16, 20, 21, 25, 35, 43, 45)) {
+    for (int opcode : List.of(4, 6, 9, 10, 11, 12, 13, 16, 20, 21, 25, 35, 43, 45)) {
       assertThat(RequestReader.read(message(opcode, 64))).isInstanceOf(FuseRequest.Change.class);
     }
-    for (int opcode : List.of(8, 13)) {
-      assertThat(refusal(opcode)).isEqualTo(Errno.EPERM);
-    }
+    assertThat(refusal(RequestReader.MKNOD)).isEqualTo(Errno.EPERM);
     for (int opcode : List.of(23, 24, 40, 46, 47, 50, 51, 52, 99)) {
       assertThat(refusal(opcode)).isEqualTo(Errno.ENOSYS);
     }
