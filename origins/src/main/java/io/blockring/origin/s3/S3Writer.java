@@ -220,11 +220,12 @@ record S3Writer(S3Origin origin) implements OriginWriter {
       put(key, operation.isCrc() ? Map.of() : Map.of("connection", "close"), etag, bytes);
       return;
     }
+    abortEarlierProbes(key);
     Upload upload = begin(key, Map.of(), operation.isCrc());
     try {
       complete(upload, List.of(putPart(upload, 1, bytes)), etag, Map.of(), () -> {});
     } finally {
-      abortWithEarlierProbes(upload);
+      abort(upload);
     }
   }
 
@@ -246,9 +247,8 @@ record S3Writer(S3Origin origin) implements OriginWriter {
   }
 
   /** A probe that lost an answer, or whose node died, has left its upload open. */
-  private void abortWithEarlierProbes(Upload own) throws OriginException {
-    abort(own);
-    Matcher series = PROBE_SERIES.matcher(own.key());
+  private void abortEarlierProbes(String key) throws OriginException {
+    Matcher series = PROBE_SERIES.matcher(key);
     try {
       for (Upload upload : series.matches() ? uploadsFrom(series.group(1)) : List.<Upload>of()) {
         abort(upload);
