@@ -146,7 +146,7 @@ public final class ByteBudget {
 
   private @Nullable Loan lendIfQuiet(Holder holder, List<Permits> pools) {
     List<Permit> permits = acquireIfQuiet(holder, pools);
-    return permits == null ? null : new Loan(take(), permits);
+    return permits == null ? null : loan(permits);
   }
 
   private @Nullable List<Permit> acquireIfQuiet(Holder holder, List<Permits> pools) {
@@ -178,7 +178,7 @@ public final class ByteBudget {
         Duration left = Duration.ofMillis(waitMillis).minusNanos(System.nanoTime() - start);
         permits.add(pool.acquire(holder, 1, left));
       }
-      return new Loan(take(), permits);
+      return loan(permits);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException e) {
@@ -216,9 +216,14 @@ public final class ByteBudget {
     return refused.sum();
   }
 
-  private ByteBuffer take() {
+  private Loan loan(List<Permit> permits) {
     ByteBuffer buffer = idle.pollLast();
-    return buffer != null ? buffer.clear() : allocator.apply(bufferBytes);
+    try {
+      return new Loan(buffer != null ? buffer.clear() : allocator.apply(bufferBytes), permits);
+    } catch (OutOfMemoryError e) {
+      permits.forEach(Permit::close); // A lack of direct memory does not end the process.
+      throw e;
+    }
   }
 
   /** Allocates a direct buffer into which a disk can read past the page cache. */

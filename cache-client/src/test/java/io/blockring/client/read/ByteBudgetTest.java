@@ -39,6 +39,22 @@ class ByteBudgetTest {
   }
 
   @Test
+  void a_buffer_that_cannot_be_made_is_not_on_loan() {
+    ByteBudget starved =
+        new ByteBudget(
+            8L * BUFFER,
+            BUFFER,
+            _ -> {
+              throw new OutOfMemoryError("Cannot reserve direct buffer memory");
+            });
+
+    assertThatThrownBy(() -> starved.borrow(Holder.SELF, 0)).isInstanceOf(OutOfMemoryError.class);
+    assertThatThrownBy(() -> starved.borrowForSave(Holder.SELF))
+        .isInstanceOf(OutOfMemoryError.class);
+    assertThat(starved.pools()).allMatch(pool -> pool.inUse() == 0);
+  }
+
+  @Test
   void one_holder_leaves_spare_buffers_to_another_and_has_some_for_work_that_waits_for_nobody() {
     ByteBudget large = new ByteBudget(64L * BUFFER, BUFFER);
     Permits.Holder greedy = new Permits.Holder("a", "10.0.0.9");
