@@ -119,6 +119,7 @@ final class Disk implements AutoCloseable {
     try {
       files.open(table.highWater());
       directory.sync();
+      this.upkeep = new Upkeep(this, fileStore, disk.freeFloorBytes(), nanoTime, name + "-flush");
     } catch (IOException e) {
       release(true); // The bay tries again every few seconds.
       throw e;
@@ -132,7 +133,6 @@ final class Disk implements AutoCloseable {
     this.directReads = new DirectReads(nanoTime);
     this.watch = new DiskWatch(this);
     this.pins = new DiskPins(this, table);
-    this.upkeep = new Upkeep(this, fileStore, disk.freeFloorBytes(), nanoTime, name + "-flush");
     this.scrub = new Scrub(this, name + "-scrub");
     upkeep.thread.start();
     scrub.thread.start();

@@ -2,6 +2,7 @@ package io.blockring.store;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Digest;
@@ -176,9 +177,13 @@ class UpkeepTest {
   private static final class FakeFileStore extends FileStore {
     long usableBytes = 1L << 40;
     int looksUntilEnough;
+    boolean isBroken;
 
     @Override
-    public long getUsableSpace() {
+    public long getUsableSpace() throws IOException {
+      if (isBroken) {
+        throw new IOException("Input/output error");
+      }
       return looksUntilEnough > 0 && --looksUntilEnough == 0 ? 1L << 40 : usableBytes;
     }
 
@@ -226,6 +231,23 @@ class UpkeepTest {
     public Object getAttribute(String attribute) {
       throw new UnsupportedOperationException(attribute);
     }
+  }
+
+  @Test
+  void a_disk_whose_free_space_is_unknown_leaves_no_thread_and_no_lock(@TempDir Path other)
+      throws IOException {
+    DiskSettings settings = TestBlocks.disk(other, EXTENTS);
+    StoreSettings store = TestBlocks.settings(settings);
+    Directory directory = Directory.take(other);
+    fileStore.isBroken = true;
+
+    assertThatThrownBy(() ->
+            new Disk(settings, store, new StoreCounters(), directory, fileStore, () -> 0, "broken"))
+        .hasMessage("Input/output error");
+    fileStore.isBroken = false;
+    assertThat(Thread.getAllStackTraces().keySet())
+        .noneMatch(thread -> thread.getName().startsWith("broken-"));
+    Directory.take(other).close();
   }
 
   @Test
