@@ -147,12 +147,12 @@ public final class Settings {
       flags.addFirst("--config");
     }
     String file = environment.get("BLOCKRING_CONFIG");
-    for (int i = flags.size() - 1; i >= 0; i--) {
+    for (int i = 0; i < flags.size(); i++) {
       if (flags.get(i).equals("--config") && i + 1 < flags.size()) {
         flags.remove(i);
-        file = flags.remove(i);
+        file = flags.remove(i--);
       } else if (flags.get(i).startsWith(CONFIG_FLAG)) {
-        file = flags.remove(i).substring(CONFIG_FLAG.length());
+        file = flags.remove(i--).substring(CONFIG_FLAG.length());
       }
     }
     if (file != null) {

@@ -324,6 +324,15 @@ class SettingsTest {
   }
 
   @Test
+  void the_last_of_two_files_counts_as_the_last_of_other_flags_does() {
+    List<String> flags = List.of("--config=/nowhere/a", "--config", "/nowhere/b");
+    assertThat(refused(flags, Map.of()).problems())
+        .singleElement()
+        .asString()
+        .startsWith("/nowhere/b: cannot be read");
+  }
+
+  @Test
   void refuses_a_mirror_whose_own_bucket_has_a_flag_but_no_url() {
     List<String> flags =
         List.of("--volumes.m.source.url=s3://far", "--volumes.m.origin.pathStyle=true");
