@@ -219,7 +219,7 @@ final class ConditionalWrite {
                     : "the completion of an upload (or has no uploads in parts)"));
   }
 
-  /** Returns a retry's conflict with a later save, which may have the expected ETag; or null. */
+  /** Returns a retry's conflict with a later change that its condition may miss; or null. */
   private WriteReply.@Nullable Builder ifOutdone() throws IOException, OriginException {
     if (change.getFailedEpochMillis() == 0 || change.getExpectedEtag().isEmpty()) {
       return null;
@@ -228,7 +228,7 @@ final class ConditionalWrite {
     Stored now = origin.current(key);
     Instant saved = now == null ? null : HttpHead.parseDate(now.headers().get("last-modified"));
     long delay = saved == null ? 0 : saved.toEpochMilli() - change.getFailedEpochMillis();
-    return delay > SKEW_MILLIS && !isDone(now) ? conflict(now) : null;
+    return now == null || (delay > SKEW_MILLIS && !isDone(now)) ? conflict(now) : null;
   }
 
   private WriteReply.Builder put(WriteBytes bytes) throws IOException, OriginException {

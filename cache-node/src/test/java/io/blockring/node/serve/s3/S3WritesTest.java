@@ -1057,6 +1057,14 @@ class S3WritesTest {
   }
 
   @Test
+  void a_retry_does_not_trust_the_store_to_refuse_it_for_a_deleted_file() throws Exception {
+    Change.Builder retry = change(Kind.PUT, "rotated/file").setExpectedEtag("\"gone\"");
+
+    assertThat(send(0, retry.setFailedEpochMillis(1))).isEqualTo(Status.CONFLICT);
+    assertThat(line.requests).doesNotContain("PUT /bucket/prod/rotated/file");
+  }
+
+  @Test
   void a_delayed_deletion_is_not_sent_after_its_client_has_left() throws Exception {
     String etag = one.putObject(p -> p.bucket("kept").key("left"), RequestBody.empty()).eTag();
     CompletableFuture<Boolean> isDelayed = new CompletableFuture<>();
