@@ -94,6 +94,9 @@ public final class StagedFile {
   /** Each open handle, and whether it may write. */
   final Map<Long, Boolean> handles = new ConcurrentHashMap<>();
 
+  /** The open handles that were opened for appends, or have appended. */
+  final Set<Long> appenders = ConcurrentHashMap.newKeySet();
+
   /** The processes that have opened this file for writing, or written it. 0 stands for any. */
   private final Set<Integer> writers = ConcurrentHashMap.newKeySet();
 
@@ -151,9 +154,6 @@ public final class StagedFile {
   // The other fields end with this daemon.
   volatile boolean isPublishing;
   volatile boolean wasPublished;
-
-  /** The open handles that were opened for appends, or have appended. */
-  final Set<Long> appenders = ConcurrentHashMap.newKeySet();
 
   /** Whether a program has asked for a lock on this file. */
   public volatile boolean isLockFile;
@@ -266,12 +266,13 @@ public final class StagedFile {
     count(user, _ -> hasBytes ? size : 0);
     for (String field : saved.stringPropertyNames()) {
       String[] words = field.split(" ", 3);
-      if (words[0].equals("handle")) {
-        handles.put(Long.parseLong(words[1]), Boolean.parseBoolean(saved.getProperty(field)));
-      } else if (words[0].equals("writer")) {
-        writers.add(Integer.parseInt(words[1]));
-      } else if (words[0].equals("upload")) {
-        openUploads.add(new OpenUpload(words[2], saved.getProperty(field)));
+      String value = saved.getProperty(field);
+      switch (words[0]) {
+        case "handle" -> handles.put(Long.parseLong(words[1]), Boolean.parseBoolean(value));
+        case "appender" -> appenders.add(Long.parseLong(words[1]));
+        case "writer" -> writers.add(Integer.parseInt(words[1]));
+        case "upload" -> openUploads.add(new OpenUpload(words[2], value));
+        default -> {}
       }
     }
   }
@@ -331,6 +332,7 @@ public final class StagedFile {
             Map.entry("etagAtFailure", etagAtFailure))
         .forEach((field, value) -> saved.setProperty(field, value.toString()));
     handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
+    appenders.forEach(handle -> saved.setProperty("appender " + handle, ""));
     writers.forEach(process -> saved.setProperty("writer " + process, ""));
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
     saved.setProperty("check", checkOf(saved));

@@ -111,6 +111,7 @@ public final class StagedFiles {
   private static void endHandles(StagedFile file) {
     boolean wasOpen = file.hasWriters();
     file.handles.clear();
+    file.appenders.clear();
     file.sharedInode = 0;
     file.sharedNumber = 0;
     if (file.state == State.CHANGED || (file.state == State.PENDING && !file.isSynced)) {
@@ -202,7 +203,7 @@ public final class StagedFiles {
       return;
     }
     OpenObject current = current(file);
-    boolean isLog = file.changes.isAppending() && (file.isInherited || !file.appenders.isEmpty());
+    boolean isLog = file.changes.isAppending() && !file.appenders.isEmpty();
     // An earlier daemon may have removed the key in a rename. The appenders of a log share a file.
     if (current == null
         ? !(file.isInherited && directory.hasRenames())
@@ -546,10 +547,8 @@ public final class StagedFiles {
     }
     long offset = asked.offset();
     ByteBuffer bytes = asked.bytes();
-    if (asked.isAppend()) {
-      file.appenders.add(asked.handle());
-    }
-    if (file.changes.write(offset, bytes, asked.isAppend(), file.size)) {
+    boolean isNewAppender = asked.isAppend() && file.appenders.add(asked.handle());
+    if (file.changes.write(offset, bytes, asked.isAppend(), file.size) || isNewAppender) {
       file.save();
     }
     file.write(offset, bytes, asked.way());

@@ -411,6 +411,22 @@ class StagedFilesTest extends TwoHosts {
   }
 
   @Test
+  void the_next_daemon_knows_which_handles_keep_a_file_a_log() throws Exception {
+    put(KEY, "old\n");
+    Handle idle = open(Mode.IN_PLACE);
+    Handle log = open(Mode.APPEND);
+    here.restart(true);
+    put(KEY, "new\n");
+    here.files.revalidate(idle.file());
+    assertThat(idle.file().isNamed()).as("its appenders share it").isTrue();
+
+    assertThat(log.close()).isZero();
+    here.restart(true);
+    here.files.revalidate(idle.file());
+    assertThat(idle.file().isNamed()).isFalse();
+  }
+
+  @Test
   void a_writer_that_goes_on_after_another_hosts_save_shares_its_file_again() throws Exception {
     Handle first = open(Mode.TRUNCATE).write("old");
     here.commits.commit(first.file());
