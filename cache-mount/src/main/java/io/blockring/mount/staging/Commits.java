@@ -343,16 +343,21 @@ public final class Commits {
       appends.put(file + etag, Math.min(BUSY_APPENDS, before + 1));
       return etag;
     }
-    if (isRetry) {
+    if (isRetry || (file.state.isFailed() && file.isSynced)) {
+      // A close that has no new bytes for a failed file wins against nobody.
+      String expected = isRetry ? file.etagAtFailure : file.baseEtag;
       // An earlier daemon may have ended long before this one noted the failure.
-      long at = file.isInherited ? file.path().toFile().lastModified() : file.failedAt / 1_000_000;
-      long limit = file.etagAtFailure.equals(file.baseEtag) ? at : 0;
-      return etagOf(objects.store(file, end, file.key, file.etagAtFailure, false, limit));
+      boolean isUndated = file.isInherited && expected.equals(file.baseEtag);
+      long at = isUndated ? file.path().toFile().lastModified() : file.failedAt / 1_000_000;
+      return etagOf(objects.store(file, end, file.key, expected, false, at));
     }
     file.etagAtFailure = file.baseEtag;
     WriteReply reply =
         objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end), 0);
     file.etagAtFailure = reply.getEtag();
+    if (file.state.isFailed()) {
+      file.moveToEndOfJournal(); // That ETag may be newer than the first failure.
+    }
     // Python's filelock asks for O_EXCL, but would take another host's empty file just as well.
     boolean mayShare = !Bucket.isDone(reply) && end == 0 && file.isLockFile;
     OpenObject rival = mayShare ? files.current(file) : null;

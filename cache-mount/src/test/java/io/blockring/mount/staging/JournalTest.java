@@ -27,6 +27,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of failed saves, open logs and unused files. */
 class JournalTest extends TwoHosts {
@@ -121,12 +122,57 @@ class JournalTest extends TwoHosts {
   @Test
   void a_command_replaces_the_winner_of_a_conflict_also_after_a_restart() throws Exception {
     Handle loser = open(Mode.EXCLUSIVE).write("loser");
+    assertThat(loser.file().path().toFile().setLastModified(5_000)).isTrue();
     put(KEY, "winner");
+    long before = System.currentTimeMillis();
     assertThat(loser.close()).isEqualTo(Errno.ESTALE);
     here.restart(false);
     here.journal.retry(1, "/", "");
-    assertThat(bucket.lastCommit.getFailedEpochMillis()).isZero();
+    assertThat(bucket.lastCommit.getFailedEpochMillis())
+        .as("a later save with the winner's bytes stays")
+        .isBetween(before, System.currentTimeMillis());
     assertThat(bucket.text(KEY)).isEqualTo("loser");
+  }
+
+  @Test
+  void a_file_that_is_changed_and_loses_again_dates_from_its_second_conflict() throws Exception {
+    Handle loser = open(Mode.EXCLUSIVE).write("loser");
+    put(KEY, "first winner");
+    assertFails(Errno.ESTALE, () -> here.commits.commit(loser.file()));
+    loser.file().failedAt = 1;
+    put(KEY, "second winner");
+    long before = System.currentTimeMillis();
+    assertThat(loser.write("!").close()).isEqualTo(Errno.ESTALE);
+    here.journal.retry(1, "/", "");
+    assertThat(bucket.lastCommit.getFailedEpochMillis()).isGreaterThanOrEqualTo(before);
+    assertThat(bucket.text(KEY)).isEqualTo("loser!");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void the_close_of_an_idle_writer_replaces_no_save_that_has_followed_a_failure(boolean wasRetried)
+      throws Exception {
+    put(KEY, "old");
+    Handle idle = open(Mode.IN_PLACE);
+    failedSave(Fault.AWAY, KEY);
+    put(KEY, "later");
+    if (wasRetried) {
+      here.journal.retryPending();
+    }
+
+    assertThat(idle.close()).isEqualTo(Errno.ESTALE);
+    assertFails(Errno.ESTALE, () -> here.journal.retry(1, "/", ""));
+    assertThat(bucket.text(KEY)).isEqualTo("later");
+    assertThat(here.states()).containsExactly("conflict");
+  }
+
+  @Test
+  void a_failed_file_with_new_bytes_wins_at_its_close_like_any_other() throws Exception {
+    Handle writer = open(Mode.TRUNCATE);
+    failedSave(Fault.AWAY, KEY);
+    put(KEY, "later");
+    assertThat(writer.write(", but not last").close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("failed, but not last");
   }
 
   @Test
