@@ -692,11 +692,7 @@ class MountWritesIT {
     List<String> written = new CopyOnWriteArrayList<>();
     try (MountedDirectory first = mount("impatient", "--timeout=5s")) {
       await("the mount has found the folder", () -> Files.exists(first.path("outage")));
-      stage
-          .bucket()
-          .proxy()
-          .breakWith(request ->
-              request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+      refusePuts();
       assertThatThrownBy(() -> Files.writeString(first.path("outage/shard"), "shard"))
           .hasMessageContaining("Input/output error");
       assertThatThrownBy(() -> Files.writeString(first.path("outage/done"), ""))
@@ -720,6 +716,14 @@ class MountWritesIT {
     assertThat(written).containsOnly("shard");
   }
 
+  private static void refusePuts() {
+    OriginFault refusal = new OriginFault.Refuse(500);
+    stage
+        .bucket()
+        .proxy()
+        .breakWith(one -> one.method().equals("PUT") ? refusal : OriginFault.NONE);
+  }
+
   @Test
   @Tag("long")
   void a_retry_keeps_a_later_save_that_has_the_old_bytes() throws Exception {
@@ -727,11 +731,7 @@ class MountWritesIT {
     Files.writeString(status, "running");
     try (MountedDirectory first = mount("outdone", "--timeout=5s")) {
       await("the mount has found the file", () -> Files.exists(first.path("resaved/status")));
-      stage
-          .bucket()
-          .proxy()
-          .breakWith(request ->
-              request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+      refusePuts();
       assertThatThrownBy(() -> Files.writeString(first.path("resaved/status"), "done"))
           .hasMessageContaining("Input/output error");
     } finally {
@@ -757,11 +757,7 @@ class MountWritesIT {
   void a_job_with_an_unsaved_file_dies_of_sigterm_in_an_outage() throws Exception {
     Path file = Files.createDirectories(here.path("ended")).resolve("file");
     String program = "import os, sys; f = open(sys.argv[1], 'wb'); os.kill(os.getpid(), 15)";
-    stage
-        .bucket()
-        .proxy()
-        .breakWith(request ->
-            request.method().equals("PUT") ? new OriginFault.Refuse(500) : OriginFault.NONE);
+    refusePuts();
     try {
       Process job = new ProcessBuilder("python3", "-c", program, file.toString()).start();
       assertThat(job.waitFor(Duration.ofMinutes(2))).as("it ends before the timeout").isTrue();
