@@ -84,14 +84,10 @@ final class JournalCommand implements Callable<Integer> {
         }
       } catch (FileSystemException e) {
         String reason = String.valueOf(e.getReason());
-        System.err.println(
-            Mount.PREFIX
-                + "not all files were "
-                + (isRetry ? "saved" : "discarded")
-                + reason.substring(Math.max(0, reason.lastIndexOf(':')))
-                + (reason.endsWith("denied")
-                    ? ". Only its writer and root may retry or discard a file."
-                    : ""));
+        String cause = reason.substring(Math.max(0, reason.lastIndexOf(':')));
+        String hint = ". Only its writer and root may retry or discard a file.";
+        String text = "not all files were " + (isRetry ? "saved" : "discarded") + cause;
+        System.err.println(Mount.PREFIX + text + (reason.endsWith("denied") ? hint : ""));
       }
       List<Journal.Entry> before = entries;
       entries = entries(directory, Journal.ATTRIBUTE);

@@ -124,20 +124,13 @@ public final class FuseDevice implements KernelChannel, Passthrough {
   public void mount(
       String source, String target, Ownership owner, boolean allowsOthers, boolean isWritable)
       throws IOException {
-    Libc.call(
-        "mount " + target,
-        source,
-        target,
-        Mounted.TYPE,
-        (isWritable ? 0 : Libc.MS_RDONLY) | Libc.MS_NOSUID | Libc.MS_NODEV,
-        "fd=%s,rootmode=40000,max_read=%s,user_id=%s,group_id=%s%s%s"
-            .formatted(
-                fd,
-                MAX_READ_BYTES,
-                ThisProcess.userId(),
-                ThisProcess.groupId(),
-                owner.isCaller() ? "" : ",default_permissions",
-                allowsOthers ? ",allow_other" : ""));
+    var flags = (isWritable ? 0 : Libc.MS_RDONLY) | Libc.MS_NOSUID | Libc.MS_NODEV;
+    String options =
+        "fd=%s,rootmode=40000,max_read=%s,user_id=%s,group_id=%s"
+                .formatted(fd, MAX_READ_BYTES, ThisProcess.userId(), ThisProcess.groupId())
+            + (owner.isCaller() ? "" : ",default_permissions")
+            + (allowsOthers ? ",allow_other" : "");
+    Libc.call("mount " + target, source, target, Mounted.TYPE, flags, options);
   }
 
   /**

@@ -108,13 +108,8 @@ final class BucketTimes {
     if (last != null
         && burst > BURST_NAMES
         && nanoTime.getAsLong() - last.stored.expiresNanos < MAX_BURST_LAG_NANOS) {
-      return shown(
-          directory,
-          new Known(
-              last.stored,
-              last.time.plusNanos(burst * STEP_NANOS),
-              changesBefore,
-              nanoTime.getAsLong()));
+      Instant time = last.time.plusNanos(burst * STEP_NANOS);
+      return shown(directory, new Known(last.stored, time, changesBefore, nanoTime.getAsLong()));
     } else if (last == null && lookups.isWritable()) {
       stored = ErrnoException.retrying(scope, () -> ask(volume, prefix, scope));
     } else if (last != null

@@ -84,32 +84,23 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
    * before all others, because a long list is cut.
    */
   public List<Entry> entries(int user, String folder) {
-    return entries(
-        below(folder, "").stream().sorted(Comparator.comparing(file -> !file.obeys(user))));
+    Comparator<StagedFile> ownFirst = Comparator.comparing(file -> !file.obeys(user));
+    return below(folder, "").stream().sorted(ownFirst).map(Journal::entry).toList();
   }
 
   /** Returns the entries, and then the files that wait for a commit, with the state "changed". */
   public List<Entry> unsaved(String folder) {
-    return entries(
-        Stream.concat(
-            below(folder, "").stream(),
-            files.all().stream()
-                .filter(file -> file.state == State.CHANGED && file.folder().startsWith(folder))));
+    Stream<StagedFile> changed = files.all().stream().filter(file -> file.state == State.CHANGED);
+    Stream<StagedFile> open = changed.filter(file -> file.folder().startsWith(folder));
+    return Stream.concat(below(folder, "").stream(), open).map(Journal::entry).toList();
   }
 
-  private static List<Entry> entries(Stream<StagedFile> listed) {
-    return listed
-        .map(file ->
-            new Entry(
-                file.name,
-                file.state.name().toLowerCase(Locale.ROOT).replace('_', '-'),
-                file.size,
-                file.toString(),
-                file.hasBytes ? file.path().toString() : "",
-                file.state.isFailed()
-                    ? file.failure
-                    : "it is saved when it is closed and the bucket answers"))
-        .toList();
+  private static Entry entry(StagedFile file) {
+    String state = file.state.name().toLowerCase(Locale.ROOT).replace('_', '-');
+    String copy = file.hasBytes ? file.path().toString() : "";
+    String waits = "it is saved when it is closed and the bucket answers";
+    String error = file.state.isFailed() ? file.failure : waits;
+    return new Entry(file.name, state, file.size, file.toString(), copy, error);
   }
 
   private List<StagedFile> below(String folder, String id) {

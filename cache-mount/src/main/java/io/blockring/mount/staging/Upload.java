@@ -21,6 +21,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -264,15 +265,12 @@ final class Upload {
     } else {
       change.clearSource();
     }
-    WriteReply reply =
-        bucket.send(
-            change,
-            new Unchanged(part, bytes),
-            offset,
-            () -> {
-              part.hasLostAnswer = true;
-              return !isAbandoned && !part.isStale;
-            });
+    BooleanSupplier mayRepeat =
+        () -> {
+          part.hasLostAnswer = true;
+          return !isAbandoned && !part.isStale;
+        };
+    WriteReply reply = bucket.send(change, new Unchanged(part, bytes), offset, mayRepeat);
     isLost |= reply.getStatus() == WriteReply.Status.UPLOAD_LOST;
     if (!Bucket.isDone(reply)) {
       throw new ErrnoException(Errno.ESTALE, reply.getMessage());
@@ -290,19 +288,15 @@ final class Upload {
     requireNoFailure();
     StagedFile.OpenUpload unknown = new StagedFile.OpenUpload(key, "");
     AtomicBoolean hasLostAnswer = new AtomicBoolean(!file.openUploads.add(unknown));
+    BooleanSupplier mayRepeat =
+        () -> {
+          hasLostAnswer.set(true);
+          return !isAbandoned;
+        };
     try {
       file.save();
-      known =
-          bucket
-              .send(
-                  write.toBuilder().setKind(Change.Kind.BEGIN_UPLOAD),
-                  null,
-                  0,
-                  () -> {
-                    hasLostAnswer.set(true);
-                    return !isAbandoned;
-                  })
-              .getUploadId();
+      Change.Builder begin = write.toBuilder().setKind(Change.Kind.BEGIN_UPLOAD);
+      known = bucket.send(begin, null, 0, mayRepeat).getUploadId();
     } catch (ErrnoException e) {
       failure = e;
       throw e;
