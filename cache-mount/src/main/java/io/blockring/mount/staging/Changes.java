@@ -39,6 +39,8 @@ final class Changes {
     HOLLOW,
     /** A write or a new size has skipped bytes. Only this daemon knows whether they came later. */
     SKIPPED,
+    /** A program's commit has failed, and nothing was changed since. */
+    FAILED,
     /** The base has bytes of another host that the staged file lacks. */
     MERGED
   }
@@ -72,7 +74,16 @@ final class Changes {
     addIf(Trait.EXCLUSIVE, isExclusive);
   }
 
-  /** Notes a new writer of a saved file. That writer builds on old bytes. */
+  /** Notes that a program's commit has failed. Returns whether it was the first of these bytes. */
+  synchronized boolean failed() {
+    return traits.add(Trait.FAILED);
+  }
+
+  synchronized boolean hasFailed() {
+    return traits.contains(Trait.FAILED);
+  }
+
+  /** Notes a new writer of a saved or failed file. That writer builds on old bytes. */
   synchronized void reopened(boolean hasOtherWriter) {
     traits.remove(Trait.WHOLE);
     keepIf(Trait.TEXT, hasOtherWriter); // The output of a running job stays a log.
@@ -89,6 +100,7 @@ final class Changes {
 
   synchronized void resized(long size) {
     traits.removeAll(List.of(Trait.APPENDED, Trait.APPENDING, Trait.TEXT, Trait.HAS_LINE));
+    traits.remove(Trait.FAILED);
     traits.add(Trait.SKIPPED);
     written.remove(Range.atLeast(size));
     if (size == 0) {
@@ -108,6 +120,8 @@ final class Changes {
     long end = offset + bytes.remaining();
     // A write that the kernel sends to the next daemon again ends at the file's end.
     boolean isGrowth = offset <= size && end >= size;
+    boolean hadFailed = traits.remove(Trait.FAILED);
+    keepIf(Trait.WHOLE, !(hadFailed && isAppend)); // A line must not make a failed save win.
     keepIf(Trait.APPENDED, isAppend && isGrowth);
     traits.add(Trait.APPENDING);
     keepIf(Trait.APPENDING, isAppend && isGrowth);
@@ -141,7 +155,7 @@ final class Changes {
   synchronized void savedUpTo(long end) {
     baseSize = objectSize(end);
     savedEnd = end;
-    traits.remove(Trait.EXCLUSIVE);
+    traits.removeAll(List.of(Trait.EXCLUSIVE, Trait.FAILED));
     addIf(Trait.APPENDED, isAppending());
   }
 

@@ -268,6 +268,9 @@ public final class Commits {
     } catch (ErrnoException e) {
       State state = file.writeErrno != 0 ? State.LOST : stateAfter(e);
       file.holdsBack = !isOutdone(file, state) && (file.holdsBack || !(isRetry || isAppend));
+      if (!isRetry && !isAppend && file.changes.failed()) {
+        file.moveToEndOfJournal();
+      }
       enterJournal(file, state, e);
       throw new ErrnoException(e.errno(), file + " is not saved: " + e.getMessage());
     }
@@ -343,25 +346,32 @@ public final class Commits {
       appends.put(file + etag, Math.min(BUSY_APPENDS, before + 1));
       return etag;
     }
-    if (isRetry || (file.state.isFailed() && file.isSynced)) {
-      // A close that has no new bytes for a failed file wins against nobody.
-      String expected = isRetry ? file.etagAtFailure : file.baseEtag;
-      // An earlier daemon may have ended long before this one noted the failure.
-      boolean isUndated = file.isInherited && expected.equals(file.baseEtag);
-      long at = isUndated ? file.path().toFile().lastModified() : file.failedAt / 1_000_000;
-      return etagOf(objects.store(file, end, file.key, expected, false, at));
+    if (isRetry) {
+      return etagOf(retry(file, end));
     }
-    file.etagAtFailure = file.baseEtag;
+    // A close without new bytes is as old as the one that has failed.
+    boolean isRepeat = file.changes.hasFailed();
+    long at = isRepeat ? file.failedAt / 1_000_000 : 0;
+    file.etagAtFailure = isRepeat ? file.etagAtFailure : file.baseEtag;
     WriteReply reply =
-        objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end), 0);
-    file.etagAtFailure = reply.getEtag();
-    if (file.state.isFailed()) {
-      file.moveToEndOfJournal(); // That ETag may be newer than the first failure.
-    }
+        objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end), at);
+    file.etagAtFailure = isRepeat ? file.etagAtFailure : reply.getEtag();
     // Python's filelock asks for O_EXCL, but would take another host's empty file just as well.
     boolean mayShare = !Bucket.isDone(reply) && end == 0 && file.isLockFile;
     OpenObject rival = mayShare ? files.current(file) : null;
     return rival != null && rival.size() == 0 ? rival.etag() : etagOf(reply);
+  }
+
+  private WriteReply retry(StagedFile file, long end) throws ErrnoException {
+    // An earlier daemon may have ended long before this one noted the failure.
+    boolean isUndated = file.isInherited && !file.changes.hasFailed();
+    long at = isUndated ? file.path().toFile().lastModified() : file.failedAt / 1_000_000;
+    WriteReply reply = objects.store(file, end, file.key, file.etagAtFailure, false, at);
+    // A deletion has no time, and may be older than the failure. To undo it loses nothing.
+    boolean isDeleted = !Bucket.isDone(reply) && reply.getEtag().isEmpty();
+    return isDeleted && file.changes.mayReplace(end)
+        ? objects.store(file, end, file.key, "", false, at)
+        : reply;
   }
 
   private static String etagOf(WriteReply reply) throws ErrnoException {

@@ -46,11 +46,13 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
           send(file, end, file.newWrite(key).setFailedEpochMillis(failedAt), expected);
       if (reply.getStatus() != WriteReply.Status.UPLOAD_LOST) {
         // An earlier commit of this file may have succeeded, although its answer was lost.
-        if (Bucket.isDone(reply) || !(mayReplace || file.hasWritten(reply.getWriteId()))) {
+        boolean isOwn = file.hasWritten(reply.getWriteId());
+        boolean isLater = reply.getEtag().equals(expected); // Only its time can have saved it.
+        if (Bucket.isDone(reply) || !(isOwn || (mayReplace && !isLater))) {
           return reply;
         }
         expected = reply.getEtag();
-        failedAt = 0;
+        failedAt = isOwn ? 0 : failedAt;
       }
       pause(retry, round, reply);
     }

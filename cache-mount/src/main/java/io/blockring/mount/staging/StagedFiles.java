@@ -369,7 +369,7 @@ public final class StagedFiles {
       if (mayWrite && !file.changes.isAppend()) { // The appends of all users arrive.
         file.requireMayChange(user.getUid());
       }
-      if (mayWrite && file.state == State.SAVED) {
+      if (mayWrite && (file.state == State.SAVED || file.changes.hasFailed())) {
         file.changes.reopened(file.hasWriters());
       }
       file.handles.put(handle, mayWrite);
@@ -398,8 +398,9 @@ public final class StagedFiles {
    */
   void settle(StagedFile file) {
     file.usedNanos = System.nanoTime();
-
-    if (file.isDeleted || file.isShutOut || (!file.hasWriters() && !file.needsName())) {
+    // The next writer of the name must build on the winner's bytes.
+    boolean hasLost = file.state == State.CONFLICT && file.changes.mayReplace(file.size);
+    if (file.isDeleted || file.isShutOut || hasLost || (!file.hasWriters() && !file.needsName())) {
       if (file.isNamed) {
         keepForReaders(file);
       }
@@ -606,7 +607,8 @@ public final class StagedFiles {
   public void resize(StagedFile file, long size, boolean mayShrink) throws ErrnoException {
     requireSize(size);
     try (var _ = file.locked()) {
-      if ((file.handles.isEmpty() || !file.isDeleted)
+      boolean mayLackName = file.isDeleted || file.state == State.CONFLICT;
+      if ((file.handles.isEmpty() || !mayLackName)
           && (file.isDropped || (!file.isNamed && !reclaim(file, true)))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }

@@ -59,6 +59,10 @@ class FakeBucket implements Namespace, WriteClient.Nodes {
   private final Map<String, String> parts = new HashMap<>();
   volatile Change lastCommit = Change.getDefaultInstance();
   volatile boolean copiesParts = true;
+
+  /** Only the object with this ETag counts as later than a failure. */
+  volatile String laterEtag = "none";
+
   volatile int shutOutUser = -1;
   volatile Fault fault = Fault.NONE;
   volatile Runnable duringPut = () -> {};
@@ -153,7 +157,8 @@ class FakeBucket implements Namespace, WriteClient.Nodes {
       }
     }
     Stored current = objects.getOrDefault(change.getKey(), ABSENT);
-    if (!current.etag.equals(change.getExpectedEtag())) {
+    boolean isLater = change.getFailedEpochMillis() != 0 && current.etag.equals(laterEtag);
+    if (isLater || !current.etag.equals(change.getExpectedEtag())) {
       return reply(Status.CONFLICT, current);
     }
     if (!isPut) {

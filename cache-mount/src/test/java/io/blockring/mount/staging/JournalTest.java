@@ -27,7 +27,6 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What becomes of failed saves, open logs and unused files. */
 class JournalTest extends TwoHosts {
@@ -149,14 +148,19 @@ class JournalTest extends TwoHosts {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void the_close_of_an_idle_writer_replaces_no_save_that_has_followed_a_failure(boolean wasRetried)
-      throws Exception {
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void the_close_of_an_idle_writer_replaces_no_save_that_has_followed_a_failure(
+      boolean isRestarted, boolean isRetried) throws Exception {
     put(KEY, "old");
     Handle idle = open(Mode.IN_PLACE);
-    failedSave(Fault.AWAY, KEY);
-    put(KEY, "later");
-    if (wasRetried) {
+    failToSync(open(Mode.TRUNCATE).write("a line\n"));
+    if (isRestarted) {
+      idle.file().isSynced = false; // The daemon ends while it publishes the text.
+      idle.file().save();
+      here.restart(true);
+    }
+    putLater("later");
+    if (isRetried) {
       here.journal.retryPending();
     }
 
@@ -167,12 +171,89 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
+  void a_close_after_a_failed_sync_replaces_a_save_that_came_before_the_failure() throws Exception {
+    Handle writer = open(Mode.TRUNCATE).write("newest");
+    put(KEY, "earlier");
+    failToSync(writer);
+    here.journal.retryPending();
+    assertThat(writer.close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("newest");
+  }
+
+  @Test
   void a_failed_file_with_new_bytes_wins_at_its_close_like_any_other() throws Exception {
-    Handle writer = open(Mode.TRUNCATE);
-    failedSave(Fault.AWAY, KEY);
-    put(KEY, "later");
-    assertThat(writer.write(", but not last").close()).isZero();
-    assertThat(bucket.text(KEY)).isEqualTo("failed, but not last");
+    Handle writer = open(Mode.TRUNCATE).write("one\n");
+    failToSync(writer);
+    writer.write("two\n");
+    putLater("later");
+    here.journal.retryPending();
+    assertThat(writer.close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("one\ntwo\n");
+  }
+
+  @Test
+  void a_loser_that_is_still_open_can_be_emptied_and_saved_again() throws Exception {
+    Handle loser = open(Mode.TRUNCATE).write("failed");
+    failToSync(loser);
+    putLater("later");
+    here.journal.retryPending();
+    here.commits.truncate(Host.user(1), loser.file(), 0);
+    assertThat(loser.write("last").close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("last");
+  }
+
+  @Test
+  void the_next_writer_builds_on_the_winner_while_the_loser_is_still_open() throws Exception {
+    failToSync(open(Mode.TRUNCATE).write("failed"));
+    putLater("later");
+    here.journal.retryPending();
+    assertThat(open(Mode.APPEND).write(", and more").close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("later, and more");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"APPEND, true", "APPEND, false", "IN_PLACE, false"})
+  void a_small_change_of_another_writer_does_not_make_a_pending_save_win(Mode mode, boolean wasOpen)
+      throws Exception {
+    put(KEY, "old");
+    Handle other = wasOpen ? open(mode) : null;
+    failToSync(open(Mode.TRUNCATE).write("failed"));
+    putLater("later");
+    assertThat((other != null ? other : open(mode)).write("!").close()).isEqualTo(Errno.ESTALE);
+    assertThat(bucket.text(KEY)).isEqualTo("later");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TRUNCATE, true", "IN_PLACE, false"})
+  void a_retry_saves_a_deleted_name_only_with_a_whole_file_and_else_holds_deletions_back(
+      Mode mode, boolean isSaved) throws Exception {
+    put(KEY, "old");
+    Handle writer = open(mode).write("new");
+    bucket.objects.clear();
+    failToSync(writer);
+    here.journal.retryPending();
+    assertThat(bucket.objects.containsKey(KEY)).isEqualTo(isSaved);
+    assertThat(writer.file().holdsBack).isEqualTo(!isSaved);
+  }
+
+  @Test
+  void an_empty_lock_file_whose_sync_has_failed_shares_that_of_another_host() throws Exception {
+    Handle lock = open(Mode.EXCLUSIVE);
+    failToSync(lock);
+    lock.file().isLockFile = true;
+    putLater("");
+    assertThat(lock.close()).isZero();
+  }
+
+  private void failToSync(Handle handle) {
+    bucket.fault = Fault.AWAY;
+    assertFails(Errno.EIO, () -> here.commits.commit(handle.file()));
+    bucket.fault = Fault.NONE;
+  }
+
+  private void putLater(String text) {
+    put(KEY, text);
+    bucket.laterEtag = "\"" + bucket.puts.get() + "\"";
   }
 
   @Test
