@@ -351,6 +351,9 @@ public final class Commits {
     }
     // A close without new bytes is as old as the one that has failed.
     boolean isRepeat = file.changes.hasFailed();
+    if (isRepeat && file.state == State.CONFLICT && files.current(file) == null) {
+      throw new ErrnoException(Errno.ESTALE, "it has lost, and its name was removed since");
+    }
     long at = isRepeat ? file.failedAt / 1_000_000 : 0;
     file.etagAtFailure = isRepeat ? file.etagAtFailure : file.baseEtag;
     WriteReply reply =

@@ -191,6 +191,19 @@ class JournalTest extends TwoHosts {
     assertThat(bucket.text(KEY)).isEqualTo("one\ntwo\n");
   }
 
+  @ParameterizedTest
+  @CsvSource({"EXCLUSIVE", "TRUNCATE"})
+  void the_close_of_a_loser_does_not_bring_back_the_name_that_the_winner_has_removed(Mode mode)
+      throws Exception {
+    Handle loser = open(mode).write("failed");
+    failToSync(loser);
+    putLater("later");
+    here.journal.retryPending();
+    bucket.objects.clear();
+    assertThat(loser.close()).isEqualTo(Errno.ESTALE);
+    assertThat(bucket.objects).isEmpty();
+  }
+
   @Test
   void a_loser_that_is_still_open_can_be_emptied_and_saved_again() throws Exception {
     Handle loser = open(Mode.TRUNCATE).write("failed");
