@@ -39,7 +39,7 @@ final class Changes {
     HOLLOW,
     /** A write or a new size has skipped bytes. Only this daemon knows whether they came later. */
     SKIPPED,
-    /** A program's commit has failed, and nothing was changed since. */
+    /** A program's commit has failed, and the file was neither emptied nor saved since. */
     FAILED,
     /** The base has bytes of another host that the staged file lacks. */
     MERGED
@@ -74,7 +74,7 @@ final class Changes {
     addIf(Trait.EXCLUSIVE, isExclusive);
   }
 
-  /** Notes that a program's commit has failed. Returns whether it was the first of these bytes. */
+  /** Notes that a program's commit has failed. Returns whether that is news. */
   synchronized boolean failed() {
     return traits.add(Trait.FAILED);
   }
@@ -83,7 +83,7 @@ final class Changes {
     return traits.contains(Trait.FAILED);
   }
 
-  /** Notes a new writer of a saved or failed file. That writer builds on old bytes. */
+  /** Notes a new writer of a saved file. That writer builds on old bytes. */
   synchronized void reopened(boolean hasOtherWriter) {
     traits.remove(Trait.WHOLE);
     keepIf(Trait.TEXT, hasOtherWriter); // The output of a running job stays a log.
@@ -100,11 +100,10 @@ final class Changes {
 
   synchronized void resized(long size) {
     traits.removeAll(List.of(Trait.APPENDED, Trait.APPENDING, Trait.TEXT, Trait.HAS_LINE));
-    traits.remove(Trait.FAILED);
     traits.add(Trait.SKIPPED);
     written.remove(Range.atLeast(size));
     if (size == 0) {
-      traits.removeAll(List.of(Trait.MERGED, Trait.HOLLOW, Trait.SKIPPED));
+      traits.removeAll(List.of(Trait.MERGED, Trait.HOLLOW, Trait.SKIPPED, Trait.FAILED));
       traits.addAll(List.of(Trait.WHOLE, Trait.TEXT));
     }
   }
@@ -120,8 +119,6 @@ final class Changes {
     long end = offset + bytes.remaining();
     // A write that the kernel sends to the next daemon again ends at the file's end.
     boolean isGrowth = offset <= size && end >= size;
-    boolean hadFailed = traits.remove(Trait.FAILED);
-    keepIf(Trait.WHOLE, !(hadFailed && isAppend)); // A line must not make a failed save win.
     keepIf(Trait.APPENDED, isAppend && isGrowth);
     traits.add(Trait.APPENDING);
     keepIf(Trait.APPENDING, isAppend && isGrowth);

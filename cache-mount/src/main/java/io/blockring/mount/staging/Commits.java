@@ -349,7 +349,7 @@ public final class Commits {
     if (isRetry) {
       return etagOf(retry(file, end));
     }
-    // A close without new bytes is as old as the one that has failed.
+    // The bytes are as old as their failure, so that no idle close or added line makes them win.
     boolean isRepeat = file.changes.hasFailed();
     if (isRepeat && file.state == State.CONFLICT && files.current(file) == null) {
       throw new ErrnoException(Errno.ESTALE, "it has lost, and its name was removed since");

@@ -369,7 +369,7 @@ public final class StagedFiles {
       if (mayWrite && !file.changes.isAppend()) { // The appends of all users arrive.
         file.requireMayChange(user.getUid());
       }
-      if (mayWrite && (file.state == State.SAVED || file.changes.hasFailed())) {
+      if (mayWrite && file.state == State.SAVED) {
         file.changes.reopened(file.hasWriters());
       }
       file.handles.put(handle, mayWrite);
@@ -398,9 +398,7 @@ public final class StagedFiles {
    */
   void settle(StagedFile file) {
     file.usedNanos = System.nanoTime();
-    // The next writer of the name must build on the winner's bytes.
-    boolean hasLost = file.state == State.CONFLICT && file.changes.mayReplace(file.size);
-    if (file.isDeleted || file.isShutOut || hasLost || (!file.hasWriters() && !file.needsName())) {
+    if (file.isDeleted || file.isShutOut || (!file.hasWriters() && !file.needsName())) {
       if (file.isNamed) {
         keepForReaders(file);
       }
@@ -607,8 +605,7 @@ public final class StagedFiles {
   public void resize(StagedFile file, long size, boolean mayShrink) throws ErrnoException {
     requireSize(size);
     try (var _ = file.locked()) {
-      boolean mayLackName = file.isDeleted || file.state == State.CONFLICT;
-      if ((file.handles.isEmpty() || !mayLackName)
+      if ((file.handles.isEmpty() || !file.isDeleted)
           && (file.isDropped || (!file.isNamed && !reclaim(file, true)))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");
       }
@@ -616,6 +613,7 @@ public final class StagedFiles {
         beginChange(file, 0, 0, Long.MAX_VALUE);
         file.setLength(0);
         file.writeErrno = 0;
+        file.etagAtFailure = file.baseEtag;
         file.state = file.state == State.LOST ? State.PENDING : file.state;
       }
       if (size > file.size || ((size < file.size || size == 0) && mayShrink)) {

@@ -134,17 +134,15 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
-  void a_file_that_is_changed_and_loses_again_dates_from_its_second_conflict() throws Exception {
-    Handle loser = open(Mode.EXCLUSIVE).write("loser");
-    put(KEY, "first winner");
-    assertFails(Errno.ESTALE, () -> here.commits.commit(loser.file()));
-    loser.file().failedAt = 1;
-    put(KEY, "second winner");
+  void a_file_that_is_emptied_and_fails_again_dates_from_its_second_failure() throws Exception {
+    Handle writer = open(Mode.TRUNCATE).write("first");
+    failToSync(writer);
+    writer.file().failedAt = 1;
+    here.files.empty(writer.file());
     long before = System.currentTimeMillis();
-    assertThat(loser.write("!").close()).isEqualTo(Errno.ESTALE);
-    here.journal.retry(1, "/", "");
+    failToSync(writer.write("second"));
+    here.journal.retryPending();
     assertThat(bucket.lastCommit.getFailedEpochMillis()).isGreaterThanOrEqualTo(before);
-    assertThat(bucket.text(KEY)).isEqualTo("loser!");
   }
 
   @ParameterizedTest
@@ -180,17 +178,6 @@ class JournalTest extends TwoHosts {
     assertThat(bucket.text(KEY)).isEqualTo("newest");
   }
 
-  @Test
-  void a_failed_file_with_new_bytes_wins_at_its_close_like_any_other() throws Exception {
-    Handle writer = open(Mode.TRUNCATE).write("one\n");
-    failToSync(writer);
-    writer.write("two\n");
-    putLater("later");
-    here.journal.retryPending();
-    assertThat(writer.close()).isZero();
-    assertThat(bucket.text(KEY)).isEqualTo("one\ntwo\n");
-  }
-
   @ParameterizedTest
   @CsvSource({"EXCLUSIVE", "TRUNCATE"})
   void the_close_of_a_loser_does_not_bring_back_the_name_that_the_winner_has_removed(Mode mode)
@@ -216,24 +203,41 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
-  void the_next_writer_builds_on_the_winner_while_the_loser_is_still_open() throws Exception {
-    failToSync(open(Mode.TRUNCATE).write("failed"));
-    putLater("later");
+  void a_file_that_is_emptied_after_a_failed_write_is_no_rival_of_its_own_base() throws Exception {
+    put(KEY, "old");
+    Handle writer = open(Mode.TRUNCATE);
+    failWrite(writer);
+    assertFails(Errno.ENOSPC, () -> here.commits.commit(writer.file()));
+    here.files.empty(writer.file());
+    writer.write("a line\n");
     here.journal.retryPending();
-    assertThat(open(Mode.APPEND).write(", and more").close()).isZero();
-    assertThat(bucket.text(KEY)).isEqualTo("later, and more");
+    assertThat(bucket.text(KEY)).isEqualTo("a line\n");
   }
 
   @ParameterizedTest
-  @CsvSource({"APPEND, true", "APPEND, false", "IN_PLACE, false"})
-  void a_small_change_of_another_writer_does_not_make_a_pending_save_win(Mode mode, boolean wasOpen)
-      throws Exception {
+  @CsvSource({"APPEND, true", "APPEND, false", "IN_PLACE, true", "IN_PLACE, false"})
+  void a_small_change_makes_no_failed_save_win_and_the_winner_ends_the_holding_back(
+      Mode mode, boolean wasOpen) throws Exception {
     put(KEY, "old");
     Handle other = wasOpen ? open(mode) : null;
     failToSync(open(Mode.TRUNCATE).write("failed"));
     putLater("later");
     assertThat((other != null ? other : open(mode)).write("!").close()).isEqualTo(Errno.ESTALE);
+    assertFails(Errno.ESTALE, () -> here.journal.retry(1, "/", ""));
     assertThat(bucket.text(KEY)).isEqualTo("later");
+    here.unlink(1, "run/older");
+  }
+
+  @Test
+  void the_close_of_a_loser_keeps_a_later_save_of_its_own_mount() throws Exception {
+    Handle loser = open(Mode.TRUNCATE).write("one\n");
+    failToSync(loser);
+    loser.write("two\n");
+    putLater("later");
+    here.journal.retryPending();
+    assertThat(open(Mode.TRUNCATE).write("last").close()).isZero();
+    assertThat(loser.close()).isZero();
+    assertThat(bucket.text(KEY)).isEqualTo("last");
   }
 
   @ParameterizedTest
