@@ -75,7 +75,7 @@ final class Changes {
   }
 
   /** Notes that a program's commit has failed. Returns whether that is news. */
-  synchronized boolean failed() {
+  synchronized boolean noteFailure() {
     return traits.add(Trait.FAILED);
   }
 

@@ -268,7 +268,7 @@ public final class Commits {
     } catch (ErrnoException e) {
       State state = file.writeErrno != 0 ? State.LOST : stateAfter(e);
       file.holdsBack = !isOutdone(file, state) && (file.holdsBack || !(isRetry || isAppend));
-      if (!isRetry && !isAppend && file.changes.failed()) {
+      if (!isRetry && !isAppend && file.changes.noteFailure()) {
         file.moveToEndOfJournal();
       }
       enterJournal(file, state, e);
@@ -349,20 +349,28 @@ public final class Commits {
     if (isRetry) {
       return etagOf(retry(file, end));
     }
-    // The bytes are as old as their failure, so that no idle close or added line makes them win.
-    boolean isRepeat = file.changes.hasFailed();
-    if (isRepeat && file.state == State.CONFLICT && files.current(file) == null) {
-      throw new ErrnoException(Errno.ESTALE, "it has lost, and its name was removed since");
-    }
-    long at = isRepeat ? file.failedAt / 1_000_000 : 0;
-    file.etagAtFailure = isRepeat ? file.etagAtFailure : file.baseEtag;
-    WriteReply reply =
-        objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end), at);
-    file.etagAtFailure = isRepeat ? file.etagAtFailure : reply.getEtag();
+    WriteReply reply = file.changes.hasFailed() ? storeAgain(file, end) : storeFirst(file, end);
     // Python's filelock asks for O_EXCL, but would take another host's empty file just as well.
     boolean mayShare = !Bucket.isDone(reply) && end == 0 && file.isLockFile;
     OpenObject rival = mayShare ? files.current(file) : null;
     return rival != null && rival.size() == 0 ? rival.etag() : etagOf(reply);
+  }
+
+  private WriteReply storeFirst(StagedFile file, long end) throws ErrnoException {
+    file.etagAtFailure = file.baseEtag;
+    WriteReply reply =
+        objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end), 0);
+    file.etagAtFailure = reply.getEtag();
+    return reply;
+  }
+
+  /** The bytes are as old as their failure, so that no idle close or added line makes them win. */
+  private WriteReply storeAgain(StagedFile file, long end) throws ErrnoException {
+    if (file.state == State.CONFLICT && files.current(file) == null) {
+      throw new ErrnoException(Errno.ESTALE, "it has lost, and its name was removed since");
+    }
+    long at = file.failedAt / 1_000_000;
+    return objects.store(file, end, file.key, file.baseEtag, file.changes.mayReplace(end), at);
   }
 
   private WriteReply retry(StagedFile file, long end) throws ErrnoException {

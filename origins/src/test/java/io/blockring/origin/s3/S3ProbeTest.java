@@ -19,8 +19,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The probes of a bucket that fails leave few uploads behind. */
 class S3ProbeTest extends ScriptedBucketTests {
-  private static final Reply STORED =
-      ScriptedBucket.answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]);
   private static final Reply FAILED = ScriptedBucket.error(500, "InternalError", Map.of());
 
   /** Each fault hits the upload of the running probe. */

@@ -18,8 +18,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A write has a checksum that its store checks. */
 class S3WriteChecksumsTest extends ScriptedBucketTests {
-  private static final ScriptedBucket.Reply STORED =
-      ScriptedBucket.answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]);
 
   @ParameterizedTest
   @CsvSource({

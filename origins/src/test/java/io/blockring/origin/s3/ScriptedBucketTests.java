@@ -34,6 +34,8 @@ abstract class ScriptedBucketTests {
   static final String ETAG = "\"0123abcd\"";
   static final Identity IDENTITY = new Identity(Identity.Kind.ETAG, ETAG);
   static final byte[] OBJECT = new byte[100_000];
+  static final ScriptedBucket.Reply STORED =
+      answer(200, Map.of("ETag", ETAG, "Content-Length", "0"), new byte[0]);
 
   /** One attempt, with time for the first request of a JVM on a busy machine. */
   static final OriginLimits PATIENT =
