@@ -471,18 +471,14 @@ final class NodeMeters {
         budget::bytesPerDay);
     Supplier<Stream<BucketHealth>> health =
         () -> Stream.ofNullable(node.volumes.byName(name)).map(Volume::health);
+    Supplier<Stream<BucketHealth.Cause>> causes =
+        () ->
+            health.get().map(BucketHealth::outage).filter(Objects::nonNull).map(now -> now.cause());
     page.gauges(
         "origin_outage",
         "1 while this node cannot use a volume's bucket: unreachable, credentials or throttling.",
         "cause",
-        each(
-            BucketHealth.Cause.values(),
-            cause ->
-                health
-                    .get()
-                    .map(BucketHealth::outage)
-                    .filter(now -> now != null && now.cause() == cause)
-                    .count()));
+        each(BucketHealth.Cause.values(), cause -> causes.get().filter(cause::equals).count()));
     page.counter(
         "stale_answers",
         "Opens and listings that got the last known answer, because the bucket gave none.",

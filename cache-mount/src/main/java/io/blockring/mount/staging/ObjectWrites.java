@@ -42,8 +42,7 @@ record ObjectWrites(StagedFiles files, Bucket bucket, String mountId) {
     }
     Retry retry = retry();
     for (int round = 1; ; round++) {
-      WriteReply reply =
-          send(file, end, file.newWrite(key).setFailedEpochMillis(failedAt), expected);
+      var reply = send(file, end, file.newWrite(key).setFailedEpochMillis(failedAt), expected);
       if (reply.getStatus() != WriteReply.Status.UPLOAD_LOST) {
         // An earlier commit of this file may have succeeded, although its answer was lost.
         boolean isOwn = file.hasWritten(reply.getWriteId());

@@ -3,6 +3,7 @@ package io.blockring.node.metadata;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.metadata.OwnerCalls;
 import io.blockring.client.metadata.Page;
 import io.blockring.client.metadata.Shard;
 import io.blockring.client.metadata.Span;
@@ -39,17 +40,12 @@ record RegistryMembers(MetadataCache cache, MemberClient control, VolumeTable vo
     ReadScope scope = new ReadScope(ReadScope.newTraceId(), TrafficClass.READ, deadlineNanos);
     Shard shard = new Shard(new Folder(id, folder), "", Folder.END);
     try {
-      return cache
-          .calls
-          .first(
-              shard,
-              scope,
-              member ->
-                  member.isSelf()
-                      ? Optional.<byte[]>empty()
-                      : Optional.of(
-                          control.askOrigin(ControlAddress.of(member), id, question, scope)))
-          .orElse(null);
+      OwnerCalls.Call<Optional<byte[]>> ask =
+          member ->
+              member.isSelf()
+                  ? Optional.empty()
+                  : Optional.of(control.askOrigin(ControlAddress.of(member), id, question, scope));
+      return cache.calls.first(shard, scope, ask).orElse(null);
     } catch (ReadException e) {
       return null; // A fault of the cluster only costs this node a request of its own.
     }

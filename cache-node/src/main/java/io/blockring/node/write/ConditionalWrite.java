@@ -329,16 +329,9 @@ final class ConditionalWrite {
     String etag =
         origin.copyPart(
             upload, change.getPartNumber(), source, change.getLength(), progress::advanced);
-    writes
-        .uploads()
-        .copied(
-            name(upload),
-            SentPart.newBuilder()
-                .setNumber(change.getPartNumber())
-                .setEtag(etag.replace("\"", ""))
-                .setLength(change.getLength())
-                .setSource(source)
-                .build());
+    var part = SentPart.newBuilder().setNumber(change.getPartNumber()).setSource(source);
+    part.setEtag(etag.replace("\"", "")).setLength(change.getLength());
+    writes.uploads().copied(name(upload), part.build());
     return etag;
   }
 

@@ -149,18 +149,14 @@ public final class UnsavedFiles {
 
   /** Returns a problem for each journal, because an operator has to visit each. */
   public List<Problem> problems() {
-    return journals.values().stream()
-        .map(one ->
-            Problems.affectingReaders(
-                "mount_commits_failed",
-                one.getClient(),
-                "its mount of %s has files that are not in the bucket: %d are tried again, and %d wait for cachectl journal. If the host is lost, run cachectl forget-unsaved %s. The oldest is %s"
-                    .formatted(
-                        one.getPath(),
-                        one.getPending(),
-                        one.getSetAside(),
-                        one.getClient(),
-                        one.getOldest())))
-        .toList();
+    return journals.values().stream().map(UnsavedFiles::problem).toList();
+  }
+
+  private static Problem problem(UnsavedRecord one) {
+    String host = one.getClient();
+    String text =
+        "its mount of %s has files that are not in the bucket: %d are tried again, and %d wait for cachectl journal. If the host is lost, run cachectl forget-unsaved %s. The oldest is %s"
+            .formatted(one.getPath(), one.getPending(), one.getSetAside(), host, one.getOldest());
+    return Problems.affectingReaders("mount_commits_failed", host, text);
   }
 }
