@@ -139,6 +139,11 @@ public final class FileSystem {
       Runnable endTurn = turns.await(request);
       try {
         handleInTurn(pending);
+      } catch (ErrnoException e) {
+        if (names != null && e.errno() == Errno.EIO) {
+          names.holdDeletionsBack(request);
+        }
+        throw e;
       } finally {
         endTurn.run();
       }

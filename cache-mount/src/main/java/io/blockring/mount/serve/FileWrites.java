@@ -235,6 +235,7 @@ final class FileWrites {
     boolean isOpen = false;
     try {
       if (empties) {
+        requireAlive(pending); // The open may have waited for a retry that holds the file's lock.
         files.resize(file, 0, true);
       }
       isOpen = pending.answer(reply);

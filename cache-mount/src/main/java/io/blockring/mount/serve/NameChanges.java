@@ -112,7 +112,7 @@ final class NameChanges {
       isNew = bucket.putMarker(user, volume, prefix, owner, "", "");
       permissions.forget(volume.name(), prefix);
     } catch (ErrnoException e) {
-      commits.failed().addFolder(user.getUid(), volume.name(), prefix);
+      commits.failed().addName(user.getUid(), volume.name(), prefix);
       throw e;
     }
     if (!isNew && !asked.header().isResent()) {
@@ -521,6 +521,18 @@ final class NameChanges {
             lookups.cluster.list(
                 volume, new ListPage.Query(prefix, "", after, NAMES_PER_PAGE), scope);
     return ErrnoException.retrying(scope, () -> Lookups.first(MAX_MOVED_OBJECTS + 1, pages));
+  }
+
+  /** Notes a failed request. In an outage, a save fails at any look-up of its path. */
+  void holdDeletionsBack(FuseRequest failed) {
+    String name = failed instanceof FuseRequest.Lookup asked ? asked.name() : null;
+    name = failed instanceof FuseRequest.Create asked ? asked.name() : name;
+    if (name != null && inodes.get(failed.header().inode()) instanceof Inode.Directory parent) {
+      // A name at the top may be a top-level folder, or a file beside them.
+      for (String key : List.of(parent.prefix() + name + "/", parent.prefix() + name)) {
+        commits.failed().addName(failed.header().userId(), parent.volume(), key);
+      }
+    }
   }
 
   /** Tells the record of changes of a request that a folder's owner has kept from the nodes. */

@@ -329,7 +329,7 @@ public final class Commits {
    * Ends the failed saves of a key that a user has saved or removed. Other users keep their bytes.
    */
   public void endFailures(int user, String volume, String key) {
-    failed.removeFolder(user, volume, key);
+    failed.removeName(user, volume, key);
     for (StagedFile old : failed.of(volume, key)) {
       old.holdsBack = false;
       old.saveIfPossible();

@@ -21,13 +21,11 @@ import org.jspecify.annotations.Nullable;
  * the mount's timeout for saves that are tried again, and then throws EIO. Safe for many threads.
  */
 public final class FailedSaves {
-  /**
-   * A folder that was not made has no name to remove, so it holds deletions back only this long.
-   */
-  private final Duration afterFolder;
+  /** A name that was not made cannot be removed, so it holds deletions back only this long. */
+  private final Duration afterName;
 
-  /** The last folder that each user has failed to make in each top-level folder. */
-  private final Cache<String, String> folders;
+  /** The last name that each user has failed to find or make in each top-level folder. */
+  private final Cache<String, String> names;
 
   /** The new prefix of each folder whose rename has broken off, by its volume and old prefix. */
   private final Cache<String, String> renames = Caches.expiring(10_000, Duration.ofHours(1));
@@ -37,24 +35,24 @@ public final class FailedSaves {
 
   FailedSaves(Duration timeout) {
     this.timeout = timeout;
-    this.afterFolder = timeout.plusMinutes(1); // The deletion's look-up may wait for a timeout.
-    this.folders = Caches.expiring(10_000, afterFolder);
+    this.afterName = timeout.plusMinutes(1); // The deletion's look-up may wait for a timeout.
+    this.names = Caches.expiring(10_000, afterName);
   }
 
   void add(StagedFile file) {
     files.add(file);
   }
 
-  /** Notes a failed {@code mkdir}. A save into that folder fails before it has a file. */
-  public void addFolder(int user, String volume, String prefix) {
-    folders.put(user + near(volume, prefix, true), "/" + volume + "/" + prefix);
+  /** Notes a failed look-up or creation. A save there fails before it has a file. */
+  public void addName(int user, String volume, String key) {
+    names.put(user + near(volume, key, true), "/" + volume + "/" + key);
   }
 
   /** Notes a rename that may have left a part of a folder under its new name. */
   public void addRename(int user, String volume, String from, String to, int errno) {
     renames.put(volume + "/" + from, to);
     if (errno == Errno.EIO) { // The loser of a race must be able to clean up.
-      addFolder(user, volume, to);
+      addName(user, volume, to);
     }
   }
 
@@ -62,15 +60,15 @@ public final class FailedSaves {
   public void checkRename(int user, String volume, String from, String to) throws ErrnoException {
     String part = renames.getIfPresent(volume + "/" + from);
     if (part != null && to.startsWith(part) && !to.equals(part)) {
-      addFolder(user, volume, part);
+      addName(user, volume, part);
       throw new ErrnoException(
           Errno.EIO,
           "the rename of %s has broken off, so it cannot move into %s".formatted(from, part));
     }
   }
 
-  void removeFolder(int user, String volume, String savedKey) {
-    folders.invalidate(user + near(volume, savedKey, true));
+  void removeName(int user, String volume, String savedKey) {
+    names.invalidate(user + near(volume, savedKey, true));
   }
 
   void remove(StagedFile file) {
@@ -101,12 +99,12 @@ public final class FailedSaves {
       throws ErrnoException {
     if (of(volume, key).stream().noneMatch(file -> file.user == user)) {
       String near = near(volume, key, isRemoval);
-      String folder = isRemoval && renamed == null ? folders.getIfPresent(user + near) : null;
-      if (folder != null) {
+      String name = isRemoval && renamed == null ? names.getIfPresent(user + near) : null;
+      if (name != null) {
         throw new ErrnoException(
             Errno.EIO,
-            "this change is held back, because %s could not be made. Save a file in %s, or wait %d s"
-                .formatted(folder, near, afterFolder.toSeconds()));
+            "this change is held back, because a call for %s has failed. Save a file in %s, or wait %d s"
+                .formatted(name, near, afterName.toSeconds()));
       }
       awaitNone(file ->
           file.user == user

@@ -239,9 +239,9 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
       try (var _ = file.locked()) {
         if (file.state.isFailed()) {
           log.warn("{} is discarded by user {}", file, user);
-          file.writeErrno =
-              Errno.ESTALE; // A program that has it open must not think that it is saved.
+          file.writeErrno = Errno.ESTALE; // Its open handles must not think that it is saved.
           commits.discard(file);
+          commits.failed().removeName(file.user, file.volume, file.key);
         }
       }
     }

@@ -151,6 +151,9 @@ public final class StagedFile {
   /** The ETag that the key had when a program's commit failed, as far as this mount knows. */
   volatile String etagAtFailure = "";
 
+  /** The {@link #name names} of the failed files that were left to their readers for this one. */
+  final Set<String> predecessors = ConcurrentHashMap.newKeySet();
+
   // The other fields end with this daemon.
   volatile boolean isPublishing;
   volatile boolean wasPublished;
@@ -271,6 +274,7 @@ public final class StagedFile {
         case "handle" -> handles.put(Long.parseLong(words[1]), Boolean.parseBoolean(value));
         case "appender" -> appenders.add(Long.parseLong(words[1]));
         case "writer" -> writers.add(Integer.parseInt(words[1]));
+        case "predecessor" -> predecessors.add(words[1]);
         case "upload" -> openUploads.add(new OpenUpload(words[2], value));
         default -> {}
       }
@@ -334,6 +338,7 @@ public final class StagedFile {
     handles.forEach((handle, mayWrite) -> saved.setProperty("handle " + handle, "" + mayWrite));
     appenders.forEach(handle -> saved.setProperty("appender " + handle, ""));
     writers.forEach(process -> saved.setProperty("writer " + process, ""));
+    predecessors.forEach(one -> saved.setProperty("predecessor " + one, ""));
     openUploads.forEach(one -> saved.setProperty("upload " + saved.size() + " " + one.key, one.id));
     saved.setProperty("check", checkOf(saved));
     // The handles of a busy log come and go with each record, and a power loss ends them anyway.
@@ -590,8 +595,9 @@ public final class StagedFile {
     }
   }
 
+  /** Whether a write was of this file, or of an older version that gives way to it. */
   boolean hasWritten(String writeId) {
-    return writeId.startsWith(name);
+    return writeId.startsWith(name) || predecessors.stream().anyMatch(writeId::startsWith);
   }
 
   /** Whether a handle of this file was opened for writing. */

@@ -314,16 +314,18 @@ public final class StagedFiles {
     if (volume == null) {
       throw new ErrnoException(Errno.ESTALE, "/" + file.volume + " is no volume any more");
     }
-    stage(
-        volume,
-        file.key,
-        current(file),
+    Preparation takeName =
         fresh -> {
+          if (file.state.isFailed()) { // Its retry must not win against the newer bytes.
+            fresh.predecessors.addAll(file.predecessors);
+            fresh.predecessors.add(file.name);
+          }
           empty(fresh);
           unname(file);
           byReadAs.remove(file.readAs, file);
           file.saveIfPossible();
-        });
+        };
+    stage(volume, file.key, current(file), takeName);
   }
 
   /** Refuses so many further staged files if they do not fit into a user's {@link Shares share}. */

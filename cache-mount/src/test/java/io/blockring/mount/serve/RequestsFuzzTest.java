@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ObjectMetadata;
@@ -35,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -142,6 +144,57 @@ class RequestsFuzzTest {
       assertThatThrownBy(() -> kernel.files.handle(pending)).hasMessageContaining("killed");
       assertThat(kernel.journal.files().named("runs", "last")).isNull();
     }
+  }
+
+  @Test
+  void an_open_that_was_killed_behind_a_retry_leaves_the_failed_save_alone(@TempDir Path folder)
+      throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.nodes.refusePuts(true);
+      kernel.send(new FuseRequest.Create(byRoot(InodeTable.ROOT), "last", /* flags= */ 01101));
+      Handle writer = kernel.handles.getLast();
+      FuseRequest.Header file = byRoot(writer.inode);
+      kernel.send(
+          new FuseRequest.Write(file, writer.number, 0, UTF_8.encode("new"), false, Way.DIRECT));
+      kernel.send(new FuseRequest.Release(file, writer.number));
+      var open = new FuseRequest.Open(file, /* flags= */ 01001, false);
+      var pending = new KernelSession.PendingRequest(kernel.files, kernel, open);
+      pending.mayBlock = true;
+      var outcome = new FutureTask<>(() -> catchThrowable(() -> kernel.files.handle(pending)));
+
+      var failed = Objects.requireNonNull(kernel.journal.files().named("runs", "last"));
+      ListedBucket.whileAwaited(failed, new Thread(outcome), pending::breakOff);
+
+      assertThat(kernel.journal.entries(0, "/")).extracting(Journal.Entry::size).containsOnly(3L);
+      assertThat(outcome.get()).hasMessageContaining("killed");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, run, run/step-1", "true, step-2, step-1", "false, step-2, run/step-1"})
+  void a_save_that_fails_at_a_look_up_holds_deletions_back(
+      boolean isAtTop, String name, String old, @TempDir Path folder) throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.nodes.put("run/step-1", "good");
+      long run = kernel.lookUp(InodeTable.ROOT, "run").inode();
+      Commits commits = kernel.journal.commits();
+      commits.admit(0, "runs", old, true, null);
+
+      kernel.nodes.isCutOff = true;
+      kernel.send(new FuseRequest.Lookup(byRoot(isAtTop ? InodeTable.ROOT : run), name));
+      kernel.nodes.isCutOff = false;
+
+      assertThatThrownBy(() -> commits.admit(0, "runs", old, true, null))
+          .hasMessageContainingAll("held back", name);
+      commits.admit(1, "runs", old, true, null);
+      commits.admit(0, "runs", "other/step-1", true, null);
+    }
+  }
+
+  private static FuseRequest.Header byRoot(long inode) {
+    return new FuseRequest.Header(0, 1_000, inode, 0, 0, 0);
   }
 
   @ParameterizedTest

@@ -17,6 +17,7 @@ import io.blockring.wire.v1.WriteReply.Status;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -311,12 +312,45 @@ class JournalTest extends TwoHosts {
 
   @Test
   void a_folder_that_was_not_made_holds_deletions_back_until_the_next_save() throws Exception {
-    here.commits.failed().addFolder(1, "runs", "run/step-2/");
+    here.commits.failed().addName(1, "runs", "run/step-2/");
     assertFails(Errno.EIO, () -> here.unlink(1, "run/step-1/file"));
     here.unlink(2, "run/step-1/file");
     here.unlink(1, "other/file");
     open(Mode.TRUNCATE).close();
     here.unlink(1, "run/step-1/file");
+  }
+
+  @Test
+  void the_discard_of_a_failed_save_also_ends_the_hold_of_a_marker_that_it_has_kept_back()
+      throws Exception {
+    failedSave(Fault.AWAY, KEY);
+    here.commits.failed().addName(1, "runs", "run/done");
+    here.journal.discard(1, "/", "");
+    here.unlink(1, "run/old");
+  }
+
+  @Test
+  void the_newest_of_the_failed_saves_that_readers_kept_apart_wins() throws Exception {
+    put(KEY, "good");
+    bucket.fault = Fault.AWAY;
+    List<StagedFile> versions = new ArrayList<>();
+    for (String text : List.of("first", "second", "third")) {
+      if (!versions.isEmpty()) {
+        here.files.open(versions.getLast(), 1_000, false, Host.user(2));
+        assertThat(here.commits.leaveToReaders(versions.getLast())).isTrue();
+      }
+      Handle save = open(Mode.TRUNCATE).write(text);
+      assertThat(save.close()).isEqualTo(Errno.EIO);
+      versions.add(save.file());
+    }
+    here.restart(true);
+    bucket.fault = Fault.NONE;
+
+    here.journal.retry(1, "/", versions.getFirst().name);
+    here.journal.retry(1, "/", versions.getLast().name);
+
+    assertThat(bucket.text(KEY)).isEqualTo("third");
+    assertThat(here.states()).isEmpty();
   }
 
   @Test

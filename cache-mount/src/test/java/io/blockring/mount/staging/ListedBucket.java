@@ -20,6 +20,9 @@ public final class ListedBucket extends FakeBucket implements Folders {
   /** The headers of all objects. */
   public volatile Map<String, String> headers = Map.of();
 
+  /** Whether no node answers the look-up of a name. */
+  public volatile boolean isCutOff;
+
   public void put(String key, String text) {
     objects.put(key, new Stored(text, "\"" + puts.incrementAndGet() + "\"", "", ""));
   }
@@ -35,6 +38,18 @@ public final class ListedBucket extends FakeBucket implements Folders {
           journal.files().all().forEach(file -> file.usedNanos = TwoHosts.secondsAgo(60));
           journal.dropUnused();
         };
+  }
+
+  /** Does something while a file's lock is taken, and another thread has begun to wait for it. */
+  public static void whileAwaited(StagedFile file, Thread waiter, Runnable work) throws Exception {
+    try (var _ = file.locked()) {
+      waiter.start();
+      while (waiter.isAlive() && !file.lock.hasQueuedThreads()) {
+        Thread.yield();
+      }
+      work.run();
+    }
+    waiter.join();
   }
 
   public Set<String> keys() {
@@ -85,7 +100,10 @@ public final class ListedBucket extends FakeBucket implements Folders {
   }
 
   @Override
-  public Found find(VolumeInfo volume, String name, ReadScope scope) {
+  public Found find(VolumeInfo volume, String name, ReadScope scope) throws ReadException {
+    if (isCutOff) {
+      throw new ReadException(ReadException.Kind.UNAVAILABLE, "no node answers");
+    }
     String folder = name.substring(0, name.lastIndexOf('/', name.length() - 2) + 1);
     var names = listFolder(volume, folder, "", scope).page().entries().stream();
     return new Found(
