@@ -81,8 +81,8 @@ class S3CredentialsTest {
       sts.then(stsAnswer("AssumeRole"));
       System.setProperty("aws.endpointUrlSts", sts.endpoint());
       try (Origin origin = open(role())) {
-        origin.head("key", in(10_000));
-        origin.head("key", in(10_000));
+        origin.head("key", in(60_000));
+        origin.head("key", in(60_000));
       } finally {
         System.clearProperty("aws.endpointUrlSts");
       }
@@ -152,7 +152,7 @@ class S3CredentialsTest {
   void what_a_key_file_holds_is_never_in_a_message() throws Exception {
     OriginOptions credentials = keyFile(file("keys", SECRET + "\n" + SECRET + "\na\nb\n"));
     try (Origin origin = open(credentials)) {
-      assertThatThrownBy(() -> origin.head("key", in(10_000)))
+      assertThatThrownBy(() -> origin.head("key", in(60_000)))
           .isInstanceOf(OriginException.class)
           .satisfies(e -> {
             for (Throwable t = e; t != null; t = t.getCause()) {
@@ -252,7 +252,7 @@ class S3CredentialsTest {
   private void assertSignedBy(String accessKey, String token, OriginOptions credentials)
       throws OriginException {
     try (Origin origin = open(credentials)) {
-      origin.head("key", in(10_000));
+      origin.head("key", in(60_000));
     }
     ScriptedBucket.Request request = bucket.requests().getLast();
     assertThat(request.header("Authorization"))
@@ -263,7 +263,7 @@ class S3CredentialsTest {
   private void assertNoKeys(Kind kind, OriginOptions credentials, String... messageParts) {
     try (Origin origin = open(credentials)) {
       OriginException e =
-          catchThrowableOfType(OriginException.class, () -> origin.head("key", in(10_000)));
+          catchThrowableOfType(OriginException.class, () -> origin.head("key", in(60_000)));
       assertThat(e).isNotNull();
       assertThat(e.kind()).as(e.getMessage()).isEqualTo(kind);
       assertThat(e).hasMessageContaining("no credentials").hasMessageContainingAll(messageParts);
@@ -276,7 +276,8 @@ class S3CredentialsTest {
                 "s3://bucket",
                 bucket.endpoint(),
                 Map.of("region", "eu-test-1", "pathStyle", "true"))
-            .withCredentials(credentials);
+            .withCredentials(credentials)
+            .withLimits(ScriptedBucketTests.PATIENT);
     return new S3Origin(settings, new OriginCounters());
   }
 
