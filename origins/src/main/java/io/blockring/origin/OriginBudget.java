@@ -133,13 +133,9 @@ public final class OriginBudget {
   /** Returns one line for people that names the volume, the limit and its value. */
   public String describe() {
     Day today = spent();
+    LocalDate day = LocalDate.ofEpochDay(today.epochDay());
     return "/%s: budget.bytesPerDay is %d, this node's share %d, and %d bytes came on %s (UTC)"
-        .formatted(
-            volume,
-            limits.bytesPerDay().bytes(),
-            bytesPerDay(),
-            today.bytes(),
-            LocalDate.ofEpochDay(today.epochDay()));
+        .formatted(volume, limits.bytesPerDay().bytes(), bytesPerDay(), today.bytes(), day);
   }
 
   /**

@@ -89,14 +89,11 @@ final class DrainCommand extends Subcommand {
       invocation.print(answer, "ended before it was done: " + node + " is not drained any more");
       return ExitCode.INCOMPLETE.code();
     }
+    String done = Human.bytes(answer.number("doneBytes")) + " handed over";
+    String moved = Human.bytes(answer.number("movedBytes")) + " of it moved";
+    String took = Human.millis(answer.number("elapsedMillis"));
     invocation.print(
-        answer,
-        "safe to stop: %s handed over, %s of it moved in %s%s"
-            .formatted(
-                Human.bytes(answer.number("doneBytes")),
-                Human.bytes(answer.number("movedBytes")),
-                Human.millis(answer.number("elapsedMillis")),
-                left(answer)));
+        answer, "safe to stop: %s, %s in %s%s".formatted(done, moved, took, left(answer)));
     return (answer.number("leftBlocks") == 0 ? ExitCode.OK : ExitCode.DOES_NOT_FIT).code();
   }
 
@@ -127,13 +124,9 @@ final class DrainCommand extends Subcommand {
   private static String left(Json handoff) throws CommandFailure {
     long blocks = handoff.number("leftBlocks");
     String trouble = handoff.text("trouble");
-    return blocks == 0
-        ? ""
-        : "\nleft behind: %d blocks, %s%s"
-            .formatted(
-                blocks,
-                Human.bytes(handoff.number("leftBytes")),
-                trouble.isEmpty() ? "" : ": " + trouble);
+    String bytes = Human.bytes(handoff.number("leftBytes"));
+    String why = trouble.isEmpty() ? "" : ": " + trouble;
+    return blocks == 0 ? "" : "\nleft behind: %d blocks, %s%s".formatted(blocks, bytes, why);
   }
 
   private static double fraction(Json handoff) throws CommandFailure {

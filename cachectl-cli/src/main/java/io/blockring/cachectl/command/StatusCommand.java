@@ -58,14 +58,10 @@ final class StatusCommand extends Subcommand {
     String version = status.text("version");
     String uptime = Human.millis(status.number("uptimeMillis"));
     table.add("  answered by", "%s, version %s, up %s".formatted(node, version, uptime));
-    table.add(
-        "  store",
-        "%s of %s used, %s left, %d blocks"
-            .formatted(
-                Human.bytes(used),
-                Human.bytes(capacity),
-                Human.bytes(Math.max(0, capacity - used)),
-                stats.number("storeBlocks")));
+    String share = Human.bytes(used) + " of " + Human.bytes(capacity);
+    String room = Human.bytes(Math.max(0, capacity - used));
+    long blocks = stats.number("storeBlocks");
+    table.add("  store", "%s used, %s left, %d blocks".formatted(share, room, blocks));
     String pinned = Human.bytes(stats.number("storePinnedBytes"));
     String copies = Human.bytes(stats.number("storeCopyBytes"));
     table.add("  of that", "%s pinned, %s local copies".formatted(pinned, copies));

@@ -105,16 +105,10 @@ record WarmupView(Invocation invocation) {
     String rate = Human.speed(bytes.number("fetched"), warmup.number("elapsedMillis"));
     String left =
         warmup.has("etaMillis") ? ", " + Human.millis(warmup.number("etaMillis")) + " left" : "";
-    return "%s %d %%, %s of %s%s, %s%s%s"
-        .formatted(
-            warmup.text("state"),
-            (int) (fraction(warmup) * 100),
-            Human.bytes(resident),
-            Human.bytes(total),
-            warmup.flag("isListed") ? "" : " so far",
-            rate,
-            left,
-            failures == 0 ? "" : ", " + failures + " failed");
+    String state = warmup.text("state") + " " + (int) (fraction(warmup) * 100) + " %";
+    String of = Human.bytes(total) + (warmup.flag("isListed") ? "" : " so far");
+    String failed = failures == 0 ? "" : ", " + failures + " failed";
+    return "%s, %s of %s, %s%s%s".formatted(state, Human.bytes(resident), of, rate, left, failed);
   }
 
   /** Returns the columns of a table of warm-ups. */
