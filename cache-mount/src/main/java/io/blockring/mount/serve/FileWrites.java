@@ -160,7 +160,7 @@ final class FileWrites {
         && open.isTruncating()
         && (current == null
             || (isFirstTry(asked) && current.size() > 0 && shared.inodes().isOpen(inode.id())))) {
-      commits.leaveToReaders(files.stage(volume, key, current, files::empty));
+      leaveToReaders(files.stage(volume, key, current, files::empty), pending);
     } else if (current == null) {
       throw new ErrnoException(Errno.ESTALE, key + " was deleted");
     } else if (asked instanceof FuseRequest.Open open
@@ -172,6 +172,10 @@ final class FileWrites {
       return;
     }
     throw new ErrnoException(Errno.ESTALE, key + " has a new inode");
+  }
+
+  private boolean leaveToReaders(StagedFile file, PendingRequest pending) throws ErrnoException {
+    return commits.leaveToReaders(file, _ -> requireAlive(pending));
   }
 
   /** An open that was killed while it waited must not empty its file afterwards. */
@@ -208,7 +212,7 @@ final class FileWrites {
       commits.admit(asked.header().userId(), file.volume(), file.key(), false, null);
     }
     requireAlive(pending);
-    if (asked.isTruncating() && isFirstTry(asked) && commits.leaveToReaders(file)) {
+    if (asked.isTruncating() && isFirstTry(asked) && leaveToReaders(file, pending)) {
       throw new ErrnoException(Errno.ESTALE, file + " has a new inode");
     }
     // The first append may take another host's version as its base, so the old pages must go.

@@ -45,7 +45,11 @@ public final class FailedSaves {
 
   /** Notes a failed look-up or creation. A save there fails before it has a file. */
   public void addName(int user, String volume, String key) {
-    names.put(user + near(volume, key, true), "/" + volume + "/" + key);
+    String near = near(volume, key, true);
+    // A call that a failed file has kept back must not hold deletions back for longer than that.
+    if (holding(file -> file.user == user && isIn(near, file, true)).isEmpty()) {
+      names.put(user + near, "/" + volume + "/" + key);
+    }
   }
 
   /** Notes a rename that may have left a part of a folder under its new name. */
@@ -67,8 +71,13 @@ public final class FailedSaves {
     }
   }
 
-  void removeName(int user, String volume, String savedKey) {
-    names.invalidate(user + near(volume, savedKey, true));
+  /** Notes that a name was made or removed after all. */
+  void removeName(int user, String volume, String key) {
+    names.asMap().remove(user + near(volume, key, true), "/" + volume + "/" + key);
+  }
+
+  void removeNameNear(StagedFile saved) {
+    names.invalidate(saved.user + near(saved.volume, saved.key, true));
   }
 
   void remove(StagedFile file) {
@@ -82,9 +91,11 @@ public final class FailedSaves {
 
   /** Returns the failed saves of a key that hold changes back. */
   List<StagedFile> of(String volume, String key) {
-    return files.stream()
-        .filter(file -> file.holdsBack && file.volume.equals(volume) && file.key.equals(key))
-        .toList();
+    return holding(file -> file.volume.equals(volume) && file.key.equals(key));
+  }
+
+  private List<StagedFile> holding(Predicate<StagedFile> counts) {
+    return files.stream().filter(counts.and(file -> file.holdsBack)).toList();
   }
 
   /**
@@ -101,16 +112,16 @@ public final class FailedSaves {
       String near = near(volume, key, isRemoval);
       String name = isRemoval && renamed == null ? names.getIfPresent(user + near) : null;
       if (name != null) {
-        throw new ErrnoException(
-            Errno.EIO,
-            "this change is held back, because a call for %s has failed. Save a file in %s, or wait %d s"
+        throw heldBack(
+            "a call for %s has failed. Save a file in %s, or wait %d s"
                 .formatted(name, near, afterName.toSeconds()));
       }
-      awaitNone(file ->
-          file.user == user
-              && !file.equals(renamed)
-              && near(file.volume, file.key, isRemoval).equals(near));
+      awaitNone(file -> file.user == user && !file.equals(renamed) && isIn(near, file, isRemoval));
     }
+  }
+
+  private static boolean isIn(String folder, StagedFile file, boolean isTopLevel) {
+    return near(file.volume, file.key, isTopLevel).equals(folder);
   }
 
   /** Returns the path of a key's top-level folder, or of its own folder. */
@@ -123,21 +134,22 @@ public final class FailedSaves {
     awaitNone(file -> file.folder().startsWith(folder) && (file.user == user || !file.isShutOut));
   }
 
+  private static ErrnoException heldBack(String reason) {
+    return new ErrnoException(Errno.EIO, "this change is held back, because " + reason);
+  }
+
   private void awaitNone(Predicate<StagedFile> counts) throws ErrnoException {
     Retry retry = ErrnoException.pauses(ReadScope.forReader(timeout.toMillis()));
     while (true) {
-      List<StagedFile> found = files.stream().filter(counts.and(file -> file.holdsBack)).toList();
+      List<StagedFile> found = holding(counts);
       if (found.isEmpty()) {
         return;
       }
       boolean mayEnd =
           found.stream().allMatch(file -> file.state == State.PENDING || !file.state.isFailed());
       if (!mayEnd || !retry.pause(Duration.ZERO)) {
-        throw new ErrnoException(
-            Errno.EIO,
-            "this change is held back, because "
-                + found.getFirst()
-                + " is not saved. Save that file again, or see cachectl journal");
+        throw heldBack(
+            found.getFirst() + " is not saved. Save that file again, or see cachectl journal");
       }
     }
   }

@@ -309,13 +309,14 @@ public final class StagedFiles {
   }
 
   /** Gives a file's name to an empty file. The caller holds the lock. */
-  void replaceWithEmpty(StagedFile file) throws ErrnoException {
+  void replaceWithEmpty(StagedFile file, Preparation check) throws ErrnoException {
     VolumeInfo volume = cluster.volume(file.volume);
     if (volume == null) {
       throw new ErrnoException(Errno.ESTALE, "/" + file.volume + " is no volume any more");
     }
     Preparation takeName =
         fresh -> {
+          check.apply(fresh);
           if (file.state.isFailed()) { // Its retry must not win against the newer bytes.
             fresh.predecessors.addAll(file.predecessors);
             fresh.predecessors.add(file.name);

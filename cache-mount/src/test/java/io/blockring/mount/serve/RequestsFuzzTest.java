@@ -44,6 +44,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Sends a writable mount the odd fields that programs can choose, while the bucket names odd
@@ -146,9 +147,10 @@ class RequestsFuzzTest {
     }
   }
 
-  @Test
-  void an_open_that_was_killed_behind_a_retry_leaves_the_failed_save_alone(@TempDir Path folder)
-      throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void an_open_that_was_killed_behind_a_retry_leaves_the_failed_save_alone(
+      boolean hasReader, @TempDir Path folder) throws Exception {
     try (var directory = new StagingDirectory(folder)) {
       Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
       kernel.nodes.refusePuts(true);
@@ -158,6 +160,9 @@ class RequestsFuzzTest {
       kernel.send(
           new FuseRequest.Write(file, writer.number, 0, UTF_8.encode("new"), false, Way.DIRECT));
       kernel.send(new FuseRequest.Release(file, writer.number));
+      if (hasReader) {
+        assertThat(kernel.open("last", 1, /* flags= */ 0)).isTrue();
+      }
       var open = new FuseRequest.Open(file, /* flags= */ 01001, false);
       var pending = new KernelSession.PendingRequest(kernel.files, kernel, open);
       pending.mayBlock = true;
@@ -167,6 +172,7 @@ class RequestsFuzzTest {
       ListedBucket.whileAwaited(failed, new Thread(outcome), pending::breakOff);
 
       assertThat(kernel.journal.entries(0, "/")).extracting(Journal.Entry::size).containsOnly(3L);
+      assertThat(kernel.journal.files().named("runs", "last")).isSameAs(failed);
       assertThat(outcome.get()).hasMessageContaining("killed");
     }
   }

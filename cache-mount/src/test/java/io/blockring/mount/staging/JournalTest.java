@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.blockring.mount.kernel.Errno;
+import io.blockring.mount.staging.Commits.Move;
 import io.blockring.mount.staging.FakeBucket.Fault;
 import io.blockring.mount.staging.Host.Handle;
 import io.blockring.mount.staging.Host.Mode;
@@ -321,12 +322,33 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
-  void the_discard_of_a_failed_save_also_ends_the_hold_of_a_marker_that_it_has_kept_back()
-      throws Exception {
+  void a_marker_that_a_failed_save_has_kept_back_holds_nothing_after_that_save() throws Exception {
     failedSave(Fault.AWAY, KEY);
     here.commits.failed().addName(1, "runs", "run/done");
-    here.journal.discard(1, "/", "");
+    put(KEY, "of another host");
+    here.journal.retryPending();
     here.unlink(1, "run/old");
+  }
+
+  @Test
+  void a_failed_name_outlasts_the_rename_of_an_object_but_not_that_of_new_bytes() throws Exception {
+    put("run/last", "good");
+    here.commits.failed().addName(1, "runs", "run/tmp");
+    here.commits.move(Host.user(1), List.of(move("run/last", "run/last.1")), null);
+    here.commits.endFailures(1, "runs", "run/last.1");
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/last.1"));
+
+    StagedFile unclosed = open(Mode.TRUNCATE).write("new").file();
+    here.commits.move(Host.user(1), List.of(new Move(unclosed, "run/last", "", false)), null);
+    here.unlink(1, "run/last.1");
+  }
+
+  @Test
+  void a_rename_that_succeeds_at_last_ends_the_hold_of_its_failure() throws Exception {
+    here.commits.failed().addRename(1, "runs", "run/tmp/", "run/step-2/", Errno.EIO);
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/step-1/file"));
+    here.commits.endFailures(1, "runs", "run/step-2/");
+    here.unlink(1, "run/step-1/file");
   }
 
   @Test
@@ -337,7 +359,7 @@ class JournalTest extends TwoHosts {
     for (String text : List.of("first", "second", "third")) {
       if (!versions.isEmpty()) {
         here.files.open(versions.getLast(), 1_000, false, Host.user(2));
-        assertThat(here.commits.leaveToReaders(versions.getLast())).isTrue();
+        assertThat(here.commits.leaveToReaders(versions.getLast(), _ -> {})).isTrue();
       }
       Handle save = open(Mode.TRUNCATE).write(text);
       assertThat(save.close()).isEqualTo(Errno.EIO);
