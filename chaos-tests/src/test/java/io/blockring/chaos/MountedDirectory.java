@@ -101,6 +101,7 @@ final class MountedDirectory implements AutoCloseable {
               .redirectOutput(output.toFile())
               .start();
       if (!started.waitFor(within)) {
+        started.descendants().forEach(ProcessHandle::destroyForcibly);
         started.destroyForcibly();
         throw new IOException(String.join(" ", command) + " did not end within " + within);
       }
