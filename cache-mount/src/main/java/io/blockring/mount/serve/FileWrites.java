@@ -129,7 +129,6 @@ final class FileWrites {
       writing.bucket().check(pending.user(), volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
       files.requireShare(asked.header().userId(), 1);
-      requireAlive(pending);
       commits.moveSuperseded("/" + volume.name() + "/" + key + "/", "", false);
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
     }
@@ -154,13 +153,12 @@ final class FileWrites {
     writing.bucket().check(pending.user(), volume, key);
     files.requireShare(asked.header().userId(), 1);
     OpenObject current = files.current(volume, key);
-    requireAlive(pending);
 
     if (asked instanceof FuseRequest.Open open
         && open.isTruncating()
         && (current == null
             || (isFirstTry(asked) && current.size() > 0 && shared.inodes().isOpen(inode.id())))) {
-      leaveToReaders(files.stage(volume, key, current, files::empty), pending);
+      commits.leaveToReaders(files.stage(volume, key, current, files::empty));
     } else if (current == null) {
       throw new ErrnoException(Errno.ESTALE, key + " was deleted");
     } else if (asked instanceof FuseRequest.Open open
@@ -172,17 +170,6 @@ final class FileWrites {
       return;
     }
     throw new ErrnoException(Errno.ESTALE, key + " has a new inode");
-  }
-
-  private boolean leaveToReaders(StagedFile file, PendingRequest pending) throws ErrnoException {
-    return commits.leaveToReaders(file, _ -> requireAlive(pending));
-  }
-
-  /** An open that was killed while it waited must not empty its file afterwards. */
-  private static void requireAlive(PendingRequest pending) throws ErrnoException {
-    if (pending.isAnswered()) {
-      throw new ErrnoException(Errno.EINTR, "its program was killed");
-    }
   }
 
   /** A second ESTALE would reach the program, so a repeated open truncates under its readers. */
@@ -211,8 +198,7 @@ final class FileWrites {
     if (!file.isNamed() && !file.isDeleted() && !isAppend(asked)) {
       commits.admit(asked.header().userId(), file.volume(), file.key(), false, null);
     }
-    requireAlive(pending);
-    if (asked.isTruncating() && isFirstTry(asked) && leaveToReaders(file, pending)) {
+    if (asked.isTruncating() && isFirstTry(asked) && commits.leaveToReaders(file)) {
       throw new ErrnoException(Errno.ESTALE, file + " has a new inode");
     }
     // The first append may take another host's version as its base, so the old pages must go.
@@ -239,8 +225,7 @@ final class FileWrites {
     boolean isOpen = false;
     try {
       if (empties) {
-        requireAlive(pending); // The open may have waited for a retry that holds the file's lock.
-        files.resize(file, 0, true);
+        files.empty(file);
       }
       isOpen = pending.answer(reply);
     } finally {

@@ -201,7 +201,6 @@ public final class KernelSession {
       Thread.sleep(delayMillis);
       while (!target.isAnswered()) {
         if (isDying.test(target.request().header().processId())) {
-          target.call.isKilled = true;
           target.breakOff();
         }
         Thread.sleep(LOOK_AGAIN_MILLIS);
@@ -235,7 +234,7 @@ public final class KernelSession {
     private volatile FuseRequest request;
     private final AtomicBoolean isAnswered = new AtomicBoolean();
 
-    private final Patience.Call call = new Patience.Call(System.nanoTime());
+    final Patience.Call call = new Patience.Call(System.nanoTime());
 
     @GuardedBy("this")
     private boolean isHeld;
@@ -301,6 +300,7 @@ public final class KernelSession {
     }
 
     synchronized void breakOff() {
+      call.isKilled = true;
       if (!isHeld) {
         refuse(Errno.EINTR);
       }

@@ -9,7 +9,6 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.staging.StagedFile.State;
-import io.blockring.mount.staging.StagedFiles.Preparation;
 import io.blockring.wire.v1.Change;
 import io.blockring.wire.v1.User;
 import io.blockring.wire.v1.WriteReply;
@@ -129,10 +128,9 @@ public final class Commits {
    * Prepares a truncating open. A file that only readers have open stays theirs, and an empty file
    * takes its name. Writers that overlap share one file, as on a disk.
    *
-   * @param check may refuse the empty file, after all waits
    * @return whether the name has a new file
    */
-  public boolean leaveToReaders(StagedFile file, Preparation check) throws ErrnoException {
+  public boolean leaveToReaders(StagedFile file) throws ErrnoException {
     if (file.size == 0 || file.isDeleted || !file.handles.containsValue(false)) {
       return false;
     }
@@ -149,7 +147,7 @@ public final class Commits {
       if (file.isNamed && !file.holdsBack) {
         commitLocked(file, false); // The lines of a busy log must not arrive in the new file.
       }
-      files.replaceWithEmpty(file, check);
+      files.replaceWithEmpty(file);
       return true;
     }
   }

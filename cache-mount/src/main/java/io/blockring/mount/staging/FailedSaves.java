@@ -24,7 +24,7 @@ public final class FailedSaves {
   /** A name that was not made cannot be removed, so it holds deletions back only this long. */
   private final Duration afterName;
 
-  /** The last name that each user has failed to find or make in each top-level folder. */
+  /** What each user has failed to find or make in each top-level folder, in a message's words. */
   private final Cache<String, String> names;
 
   /** The new prefix of each folder whose rename has broken off, by its volume and old prefix. */
@@ -48,7 +48,8 @@ public final class FailedSaves {
     String near = near(volume, key, true);
     // A call that a failed file has kept back must not hold deletions back for longer than that.
     if (holding(file -> file.user == user && isIn(near, file, true)).isEmpty()) {
-      names.put(user + near, "/" + volume + "/" + key);
+      String path = path(volume, key); // Its later success must not end the hold of another name.
+      names.asMap().merge(user + near, path, (a, b) -> a.equals(b) ? a : b + " and for others");
     }
   }
 
@@ -73,7 +74,12 @@ public final class FailedSaves {
 
   /** Notes that a name was made or removed after all. */
   void removeName(int user, String volume, String key) {
-    names.asMap().remove(user + near(volume, key, true), "/" + volume + "/" + key);
+    names.asMap().remove(user + near(volume, key, true), path(volume, key));
+  }
+
+  /** A look-up does not say whether it is about a file or a folder. */
+  private static String path(String volume, String key) {
+    return ("/" + volume + "/" + key).replaceFirst("/$", "");
   }
 
   void removeNameNear(StagedFile saved) {

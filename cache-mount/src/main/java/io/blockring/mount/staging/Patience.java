@@ -70,6 +70,13 @@ public final class Patience {
     CALL.remove();
   }
 
+  /** Throws EINTR if this thread works for a program that was killed. */
+  static void requireAlive() throws ErrnoException {
+    if (CALL.get() instanceof Call call && call.isKilled) {
+      throw new ErrnoException(Errno.EINTR, "its program was killed");
+    }
+  }
+
   private Duration limit(@Nullable Call call) {
     return call != null && call.isAwaited ? timeout : Comparators.min(timeout, BRIEF);
   }

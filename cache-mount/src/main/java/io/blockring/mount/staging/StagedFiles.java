@@ -309,14 +309,13 @@ public final class StagedFiles {
   }
 
   /** Gives a file's name to an empty file. The caller holds the lock. */
-  void replaceWithEmpty(StagedFile file, Preparation check) throws ErrnoException {
+  void replaceWithEmpty(StagedFile file) throws ErrnoException {
     VolumeInfo volume = cluster.volume(file.volume);
     if (volume == null) {
       throw new ErrnoException(Errno.ESTALE, "/" + file.volume + " is no volume any more");
     }
     Preparation takeName =
         fresh -> {
-          check.apply(fresh);
           if (file.state.isFailed()) { // Its retry must not win against the newer bytes.
             fresh.predecessors.addAll(file.predecessors);
             fresh.predecessors.add(file.name);
@@ -358,11 +357,12 @@ public final class StagedFiles {
   /**
    * Adds a handle.
    *
-   * @throws ErrnoException ESTALE when the file no longer stands for its key
+   * @throws ErrnoException ESTALE when the file no longer stands for its key, EINTR after a kill
    */
   public void open(StagedFile file, long handle, boolean mayWrite, User user)
       throws ErrnoException {
     try (var _ = file.locked()) {
+      Patience.requireAlive();
       // A program can still reach a deleted file through /proc/self/fd.
       boolean isReopened =
           (file.isDeleted && !file.handles.isEmpty()) || (!mayWrite && !file.readAs.isEmpty());
@@ -601,13 +601,14 @@ public final class StagedFiles {
   }
 
   /**
-   * Sets a file's size.
+   * Sets a file's size, unless the program was killed while it waited for the file.
    *
    * @param mayShrink false to leave a larger file as it is
    */
   public void resize(StagedFile file, long size, boolean mayShrink) throws ErrnoException {
     requireSize(size);
     try (var _ = file.locked()) {
+      Patience.requireAlive();
       if ((file.handles.isEmpty() || !file.isDeleted)
           && (file.isDropped || (!file.isNamed && !reclaim(file, true)))) {
         throw new ErrnoException(Errno.ESTALE, file + " was replaced or deleted");

@@ -9,7 +9,6 @@ import io.blockring.client.names.FolderOwner;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.ReadAhead;
 import io.blockring.mount.Fuzzer;
-import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.FileLock;
 import io.blockring.mount.kernel.FuseRequest;
@@ -20,6 +19,7 @@ import io.blockring.mount.staging.Bucket;
 import io.blockring.mount.staging.Commits;
 import io.blockring.mount.staging.Journal;
 import io.blockring.mount.staging.ListedBucket;
+import io.blockring.mount.staging.Patience;
 import io.blockring.mount.staging.StagedFiles;
 import io.blockring.mount.staging.StagingDirectory;
 import io.blockring.mount.tree.InodeTable;
@@ -129,28 +129,47 @@ class RequestsFuzzTest {
     }
   }
 
-  @Test
-  void an_open_that_was_killed_while_it_waited_leaves_its_file_alone(@TempDir Path folder)
-      throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"open", "truncate", "create"})
+  void a_call_that_was_killed_while_it_waited_leaves_its_name_alone(
+      String call, @TempDir Path folder) throws Exception {
     try (var directory = new StagingDirectory(folder)) {
       Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
       kernel.nodes.put("last", "good");
       kernel.lookUp(InodeTable.ROOT, "last");
-      var open =
-          new FuseRequest.Open(kernel.header(kernel.inodes.getLast()), /* flags= */ 01001, false);
-      var pending = new KernelSession.PendingRequest(kernel.files, kernel, open);
-      pending.mayBlock = true;
-      pending.refuse(Errno.EINTR);
+      FuseRequest.Header file = byRoot(kernel.inodes.getLast());
+      kernel.nodes.refusePuts(true);
+      var pending = new KernelSession.PendingRequest(kernel.files, kernel, emptying(call, file));
+      pending.breakOff();
 
-      assertThatThrownBy(() -> kernel.files.handle(pending)).hasMessageContaining("killed");
-      assertThat(kernel.journal.files().named("runs", "last")).isNull();
+      assertThat(failureOf(kernel, pending)).hasMessageContaining("killed");
+      assertThat(kernel.journal.unsaved("/")).isEmpty();
+      assertThat(kernel.journal.files().named("runs", "new")).isNull();
+    }
+  }
+
+  private static FuseRequest emptying(String call, FuseRequest.Header file) {
+    return switch (call) {
+      case "open" -> new FuseRequest.Open(file, /* flags= */ 01001, false);
+      case "truncate" -> new FuseRequest.SetAttributes(file, 0, -1, -1, -1);
+      default -> new FuseRequest.Create(byRoot(InodeTable.ROOT), "new", /* flags= */ 01101);
+    };
+  }
+
+  private static Throwable failureOf(Kernel kernel, KernelSession.PendingRequest pending) {
+    pending.mayBlock = true;
+    Patience.beginCall(pending.call);
+    try {
+      return catchThrowable(() -> kernel.files.handle(pending));
+    } finally {
+      Patience.endCall();
     }
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void an_open_that_was_killed_behind_a_retry_leaves_the_failed_save_alone(
-      boolean hasReader, @TempDir Path folder) throws Exception {
+  @CsvSource({"open, false", "open, true", "truncate, false"})
+  void a_call_that_was_killed_behind_a_retry_leaves_the_failed_save_alone(
+      String call, boolean hasReader, @TempDir Path folder) throws Exception {
     try (var directory = new StagingDirectory(folder)) {
       Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
       kernel.nodes.refusePuts(true);
@@ -163,10 +182,8 @@ class RequestsFuzzTest {
       if (hasReader) {
         assertThat(kernel.open("last", 1, /* flags= */ 0)).isTrue();
       }
-      var open = new FuseRequest.Open(file, /* flags= */ 01001, false);
-      var pending = new KernelSession.PendingRequest(kernel.files, kernel, open);
-      pending.mayBlock = true;
-      var outcome = new FutureTask<>(() -> catchThrowable(() -> kernel.files.handle(pending)));
+      var pending = new KernelSession.PendingRequest(kernel.files, kernel, emptying(call, file));
+      var outcome = new FutureTask<>(() -> failureOf(kernel, pending));
 
       var failed = Objects.requireNonNull(kernel.journal.files().named("runs", "last"));
       ListedBucket.whileAwaited(failed, new Thread(outcome), pending::breakOff);

@@ -352,6 +352,22 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
+  void the_success_of_one_failed_name_does_not_end_the_hold_of_another() throws Exception {
+    here.commits.failed().addName(1, "runs", "run/step-2");
+    here.commits.failed().addName(1, "runs", "run/last.1");
+    here.commits.endFailures(1, "runs", "run/last.1");
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/step-1"));
+  }
+
+  @Test
+  void a_rename_ends_the_hold_of_the_failed_look_up_of_its_new_name() throws Exception {
+    here.commits.failed().addName(1, "runs", "run/step-2/");
+    here.commits.failed().addName(1, "runs", "run/step-2");
+    here.commits.endFailures(1, "runs", "run/step-2/");
+    here.unlink(1, "run/step-1/file");
+  }
+
+  @Test
   void the_newest_of_the_failed_saves_that_readers_kept_apart_wins() throws Exception {
     put(KEY, "good");
     bucket.fault = Fault.AWAY;
@@ -359,7 +375,7 @@ class JournalTest extends TwoHosts {
     for (String text : List.of("first", "second", "third")) {
       if (!versions.isEmpty()) {
         here.files.open(versions.getLast(), 1_000, false, Host.user(2));
-        assertThat(here.commits.leaveToReaders(versions.getLast(), _ -> {})).isTrue();
+        assertThat(here.commits.leaveToReaders(versions.getLast())).isTrue();
       }
       Handle save = open(Mode.TRUNCATE).write(text);
       assertThat(save.close()).isEqualTo(Errno.EIO);

@@ -183,16 +183,16 @@ class StagedFilesTest extends TwoHosts {
   void readers_keep_a_saved_file_and_a_truncating_open_leaves_it_to_them() throws Exception {
     Handle first = open(Mode.TRUNCATE).write("old");
     StagedFile file = first.file();
-    assertThat(here.commits.leaveToReaders(file, _ -> {})).isFalse();
+    assertThat(here.commits.leaveToReaders(file)).isFalse();
     first.addReader();
-    assertThat(here.commits.leaveToReaders(file, _ -> {})).isFalse();
+    assertThat(here.commits.leaveToReaders(file)).isFalse();
     first.close();
     assertThat(file.isNamed()).isFalse();
     assertThat(here.files.stillRead("runs", KEY, file.baseEtag, 3)).isSameAs(file);
     assertThat(here.files.stillRead("runs", KEY, file.baseEtag, 4)).isNull();
     here.restart(true);
     first.addReader();
-    assertThat(here.commits.leaveToReaders(first.file(), _ -> {})).isTrue();
+    assertThat(here.commits.leaveToReaders(first.file())).isTrue();
     assertThat(here.files.stillRead("runs", KEY, file.baseEtag, 3)).isNull();
     assertThat(open(Mode.IN_PLACE).write("n").close()).isZero();
     assertThat(first.read()).isEqualTo("old");
@@ -205,7 +205,7 @@ class StagedFilesTest extends TwoHosts {
     log.addReader();
     bucket.next.put(Kind.PUT, Status.TRY_AGAIN);
     log.close();
-    assertThat(here.commits.leaveToReaders(log.file(), _ -> {})).isTrue();
+    assertThat(here.commits.leaveToReaders(log.file())).isTrue();
     assertThat(bucket.text(KEY)).isEqualTo("old");
     assertThat(open(Mode.IN_PLACE).read()).isEmpty();
   }
