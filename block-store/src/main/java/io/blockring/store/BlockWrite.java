@@ -20,6 +20,7 @@ final class BlockWrite implements BlockStore.Reservation {
   private static final int SPILL_QUEUE_LENGTH = 8;
   private static final long LONG_WAIT_NANOS = Duration.ofMillis(500).toNanos();
   private static final long SPILL_COPIES_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final byte[] ZEROS = new byte[ExtentFiles.PAGE_BYTES];
 
   private final Disk disk;
   private final BlockKey key;
@@ -165,7 +166,7 @@ final class BlockWrite implements BlockStore.Reservation {
       if (!place.isSmall()) { // The kernel would read the rest of the page, and lock the file.
         int end = header.bytes().limit();
         int padded = ExtentFiles.wholePages(end);
-        header.bytes().limit(padded).put(end, new byte[padded - end]);
+        header.bytes().limit(padded).put(end, ZEROS, 0, padded - end);
       }
       file.write(header.bytes(), disk.files.headerPosition(place));
       VerifiedCells.OfBlock verified = disk.verifiedCells.of(place);

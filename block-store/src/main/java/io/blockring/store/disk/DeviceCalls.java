@@ -59,21 +59,22 @@ public final class DeviceCalls {
 
   /** The wait of the newest call; zero without calls. A busy disk answers some, a hung one none. */
   public Duration standstill() {
-    return Duration.ofNanos(waits().min().orElse(0));
+    return calls.isEmpty() ? Duration.ZERO : Duration.ofNanos(waits().min().orElse(0));
   }
 
   /** The wait of the oldest call; zero without calls. */
   public Duration longest() {
-    return Duration.ofNanos(waits().max().orElse(0));
+    return calls.isEmpty() ? Duration.ZERO : Duration.ofNanos(waits().max().orElse(0));
   }
 
   private LongStream waits() {
     return calls.values().stream().mapToLong(call -> waitedNanos() - call.beganNanos);
   }
 
+  /** The state follows the thread's number and its name, which together have at most 26 bytes. */
   private static char state(Path statFile) {
-    try {
-      String stat = Files.readString(statFile, StandardCharsets.ISO_8859_1);
+    try (var in = Files.newInputStream(statFile)) {
+      String stat = new String(in.readNBytes(32), StandardCharsets.ISO_8859_1);
       return stat.charAt(stat.lastIndexOf(')') + 2);
     } catch (IOException e) {
       return 'D'; // Without /proc all of a call's time counts, so that a hung disk is still found.

@@ -111,7 +111,7 @@ public record S3Relay(S3Connection connection) {
   /** Returns the answer's body, with one character for each byte. */
   private static String read(InputStream in, Runnable onKeepAlive) throws IOException {
     StringBuilder answer = new StringBuilder();
-    byte[] piece = new byte[8192];
+    byte[] piece = new byte[1024];
     long end = System.nanoTime() + Origin.WRITE_TIMEOUT.toNanos();
     for (int count; (count = in.read(piece)) >= 0; ) {
       answer.append(new String(piece, 0, count, StandardCharsets.ISO_8859_1));
