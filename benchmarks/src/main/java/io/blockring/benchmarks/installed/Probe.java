@@ -47,7 +47,8 @@ record Probe(Process process, Path file) implements AutoCloseable {
     DistantBucket bucket = bench.bucket();
     String url = bucket.endpoint() + "/" + DistantBucket.NAME + "/" + bucket.put("probe", GIB);
     Path file = bench.work().resolve("probe");
-    List<String> java = java(BareWork.class, "" + bucket.ca(), url, url + "-part-", "" + file);
+    // The parts have their own folder, or the nodes would notice each of them change in ours.
+    List<String> java = java(BareWork.class, "" + bucket.ca(), url, url + "-parts/", "" + file);
     Process process =
         new ProcessBuilder(Stream.concat(before.stream(), java.stream()).toList())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
