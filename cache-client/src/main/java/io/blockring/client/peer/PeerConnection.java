@@ -17,7 +17,6 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.LongConsumer;
 import javax.net.ssl.SSLException;
@@ -257,13 +256,12 @@ final class PeerConnection {
 
   /** Reads the next head. The bytes behind it stay in the buffer. */
   ReplyHead readHead() throws PeerFault {
-    byte[] bytes = new byte[512];
     try {
       for (int scanned = 0, length; scanned < BlockWire.MAX_HEAD_BYTES; scanned = length) {
         receiveAtLeast(scanned + 1);
-        bytes = scanned < bytes.length ? bytes : Arrays.copyOf(bytes, 2 * scanned);
-        length = Math.min(bytes.length, buffer.remaining());
-        buffer.get(buffer.position(), bytes, 0, length);
+        length = Math.min(Math.max(512, 2 * scanned), buffer.remaining());
+        byte[] bytes = new byte[length];
+        buffer.get(buffer.position(), bytes);
         int end = HttpHead.end(bytes, scanned, length);
         if (end >= 0) {
           buffer.position(buffer.position() + end);
@@ -273,7 +271,7 @@ final class PeerConnection {
     } catch (HttpHead.MalformedHeadException e) {
       throw PeerFault.broken(peer + " sent a malformed head: " + e.getMessage());
     }
-    throw PeerFault.broken(peer + " sent a head of more than " + bytes.length + " bytes");
+    throw PeerFault.broken(peer + " sent a head of more than " + buffer.capacity() + " bytes");
   }
 
   /** Fills the target up to its limit. */

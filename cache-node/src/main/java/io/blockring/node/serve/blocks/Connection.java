@@ -296,8 +296,9 @@ final class Connection extends HttpConnection {
 
   /** Returns a 102 reply. Its field is left out when the value is null. */
   ByteBuf interim(String name, @Nullable String value) {
-    StringBuilder head = value == null ? newHead(102) : field(newHead(102), name).append(value);
-    return ByteBufUtil.writeAscii(channel().alloc(), head.append("\r\n\r\n"));
+    String field = value == null ? "" : name + ": " + value + "\r\n";
+    return ByteBufUtil.writeAscii(
+        channel().alloc(), "HTTP/1.1 102 Processing\r\n" + field + "\r\n");
   }
 
   /** Runs a step at the pace of keep-alives, until it is cancelled. */
