@@ -34,8 +34,8 @@ record Cost(
     long bytes = side.bytes();
     awaitIdle(programs);
     dropPageCache();
+    touchFreeMemory(side.touchedBytes()); // This can take longer than the read.
     Counts before = new Counts(programs);
-    touchFreeMemory(side.touchedBytes());
     double cpu = cpuSeconds(programs);
     long start = System.nanoTime();
     read.run();
