@@ -129,8 +129,8 @@ final class FileWrites {
       writing.bucket().check(pending.user(), volume, key);
       commits.admit(asked.header().userId(), volume.name(), key, false, null);
       files.requireShare(asked.header().userId(), 1);
-      commits.moveSuperseded("/" + volume.name() + "/" + key + "/", "", false);
       file = files.create(volume, key, asked.isExclusive(), asked.isTruncating());
+      commits.moveSuperseded(file + "/", "", false); // A creation that fails must not end them.
     }
     try {
       boolean empties = asked.isTruncating() && file.attributes().size() > 0;

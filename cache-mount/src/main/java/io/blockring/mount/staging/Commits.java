@@ -263,7 +263,7 @@ public final class Commits {
       if (file.writeErrno != 0) {
         throw new ErrnoException(file.writeErrno, "a write to it has failed");
       }
-      saved(file, store(file, file.size, isRetry));
+      saved(file, store(file, file.size, isRetry), isRetry);
       file.saveIfPossible();
     } catch (ErrnoException e) {
       State state = file.writeErrno != 0 ? State.LOST : stateAfter(e);
@@ -320,8 +320,9 @@ public final class Commits {
     file.saveIfPossible();
   }
 
-  private void saved(StagedFile file, String etag) {
-    if (file.state != State.SAVED && !file.changes.isAppend()) { // A moved object is no new save.
+  private void saved(StagedFile file, String etag, boolean isRetry) {
+    // A moved object is no new save, and a retried one may be older than the name that has failed.
+    if (file.state != State.SAVED && !file.changes.isAppend() && !isRetry) {
       failed.removeNameNear(file);
     }
     file.committed(etag, file.size);
@@ -568,7 +569,7 @@ public final class Commits {
     } finally {
       // An open log without its old key would begin anew there, if it did not follow.
       for (Move move : moves.stream().filter(done::contains).toList()) {
-        saved(move.file, Objects.requireNonNull(etags.get(move)));
+        saved(move.file, Objects.requireNonNull(etags.get(move)), false);
         files.rekey(move.file, move.key);
         // The next daemon must not write in the name of the renamer.
         move.file.actor = Objects.requireNonNull(writers.get(move.file));

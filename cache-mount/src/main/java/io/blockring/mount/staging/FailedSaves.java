@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -45,12 +46,9 @@ public final class FailedSaves {
 
   /** Notes a failed look-up or creation. A save there fails before it has a file. */
   public void addName(int user, String volume, String key) {
-    String near = near(volume, key, true);
-    // A call that a failed file has kept back must not hold deletions back for longer than that.
-    if (holding(file -> file.user == user && isIn(near, file, true)).isEmpty()) {
-      String path = path(volume, key); // Its later success must not end the hold of another name.
-      names.asMap().merge(user + near, path, (a, b) -> a.equals(b) ? a : b + " and for others");
-    }
+    // The later success of one name must not end the hold of another.
+    BinaryOperator<String> both = (old, last) -> old.equals(last) ? old : last + " and for others";
+    names.asMap().merge(user + near(volume, key, true), path(volume, key), both);
   }
 
   /** Notes a rename that may have left a part of a folder under its new name. */
@@ -122,12 +120,9 @@ public final class FailedSaves {
             "a call for %s has failed. Save a file in %s, or wait %d s"
                 .formatted(name, near, afterName.toSeconds()));
       }
-      awaitNone(file -> file.user == user && !file.equals(renamed) && isIn(near, file, isRemoval));
+      Predicate<StagedFile> isNear = file -> near(file.volume, file.key, isRemoval).equals(near);
+      awaitNone(file -> file.user == user && !file.equals(renamed) && isNear.test(file));
     }
-  }
-
-  private static boolean isIn(String folder, StagedFile file, boolean isTopLevel) {
-    return near(file.volume, file.key, isTopLevel).equals(folder);
   }
 
   /** Returns the path of a key's top-level folder, or of its own folder. */

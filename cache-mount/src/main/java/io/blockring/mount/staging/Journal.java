@@ -241,6 +241,7 @@ public record Journal(StagedFiles files, Commits commits, Bucket bucket) {
           log.warn("{} is discarded by user {}", file, user);
           file.writeErrno = Errno.ESTALE; // Its open handles must not think that it is saved.
           commits.discard(file);
+          commits.failed().removeNameNear(file);
         }
       }
     }

@@ -72,7 +72,8 @@ public final class Patience {
 
   /** Throws EINTR if this thread works for a program that was killed. */
   static void requireAlive() throws ErrnoException {
-    if (CALL.get() instanceof Call call && call.isKilled) {
+    Call call = CALL.get();
+    if (call != null && call.isKilled) {
       throw new ErrnoException(Errno.EINTR, "its program was killed");
     }
   }

@@ -263,6 +263,7 @@ public final class StagedFiles {
   public StagedFile stage(
       VolumeInfo volume, String key, @Nullable OpenObject base, Preparation preparation)
       throws ErrnoException {
+    Patience.requireAlive();
     StagedFile file =
         base == null ? unnamed(volume, key, "", 0) : unnamed(volume, key, base.etag(), base.size());
     try {

@@ -144,7 +144,31 @@ class RequestsFuzzTest {
 
       assertThat(failureOf(kernel, pending)).hasMessageContaining("killed");
       assertThat(kernel.journal.unsaved("/")).isEmpty();
-      assertThat(kernel.journal.files().named("runs", "new")).isNull();
+      // A staged file would hide the next save of another host.
+      assertThat(kernel.journal.files().below("runs", "")).isEmpty();
+    }
+  }
+
+  @Test
+  void a_killed_creation_leaves_the_writer_of_a_deleted_name_alone(@TempDir Path folder)
+      throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.send(new FuseRequest.Create(byRoot(InodeTable.ROOT), "new", /* flags= */ 01101));
+      Handle writer = kernel.handles.getLast();
+      FuseRequest.Header file = byRoot(writer.inode);
+      kernel.send(new FuseRequest.Sync(file, writer.number));
+      kernel.nodes.keys().clear();
+      kernel.lookUp(InodeTable.ROOT, "new");
+      var pending =
+          new KernelSession.PendingRequest(kernel.files, kernel, emptying("create", file));
+      pending.breakOff();
+      assertThat(failureOf(kernel, pending)).hasMessageContaining("killed");
+
+      kernel.send(
+          new FuseRequest.Write(file, writer.number, 0, UTF_8.encode("new"), false, Way.DIRECT));
+      kernel.send(new FuseRequest.Release(file, writer.number));
+      assertThat(kernel.nodes.keys()).containsOnly("new");
     }
   }
 

@@ -322,11 +322,28 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
-  void a_marker_that_a_failed_save_has_kept_back_holds_nothing_after_that_save() throws Exception {
+  void the_retry_of_an_older_save_does_not_end_the_hold_of_a_newer_name() throws Exception {
+    failedSave(Fault.AWAY, KEY);
+    here.commits.failed().addName(1, "runs", "run/newer");
+    here.journal.retryPending();
+    assertThat(here.journal.entries(1, "/")).isEmpty();
+    assertFails(Errno.EIO, () -> here.unlink(1, KEY));
+  }
+
+  @Test
+  void the_removal_of_an_older_failed_save_does_not_end_the_hold_of_a_newer_name()
+      throws Exception {
+    failedSave(Fault.AWAY, KEY);
+    here.commits.failed().addName(1, "runs", "run/newer");
+    here.unlink(1, KEY);
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/old"));
+  }
+
+  @Test
+  void a_discard_also_ends_the_hold_of_a_marker_that_its_file_has_kept_back() throws Exception {
     failedSave(Fault.AWAY, KEY);
     here.commits.failed().addName(1, "runs", "run/done");
-    put(KEY, "of another host");
-    here.journal.retryPending();
+    here.journal.discard(1, "/", "");
     here.unlink(1, "run/old");
   }
 
