@@ -154,15 +154,15 @@ final class Ports {
         PortSettings.ofBlocks(
             threads(Pool.BLOCK_LOOPS), settings.limits().connections(), hostNames());
 
+    var writes =
+        new WriteService(node.writes, node.pendingBlocks, node.volumes, node.security.keys());
     BlockPort port =
         node.closing(
             new BlockPort(
                 limits,
                 node.security.admission(),
                 node.blocks,
-                new WriteService(
-                        node.writes, node.pendingBlocks, node.volumes, node.security.keys())
-                    ::write,
+                writes::write,
                 () -> node.cluster.view().ring().fingerprint(),
                 _ -> node.cluster.mergeSoon()));
     NodeMeters.blockPort(node.metrics, port.counters());

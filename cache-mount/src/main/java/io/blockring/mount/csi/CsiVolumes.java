@@ -56,14 +56,10 @@ final class CsiVolumes {
 
   /** Shows a path of the cluster at a directory. Harmless when the directory shows it already. */
   void publish(Path path, Path directory, boolean isWritable) throws IOException, StatusException {
-    Host host =
-        hosts.stream()
-            .filter(one -> one.isWritable() == isWritable)
-            .findAny()
-            .orElseThrow(() ->
-                failure(
-                    Status.FAILED_PRECONDITION,
-                    "this host has no writable mount: set mount.writable.enabled in the chart, or --writable-mount"));
+    String none =
+        "this host has no writable mount: set mount.writable.enabled in the chart, or --writable-mount";
+    var fitting = hosts.stream().filter(one -> one.isWritable() == isWritable).findAny();
+    Host host = fitting.orElseThrow(() -> failure(Status.FAILED_PRECONDITION, none));
     Path folder = lookUp(host, path);
     MountPoint volume = pointAt(directory);
     change(

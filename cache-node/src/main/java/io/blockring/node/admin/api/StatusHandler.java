@@ -62,6 +62,7 @@ public record StatusHandler(
     Gatherer.Gathered gathered = gatherer.recent();
     ClusterView view = cluster.view();
     List<Problem> problems = problems(view, gathered);
+    var worst = problems.stream().map(Problem::getSeverity).max(Comparator.naturalOrder());
     return ClusterStatus.newBuilder()
         .setCluster(clusterName)
         .setAnsweringNode(view.selfId())
@@ -75,11 +76,7 @@ public record StatusHandler(
         .setClusterStats(ClusterSeries.sum(gathered))
         .addAllUnanswered(gathered.unanswered())
         .addAllProblems(problems.stream().map(one -> shownTo(call.asker(), one)).toList())
-        .setHealth(
-            problems.stream()
-                .map(Problem::getSeverity)
-                .max(Comparator.naturalOrder())
-                .orElse(Problem.Health.OK))
+        .setHealth(worst.orElse(Problem.Health.OK))
         .build();
   }
 

@@ -155,18 +155,16 @@ public final class MountReports {
   /** Returns the last errors of five mounts at most. */
   public synchronized List<Problem> problems() {
     long now = epochMillis.getAsLong();
+    String format = "its mount of %s gave a program an error %d s ago: %s";
     return logs.values().stream()
         .flatMap(log -> Stream.ofNullable(log.lastFailure))
         .filter(failure -> now - failure.atMillis < RECENT_MILLIS)
         .sorted(Comparator.comparingLong(Failure::atMillis).reversed())
         .limit(MAX_PROBLEMS)
-        .map(failure ->
-            Problems.affectingReaders(
-                "mount_failing",
-                failure.mount.client,
-                "its mount of %s gave a program an error %d s ago: %s"
-                    .formatted(
-                        failure.mount.path, (now - failure.atMillis) / 1_000, failure.message)))
+        .map(one -> {
+          String text = format.formatted(one.mount.path, (now - one.atMillis) / 1_000, one.message);
+          return Problems.affectingReaders("mount_failing", one.mount.client, text);
+        })
         .toList();
   }
 }
