@@ -377,17 +377,17 @@ final class NameChanges {
     bucket.check(user, volume, from, from, to);
     files.requireShare(user.getUid(), 1);
     boolean isReplacing = exists(volume, to);
-    commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
-    OpenObject object = file == null ? files.current(volume, from) : null;
-    if (!Folder.ofName(volume.id(), from).equals(Folder.ofName(volume.id(), to))) {
-      keepFolder(user, volume, file == null && object == null ? from + "/" : from);
-    }
-    if (object != null) {
-      file = shared.toMove(volume, from, Stamp.of(object));
-    }
-
     try {
+      commits.admit(user.getUid(), volume.name(), to, isReplacing, file);
+      file = files.named(volume.name(), from);
+      OpenObject object = file == null ? files.current(volume, from) : null;
+      if (!Folder.ofName(volume.id(), from).equals(Folder.ofName(volume.id(), to))) {
+        keepFolder(user, volume, file == null && object == null ? from + "/" : from);
+      }
+      if (object != null) {
+        file = shared.toMove(volume, from, Stamp.of(object));
+      }
       if (file != null) {
         renameFile(user, volume, file, to, asked);
       } else {
@@ -395,8 +395,13 @@ final class NameChanges {
         inodes.rename(volume.name(), from + "/", to + "/");
       }
     } catch (ErrnoException e) {
-      if (file == null && files.hasBegunRename(asked.header().id())) {
-        commits.failed().addRename(user.getUid(), volume.name(), from + "/", to + "/", e.errno());
+      boolean hasParts = file == null && files.hasBegunRename(asked.header().id());
+      if (hasParts) {
+        commits.failed().addRename(volume.name(), from + "/", to + "/");
+      }
+      // The loser of a race must be able to clean up. A hold would refuse a replacement's retry.
+      if (e.errno() == Errno.EIO && !isReplacing) {
+        commits.failed().addName(user.getUid(), volume.name(), hasParts ? to + "/" : to);
       }
       throw e;
     } finally {
@@ -527,7 +532,11 @@ final class NameChanges {
   void holdDeletionsBack(FuseRequest failed) {
     String name = failed instanceof FuseRequest.Lookup asked ? asked.name() : null;
     name = failed instanceof FuseRequest.Create asked ? asked.name() : name;
-    if (name != null && inodes.get(failed.header().inode()) instanceof Inode.Directory parent) {
+    boolean isSave = failed instanceof FuseRequest.Open asked && asked.isTruncating();
+    Inode inode = inodes.get(failed.header().inode());
+    if (isSave && inode != null) {
+      commits.failed().addName(failed.header().userId(), inode.volume(), inode.key());
+    } else if (name != null && inode instanceof Inode.Directory parent) {
       // A name at the top may be a top-level folder, or a file beside them.
       for (String key : List.of(parent.prefix() + name + "/", parent.prefix() + name)) {
         commits.failed().addName(failed.header().userId(), parent.volume(), key);

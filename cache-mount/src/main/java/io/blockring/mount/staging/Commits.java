@@ -321,8 +321,7 @@ public final class Commits {
   }
 
   private void saved(StagedFile file, String etag, boolean isRetry) {
-    // A moved object is no new save, and a retried one may be older than the name that has failed.
-    if (file.state != State.SAVED && !file.changes.isAppend() && !isRetry) {
+    if (file.hasNewBytes() && !isRetry) { // A retried file may be older than the failed name.
       failed.removeNameNear(file);
     }
     file.committed(etag, file.size);

@@ -44,7 +44,7 @@ public final class FailedSaves {
     files.add(file);
   }
 
-  /** Notes a failed look-up or creation. A save there fails before it has a file. */
+  /** Notes a failed look-up, open or rename. A save fails there without entering the journal. */
   public void addName(int user, String volume, String key) {
     // The later success of one name must not end the hold of another.
     BinaryOperator<String> both = (old, last) -> old.equals(last) ? old : last + " and for others";
@@ -52,11 +52,8 @@ public final class FailedSaves {
   }
 
   /** Notes a rename that may have left a part of a folder under its new name. */
-  public void addRename(int user, String volume, String from, String to, int errno) {
+  public void addRename(String volume, String from, String to) {
     renames.put(volume + "/" + from, to);
-    if (errno == Errno.EIO) { // The loser of a race must be able to clean up.
-      addName(user, volume, to);
-    }
   }
 
   /** Refuses to move a folder into that part. {@code mv} tries that next, and reports a success. */
@@ -114,14 +111,16 @@ public final class FailedSaves {
       throws ErrnoException {
     if (of(volume, key).stream().noneMatch(file -> file.user == user)) {
       String near = near(volume, key, isRemoval);
-      String name = isRemoval && renamed == null ? names.getIfPresent(user + near) : null;
+      Predicate<StagedFile> isNear = file -> near(file.volume, file.key, isRemoval).equals(near);
+      // This goes first, because a name may fail during the wait.
+      awaitNone(file -> file.user == user && !file.equals(renamed) && isNear.test(file));
+      boolean isSave = renamed != null && renamed.hasNewBytes();
+      String name = isRemoval && !isSave ? names.getIfPresent(user + near) : null;
       if (name != null) {
         throw heldBack(
-            "a call for %s has failed. Save a file in %s, or wait %d s"
+            "a call for %s has failed. Save a file that is not empty in %s, or wait %d s"
                 .formatted(name, near, afterName.toSeconds()));
       }
-      Predicate<StagedFile> isNear = file -> near(file.volume, file.key, isRemoval).equals(near);
-      awaitNone(file -> file.user == user && !file.equals(renamed) && isNear.test(file));
     }
   }
 

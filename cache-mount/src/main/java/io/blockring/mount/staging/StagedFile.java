@@ -634,6 +634,11 @@ public final class StagedFile {
     return !isNamed && !isDeleted && !state.isFailed() && hasWriters();
   }
 
+  /** Whether its commit may be a checkpoint, unlike a moved object, a marker or a log's line. */
+  boolean hasNewBytes() {
+    return state != State.SAVED && size > 0 && !changes.isAppend();
+  }
+
   public boolean hasOneWriter() {
     return Collections.frequency(handles.values(), true) == 1;
   }

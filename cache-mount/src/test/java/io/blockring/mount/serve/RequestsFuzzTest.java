@@ -240,6 +240,32 @@ class RequestsFuzzTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"open", "rename"})
+  void a_call_that_a_failed_save_has_kept_back_holds_deletions_after_that_save_is_removed(
+      String call, @TempDir Path folder) throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      List.of("good", "tmp").forEach(key -> kernel.nodes.put(key, "bytes"));
+      FuseRequest.Header root = byRoot(InodeTable.ROOT);
+      kernel.nodes.refusePuts(true);
+      kernel.send(new FuseRequest.Create(root, "meta", /* flags= */ 01101));
+      Handle writer = kernel.handles.getLast();
+      kernel.send(new FuseRequest.Release(byRoot(writer.inode), writer.number));
+      kernel.nodes.refusePuts(false);
+      kernel.lookUp(InodeTable.ROOT, "tmp");
+      kernel.send(
+          call.equals("open")
+              ? emptying(call, byRoot(kernel.inodes.getLast()))
+              : new FuseRequest.Rename(root, "tmp", root.inode(), "next", true));
+
+      kernel.send(new FuseRequest.Unlink(root, "meta"));
+      assertThat(kernel.journal.entries(0, "/")).isEmpty();
+      kernel.send(new FuseRequest.Unlink(root, "good"));
+      assertThat(kernel.nodes.keys()).containsOnly("good", "tmp");
+    }
+  }
+
   private static FuseRequest.Header byRoot(long inode) {
     return new FuseRequest.Header(0, 1_000, inode, 0, 0, 0);
   }

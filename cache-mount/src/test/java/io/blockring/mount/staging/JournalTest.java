@@ -318,7 +318,26 @@ class JournalTest extends TwoHosts {
     here.unlink(2, "run/step-1/file");
     here.unlink(1, "other/file");
     open(Mode.TRUNCATE).close();
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/step-1/file"));
+    open(Mode.TRUNCATE).write("new").close();
     here.unlink(1, "run/step-1/file");
+  }
+
+  @Test
+  void while_a_name_holds_only_a_file_with_new_bytes_replaces_another() throws Exception {
+    Handle temporary = open(Mode.TRUNCATE);
+    here.commits.failed().addName(1, "runs", KEY);
+    assertFails(Errno.EIO, () -> here.commits.admit(1, "runs", "run/good", true, temporary.file()));
+    here.commits.admit(1, "runs", "run/good", true, temporary.write("new").file());
+  }
+
+  @Test
+  void a_deletion_that_waits_for_a_retry_meets_a_name_that_has_failed_meanwhile() throws Exception {
+    failAndBecomePatient();
+    var deletion = waiting(() -> assertFails(Errno.EIO, () -> here.unlink(1, "run/old")));
+    here.commits.failed().addName(1, "runs", "run/newer");
+    here.journal.retryPending();
+    deletion.get();
   }
 
   @Test
@@ -362,7 +381,7 @@ class JournalTest extends TwoHosts {
 
   @Test
   void a_rename_that_succeeds_at_last_ends_the_hold_of_its_failure() throws Exception {
-    here.commits.failed().addRename(1, "runs", "run/tmp/", "run/step-2/", Errno.EIO);
+    here.commits.failed().addName(1, "runs", "run/step-2/");
     assertFails(Errno.EIO, () -> here.unlink(1, "run/step-1/file"));
     here.commits.endFailures(1, "runs", "run/step-2/");
     here.unlink(1, "run/step-1/file");
@@ -408,13 +427,17 @@ class JournalTest extends TwoHosts {
     assertThat(here.states()).isEmpty();
   }
 
-  @Test
-  void a_deletion_waits_for_the_retry_of_a_pending_save() throws Exception {
+  private void failAndBecomePatient() throws Exception {
     here.close();
     here = new Host(folder, bucket);
     failedSave(Fault.AWAY, KEY);
     here.close();
     here = new Host(folder, bucket, Duration.ofMinutes(4));
+  }
+
+  @Test
+  void a_deletion_waits_for_the_retry_of_a_pending_save() throws Exception {
+    failAndBecomePatient();
     FutureTask<Boolean> deletion = waiting(() -> here.unlink(1, "run/old"));
     here.journal.retryPending();
     assertThat(deletion.get()).isTrue();
