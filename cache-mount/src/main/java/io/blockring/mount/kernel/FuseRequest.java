@@ -133,8 +133,13 @@ public sealed interface FuseRequest {
   /** A request that only a writable mount carries out. Its names are null unless they are UTF-8. */
   sealed interface Change extends FuseRequest {}
 
+  /** A change that gives a directory a new file or link. */
+  interface Creation {
+    @Nullable String name();
+  }
+
   /** Creates a file and opens it. */
-  record Create(Header header, @Nullable String name, int flags) implements Change {
+  record Create(Header header, @Nullable String name, int flags) implements Change, Creation {
     public boolean isExclusive() {
       return (flags & Libc.O_EXCL) != 0;
     }
@@ -187,10 +192,12 @@ public sealed interface FuseRequest {
   record MakeDirectory(Header header, @Nullable String name, int mode) implements Change {}
 
   /** Makes a symbolic link. Its target may be any bytes. */
-  record MakeLink(Header header, @Nullable String name, ByteBuffer target) implements Change {}
+  record MakeLink(Header header, @Nullable String name, ByteBuffer target)
+      implements Change, Creation {}
 
   /** Asks for a second name of the source inode, in the directory of the header. */
-  record MakeHardLink(Header header, long source, @Nullable String name) implements Change {}
+  record MakeHardLink(Header header, long source, @Nullable String name)
+      implements Change, Creation {}
 
   record Unlink(Header header, @Nullable String name) implements Change {}
 

@@ -124,6 +124,17 @@ public final class FileSystem {
    * @throws ErrnoException with the error that the kernel must get instead
    */
   void handle(PendingRequest pending) throws ErrnoException {
+    try {
+      route(pending);
+    } catch (ErrnoException e) {
+      if (names != null && e.errno() == Errno.EIO) {
+        names.holdDeletionsBack(pending.request());
+      }
+      throw e;
+    }
+  }
+
+  private void route(PendingRequest pending) throws ErrnoException {
     FuseRequest request = pending.request();
     if (writes != null && isAboutStagedFile(request)) {
       if (!pending.mayBlock && request instanceof FuseRequest.Flush asked) {
@@ -139,11 +150,6 @@ public final class FileSystem {
       Runnable endTurn = turns.await(request);
       try {
         handleInTurn(pending);
-      } catch (ErrnoException e) {
-        if (names != null && e.errno() == Errno.EIO) {
-          names.holdDeletionsBack(request);
-        }
-        throw e;
       } finally {
         endTurn.run();
       }

@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -528,19 +529,30 @@ final class NameChanges {
     return ErrnoException.retrying(scope, () -> Lookups.first(MAX_MOVED_OBJECTS + 1, pages));
   }
 
-  /** Notes a failed request. In an outage, a save fails at any look-up of its path. */
+  /** Notes a request that has got EIO. In an outage, a save fails at any look-up of its path. */
   void holdDeletionsBack(FuseRequest failed) {
-    String name = failed instanceof FuseRequest.Lookup asked ? asked.name() : null;
-    name = failed instanceof FuseRequest.Create asked ? asked.name() : name;
-    boolean isSave = failed instanceof FuseRequest.Open asked && asked.isTruncating();
-    Inode inode = inodes.get(failed.header().inode());
-    if (isSave && inode != null) {
-      commits.failed().addName(failed.header().userId(), inode.volume(), inode.key());
-    } else if (name != null && inode instanceof Inode.Directory parent) {
-      // A name at the top may be a top-level folder, or a file beside them.
-      for (String key : List.of(parent.prefix() + name + "/", parent.prefix() + name)) {
-        commits.failed().addName(failed.header().userId(), parent.volume(), key);
+    BiConsumer<String, String> hold =
+        (volume, key) -> commits.failed().addName(failed.header().userId(), volume, key);
+    switch (failed) {
+      case FuseRequest.Lookup asked -> {
+        // A name at the top may be a top-level folder, or a file beside them.
+        withKey(failed, asked.name() + "/", hold);
+        withKey(failed, asked.name(), hold);
       }
+      case FuseRequest.Creation asked -> withKey(failed, asked.name(), hold);
+      case FuseRequest.Open asked when asked.isTruncating() -> withKey(failed, "", hold);
+      default -> {} // A mkdir and a rename know better what they have left undone.
+    }
+  }
+
+  /** Gives the volume and the key of a request's file, or of a name in its directory. */
+  private void withKey(FuseRequest asked, @Nullable String name, BiConsumer<String, String> use) {
+    StagedFile staged = files.get(asked.header().inode());
+    Inode inode = inodes.get(asked.header().inode());
+    if (staged != null) {
+      use.accept(staged.volume(), staged.key());
+    } else if (inode != null) {
+      use.accept(inode.volume(), inode.key() + name);
     }
   }
 
@@ -551,9 +563,7 @@ final class NameChanges {
       case FuseRequest.RemoveDirectory asked -> report(pending, "delete", asked.name() + "/");
       case FuseRequest.MakeDirectory asked -> report(pending, "mkdir", asked.name() + "/");
       case FuseRequest.Rename asked -> report(pending, "rename", asked.name());
-      case FuseRequest.Create asked -> report(pending, "write", asked.name());
-      case FuseRequest.MakeLink asked -> report(pending, "write", asked.name());
-      case FuseRequest.MakeHardLink asked -> report(pending, "write", asked.name());
+      case FuseRequest.Creation asked -> report(pending, "write", asked.name());
       case FuseRequest.Open asked when asked.isForWriting() -> report(pending, "write", "");
       case FuseRequest.SetAttributes asked ->
           report(pending, asked.size() < 0 ? "owner" : "write", "");
@@ -562,14 +572,7 @@ final class NameChanges {
   }
 
   private void report(PendingRequest pending, String action, @Nullable String name) {
-    long id = pending.request().header().inode();
-    StagedFile staged = files.get(id);
-    Inode inode = inodes.get(id);
-    if (staged != null) {
-      report(pending, action, staged.volume(), staged.key());
-    } else if (inode != null) {
-      report(pending, action, inode.volume(), inode.key() + name);
-    }
+    withKey(pending.request(), name, (volume, key) -> report(pending, action, volume, key));
   }
 
   private void report(PendingRequest pending, String action, String volumeName, String key) {

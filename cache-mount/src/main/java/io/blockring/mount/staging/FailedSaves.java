@@ -1,6 +1,7 @@
 package io.blockring.mount.staging;
 
 import com.github.benmanes.caffeine.cache.Cache;
+import com.google.common.base.CharMatcher;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
 import io.blockring.client.read.ReadScope;
@@ -12,7 +13,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +25,20 @@ public final class FailedSaves {
   /** A name that was not made cannot be removed, so it holds deletions back only this long. */
   private final Duration afterName;
 
-  /** What each user has failed to find or make in each top-level folder, in a message's words. */
-  private final Cache<String, String> names;
+  /** What each user has last failed to find or make in each top-level folder. */
+  private final Cache<String, FailedName> names;
+
+  /** The later success of a path ends the hold only if no other path has failed. */
+  private record FailedName(String path, boolean isAlone) {
+    /** A look-up does not say whether it is about a file or a folder. */
+    static FailedName of(String volume, String key) {
+      return new FailedName("/" + volume + "/" + CharMatcher.is('/').trimTrailingFrom(key), true);
+    }
+
+    FailedName then(FailedName next) {
+      return new FailedName(next.path, equals(next));
+    }
+  }
 
   /** The new prefix of each folder whose rename has broken off, by its volume and old prefix. */
   private final Cache<String, String> renames = Caches.expiring(10_000, Duration.ofHours(1));
@@ -46,9 +58,9 @@ public final class FailedSaves {
 
   /** Notes a failed look-up, open or rename. A save fails there without entering the journal. */
   public void addName(int user, String volume, String key) {
-    // The later success of one name must not end the hold of another.
-    BinaryOperator<String> both = (old, last) -> old.equals(last) ? old : last + " and for others";
-    names.asMap().merge(user + near(volume, key, true), path(volume, key), both);
+    names
+        .asMap()
+        .merge(user + near(volume, key, true), FailedName.of(volume, key), FailedName::then);
   }
 
   /** Notes a rename that may have left a part of a folder under its new name. */
@@ -69,12 +81,7 @@ public final class FailedSaves {
 
   /** Notes that a name was made or removed after all. */
   void removeName(int user, String volume, String key) {
-    names.asMap().remove(user + near(volume, key, true), path(volume, key));
-  }
-
-  /** A look-up does not say whether it is about a file or a folder. */
-  private static String path(String volume, String key) {
-    return ("/" + volume + "/" + key).replaceFirst("/$", "");
+    names.asMap().remove(user + near(volume, key, true), FailedName.of(volume, key));
   }
 
   void removeNameNear(StagedFile saved) {
@@ -115,11 +122,11 @@ public final class FailedSaves {
       // This goes first, because a name may fail during the wait.
       awaitNone(file -> file.user == user && !file.equals(renamed) && isNear.test(file));
       boolean isSave = renamed != null && renamed.hasNewBytes();
-      String name = isRemoval && !isSave ? names.getIfPresent(user + near) : null;
+      FailedName name = isRemoval && !isSave ? names.getIfPresent(user + near) : null;
       if (name != null) {
         throw heldBack(
             "a call for %s has failed. Save a file that is not empty in %s, or wait %d s"
-                .formatted(name, near, afterName.toSeconds()));
+                .formatted(name.path, near, afterName.toSeconds()));
       }
     }
   }

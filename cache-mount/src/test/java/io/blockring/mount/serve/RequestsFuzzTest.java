@@ -241,7 +241,7 @@ class RequestsFuzzTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"open", "rename"})
+  @ValueSource(strings = {"open", "rename", "symlink"})
   void a_call_that_a_failed_save_has_kept_back_holds_deletions_after_that_save_is_removed(
       String call, @TempDir Path folder) throws Exception {
     try (var directory = new StagingDirectory(folder)) {
@@ -249,20 +249,41 @@ class RequestsFuzzTest {
       List.of("good", "tmp").forEach(key -> kernel.nodes.put(key, "bytes"));
       FuseRequest.Header root = byRoot(InodeTable.ROOT);
       kernel.nodes.refusePuts(true);
-      kernel.send(new FuseRequest.Create(root, "meta", /* flags= */ 01101));
-      Handle writer = kernel.handles.getLast();
-      kernel.send(new FuseRequest.Release(byRoot(writer.inode), writer.number));
+      kernel.createAndRelease("meta");
       kernel.nodes.refusePuts(false);
       kernel.lookUp(InodeTable.ROOT, "tmp");
       kernel.send(
-          call.equals("open")
-              ? emptying(call, byRoot(kernel.inodes.getLast()))
-              : new FuseRequest.Rename(root, "tmp", root.inode(), "next", true));
+          switch (call) {
+            case "rename" -> new FuseRequest.Rename(root, "tmp", root.inode(), "next", true);
+            case "symlink" -> new FuseRequest.MakeLink(root, "latest", UTF_8.encode("tmp"));
+            default -> emptying(call, byRoot(kernel.inodes.getLast()));
+          });
 
       kernel.send(new FuseRequest.Unlink(root, "meta"));
       assertThat(kernel.journal.entries(0, "/")).isEmpty();
       kernel.send(new FuseRequest.Unlink(root, "good"));
       assertThat(kernel.nodes.keys()).containsOnly("good", "tmp");
+    }
+  }
+
+  @Test
+  void a_refused_open_of_a_file_that_was_just_saved_holds_deletions_back(@TempDir Path folder)
+      throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.nodes.put("good", "bytes");
+      FuseRequest.Header root = byRoot(InodeTable.ROOT);
+      FuseRequest.Header last = kernel.createAndRelease("last");
+      kernel.nodes.refusePuts(true);
+      kernel.createAndRelease("meta");
+      kernel.nodes.refusePuts(false);
+      assertThat(kernel.files.isAboutStagedFile(emptying("open", last))).isTrue();
+      kernel.send(emptying("open", last));
+
+      kernel.send(new FuseRequest.Unlink(root, "meta"));
+      assertThat(kernel.journal.entries(0, "/")).isEmpty();
+      kernel.send(new FuseRequest.Unlink(root, "good"));
+      assertThat(kernel.nodes.keys()).containsOnly("good", "last");
     }
   }
 
@@ -391,6 +412,14 @@ class RequestsFuzzTest {
     FuseRequest.Header lookUp(long parent, String name) {
       send(new FuseRequest.Lookup(header(parent), name));
       return new FuseRequest.Header(0, ++unique, folders.getLast(), 0, 0, 0);
+    }
+
+    /** Returns the header of root's requests about the empty file. */
+    FuseRequest.Header createAndRelease(String name) {
+      send(new FuseRequest.Create(byRoot(InodeTable.ROOT), name, /* flags= */ 01101));
+      Handle writer = handles.getLast();
+      send(new FuseRequest.Release(byRoot(writer.inode), writer.number));
+      return byRoot(writer.inode);
     }
 
     /** Returns whether a thread has got a handle. */
