@@ -133,13 +133,8 @@ public sealed interface FuseRequest {
   /** A request that only a writable mount carries out. Its names are null unless they are UTF-8. */
   sealed interface Change extends FuseRequest {}
 
-  /** A change that gives a directory a new file or link. */
-  interface Creation {
-    @Nullable String name();
-  }
-
   /** Creates a file and opens it. */
-  record Create(Header header, @Nullable String name, int flags) implements Change, Creation {
+  record Create(Header header, @Nullable String name, int flags) implements Change {
     public boolean isExclusive() {
       return (flags & Libc.O_EXCL) != 0;
     }
@@ -192,12 +187,10 @@ public sealed interface FuseRequest {
   record MakeDirectory(Header header, @Nullable String name, int mode) implements Change {}
 
   /** Makes a symbolic link. Its target may be any bytes. */
-  record MakeLink(Header header, @Nullable String name, ByteBuffer target)
-      implements Change, Creation {}
+  record MakeLink(Header header, @Nullable String name, ByteBuffer target) implements Change {}
 
   /** Asks for a second name of the source inode, in the directory of the header. */
-  record MakeHardLink(Header header, long source, @Nullable String name)
-      implements Change, Creation {}
+  record MakeHardLink(Header header, long source, @Nullable String name) implements Change {}
 
   record Unlink(Header header, @Nullable String name) implements Change {}
 

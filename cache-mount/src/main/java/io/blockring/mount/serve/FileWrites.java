@@ -179,7 +179,7 @@ final class FileWrites {
         || firstTries.get(header.processId(), _ -> header.id()) == header.id();
   }
 
-  private static boolean isAppend(FuseRequest asked) {
+  static boolean isAppend(FuseRequest asked) {
     return asked instanceof FuseRequest.Open open && open.isAppend() && !open.isTruncating();
   }
 
@@ -381,7 +381,6 @@ final class FileWrites {
     switch (words[0]) {
       case "retry" -> writing.journal().retry(user, folder, words[1].strip());
       case "discard" -> writing.journal().discard(user, folder, words[1].strip());
-
       default -> throw new ErrnoException(Errno.EINVAL, "a command is retry or discard");
     }
   }

@@ -329,59 +329,71 @@ final class NameChanges {
     if (!parent.volume().equals(newParent.volume())) {
       throw new ErrnoException(Errno.EXDEV, "a rename stays within its volume");
     }
-    VolumeInfo volume = lookups.volume(parent.volume());
-    Children.Child moved = find(parent, asked.name());
-    if (moved != null && moved.isLink()) {
-      Inode link = parent.child(moved);
-      String newLink = Links.keyOf(to);
-      if (replaces(volume, link.key(), to, asked)) {
-        bucket.putSmall(user, volume, newLink, links.read(link, files.scope()));
-        remove(user, volume, to, asked);
+    commits.failed().checkRename(user.getUid(), parent.volume(), from + "/", to + "/");
+    boolean hasFile = false;
+    boolean hasLink = false;
+    try {
+      VolumeInfo volume = lookups.volume(parent.volume());
+      hasFile = exists(volume, to);
+      hasLink = Links.fits(to) && exists(volume, Links.keyOf(to));
+      Children.Child moved = find(parent, asked.name());
+      if (moved != null && moved.isLink()) {
+        Inode link = parent.child(moved);
+        String newLink = Links.keyOf(to);
+        if (hasFile) {
+          admitReplacement(volume, link.key(), to, asked);
+          bucket.putSmall(user, volume, newLink, links.read(link, files.scope()));
+          remove(user, volume, to, asked);
+        }
+        move(user, volume, link.key(), newLink, hasFile || hasLink, asked);
+        return;
       }
-      move(user, volume, link.key(), newLink, asked);
-      return;
-    }
-    Links.requirePlain(to);
-    boolean replacesLink =
-        moved != null
-            && Links.fits(to)
-            && files.named(volume.name(), to) == null
-            && replaces(volume, from, Links.keyOf(to), asked);
-    move(user, volume, from, to, asked);
-    if (replacesLink) {
-      remove(user, volume, Links.keyOf(to), asked);
+      Links.requirePlain(to);
+      boolean removesLink = hasLink && moved != null && files.named(volume.name(), to) == null;
+      if (removesLink) {
+        admitReplacement(volume, from, Links.keyOf(to), asked);
+      }
+      move(user, volume, from, to, hasFile, asked);
+      if (removesLink) {
+        remove(user, volume, Links.keyOf(to), asked);
+      }
+    } catch (ErrnoException e) {
+      // The loser of a race must be able to clean up. A hold would refuse a replacement's retry.
+      if (e.errno() == Errno.EIO && !hasFile && !hasLink) {
+        hold(user.getUid(), parent.volume(), to);
+      }
+      throw e;
     }
   }
 
-  /** Returns whether a key exists, and fails if the rename may not remove it. */
-  private boolean replaces(VolumeInfo volume, String from, String key, FuseRequest.Rename asked)
-      throws ErrnoException {
-    if (!exists(volume, key)) {
-      return false;
-    }
+  /** Fails if a rename may not remove a key that exists. */
+  private void admitReplacement(
+      VolumeInfo volume, String from, String key, FuseRequest.Rename asked) throws ErrnoException {
     if (!asked.mayReplace()) {
       throw new ErrnoException(Errno.EEXIST, key + " exists");
     }
     StagedFile renamed = files.named(volume.name(), from);
     commits.admit(asked.header().userId(), volume.name(), key, true, renamed);
-    return true;
   }
 
   private boolean exists(VolumeInfo volume, String key) throws ErrnoException {
     return files.named(volume.name(), key) != null || files.current(volume, key) != null;
   }
 
-  private void move(User user, VolumeInfo volume, String from, String to, FuseRequest.Rename asked)
+  private void move(
+      User user,
+      VolumeInfo volume,
+      String from,
+      String to,
+      boolean isReplacing,
+      FuseRequest.Rename asked)
       throws ErrnoException {
-    commits.failed().checkRename(user.getUid(), volume.name(), from + "/", to + "/");
     bucket.check(user, volume, to, from, to);
     bucket.check(user, volume, from, from, to);
     files.requireShare(user.getUid(), 1);
-    boolean isReplacing = exists(volume, to);
+    commits.admit(user.getUid(), volume.name(), to, isReplacing, files.named(volume.name(), from));
     StagedFile file = files.named(volume.name(), from);
     try {
-      commits.admit(user.getUid(), volume.name(), to, isReplacing, file);
-      file = files.named(volume.name(), from);
       OpenObject object = file == null ? files.current(volume, from) : null;
       if (!Folder.ofName(volume.id(), from).equals(Folder.ofName(volume.id(), to))) {
         keepFolder(user, volume, file == null && object == null ? from + "/" : from);
@@ -396,13 +408,8 @@ final class NameChanges {
         inodes.rename(volume.name(), from + "/", to + "/");
       }
     } catch (ErrnoException e) {
-      boolean hasParts = file == null && files.hasBegunRename(asked.header().id());
-      if (hasParts) {
+      if (file == null && files.hasBegunRename(asked.header().id())) {
         commits.failed().addRename(volume.name(), from + "/", to + "/");
-      }
-      // The loser of a race must be able to clean up. A hold would refuse a replacement's retry.
-      if (e.errno() == Errno.EIO && !isReplacing) {
-        commits.failed().addName(user.getUid(), volume.name(), hasParts ? to + "/" : to);
       }
       throw e;
     } finally {
@@ -529,20 +536,25 @@ final class NameChanges {
     return ErrnoException.retrying(scope, () -> Lookups.first(MAX_MOVED_OBJECTS + 1, pages));
   }
 
-  /** Notes a request that has got EIO. In an outage, a save fails at any look-up of its path. */
+  /** Notes a request that has got EIO. In an outage, a save fails at any step along its path. */
   void holdDeletionsBack(FuseRequest failed) {
-    BiConsumer<String, String> hold =
-        (volume, key) -> commits.failed().addName(failed.header().userId(), volume, key);
-    switch (failed) {
-      case FuseRequest.Lookup asked -> {
-        // A name at the top may be a top-level folder, or a file beside them.
-        withKey(failed, asked.name() + "/", hold);
-        withKey(failed, asked.name(), hold);
-      }
-      case FuseRequest.Creation asked -> withKey(failed, asked.name(), hold);
-      case FuseRequest.Open asked when asked.isTruncating() -> withKey(failed, "", hold);
-      default -> {} // A mkdir and a rename know better what they have left undone.
+    String name =
+        switch (failed) {
+          case FuseRequest.Lookup asked -> asked.name();
+          case FuseRequest.Create asked -> asked.name();
+          case FuseRequest.Open asked when !FileWrites.isAppend(asked) -> "";
+          case FuseRequest.ReadLink _ -> "";
+          default -> null; // The hold of a failed symlink would refuse the next try of ln -sfn.
+        };
+    if (name != null) {
+      withKey(failed, name, (volume, key) -> hold(failed.header().userId(), volume, key));
     }
+  }
+
+  /** A name at the top may be a top-level folder, or a file beside them. */
+  private void hold(int user, String volume, String key) {
+    commits.failed().addName(user, volume, key + "/");
+    commits.failed().addName(user, volume, key);
   }
 
   /** Gives the volume and the key of a request's file, or of a name in its directory. */
@@ -563,7 +575,9 @@ final class NameChanges {
       case FuseRequest.RemoveDirectory asked -> report(pending, "delete", asked.name() + "/");
       case FuseRequest.MakeDirectory asked -> report(pending, "mkdir", asked.name() + "/");
       case FuseRequest.Rename asked -> report(pending, "rename", asked.name());
-      case FuseRequest.Creation asked -> report(pending, "write", asked.name());
+      case FuseRequest.Create asked -> report(pending, "write", asked.name());
+      case FuseRequest.MakeLink asked -> report(pending, "write", asked.name());
+      case FuseRequest.MakeHardLink asked -> report(pending, "write", asked.name());
       case FuseRequest.Open asked when asked.isForWriting() -> report(pending, "write", "");
       case FuseRequest.SetAttributes asked ->
           report(pending, asked.size() < 0 ? "owner" : "write", "");

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.google.common.base.CharMatcher;
 import io.blockring.client.flow.Caches;
 import io.blockring.client.flow.Retry;
+import io.blockring.client.names.FolderOwner;
 import io.blockring.client.read.ReadScope;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
@@ -125,7 +126,7 @@ public final class FailedSaves {
       FailedName name = isRemoval && !isSave ? names.getIfPresent(user + near) : null;
       if (name != null) {
         throw heldBack(
-            "a call for %s has failed. Save a file that is not empty in %s, or wait %d s"
+            "a call for %s has failed. Save a file in %s that is neither empty nor a log, or wait %d s"
                 .formatted(name.path, near, afterName.toSeconds()));
       }
     }
@@ -133,7 +134,7 @@ public final class FailedSaves {
 
   /** Returns the path of a key's top-level folder, or of its own folder. */
   static String near(String volume, String key, boolean isTopLevel) {
-    return StagedFile.folder(volume, isTopLevel ? key.substring(0, key.indexOf('/') + 1) : key);
+    return StagedFile.folder(volume, isTopLevel ? FolderOwner.topOf(key) : key);
   }
 
   /** Refuses the rename of a folder that lacks a file, because its new name may say "complete". */

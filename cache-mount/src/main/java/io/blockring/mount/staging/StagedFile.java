@@ -244,7 +244,6 @@ public final class StagedFile {
     this.actor =
         User.newBuilder().setUid(ids.getFirst()).addAllGroups(ids.subList(1, ids.size())).build();
     this.isInherited = true;
-
     this.sharedInode = Long.parseLong(saved.getProperty("sharedInode", "0"));
     this.sharedNumber = Long.parseLong(saved.getProperty("sharedNumber", "0"));
     LAST_FAILED_AT.accumulateAndGet(failedAt, Math::max);
@@ -634,9 +633,9 @@ public final class StagedFile {
     return !isNamed && !isDeleted && !state.isFailed() && hasWriters();
   }
 
-  /** Whether its commit may be a checkpoint, unlike a moved object, a marker or a log's line. */
+  /** Whether its commit may be a checkpoint, unlike a moved object, a marker or a log. */
   boolean hasNewBytes() {
-    return state != State.SAVED && size > 0 && !changes.isAppend();
+    return state != State.SAVED && size > 0 && !changes.isLog();
   }
 
   public boolean hasOneWriter() {

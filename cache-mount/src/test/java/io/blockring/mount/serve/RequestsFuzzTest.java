@@ -241,7 +241,7 @@ class RequestsFuzzTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"open", "rename", "symlink"})
+  @ValueSource(strings = {"open", "open in place", "rename"})
   void a_call_that_a_failed_save_has_kept_back_holds_deletions_after_that_save_is_removed(
       String call, @TempDir Path folder) throws Exception {
     try (var directory = new StagingDirectory(folder)) {
@@ -252,11 +252,12 @@ class RequestsFuzzTest {
       kernel.createAndRelease("meta");
       kernel.nodes.refusePuts(false);
       kernel.lookUp(InodeTable.ROOT, "tmp");
+      FuseRequest.Header tmp = byRoot(kernel.inodes.getLast());
       kernel.send(
           switch (call) {
             case "rename" -> new FuseRequest.Rename(root, "tmp", root.inode(), "next", true);
-            case "symlink" -> new FuseRequest.MakeLink(root, "latest", UTF_8.encode("tmp"));
-            default -> emptying(call, byRoot(kernel.inodes.getLast()));
+            case "open in place" -> new FuseRequest.Open(tmp, /* flags= */ 2, false);
+            default -> emptying(call, tmp);
           });
 
       kernel.send(new FuseRequest.Unlink(root, "meta"));
@@ -284,6 +285,47 @@ class RequestsFuzzTest {
       assertThat(kernel.journal.entries(0, "/")).isEmpty();
       kernel.send(new FuseRequest.Unlink(root, "good"));
       assertThat(kernel.nodes.keys()).containsOnly("good", "last");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"rename", "readlink"})
+  void a_call_that_loses_the_nodes_after_its_look_ups_holds_deletions_back(
+      String call, @TempDir Path folder) throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      List.of("good", "tmp", "current.rclonelink").forEach(key -> kernel.nodes.put(key, "bytes"));
+      FuseRequest.Header root = byRoot(InodeTable.ROOT);
+      kernel.lookUp(InodeTable.ROOT, "current");
+      kernel.nodes.isCutOff = true;
+      kernel.send(
+          call.equals("rename")
+              ? new FuseRequest.Rename(root, "tmp", root.inode(), "next", true)
+              : new FuseRequest.ReadLink(byRoot(kernel.inodes.getLast())));
+      kernel.nodes.isCutOff = false;
+
+      kernel.send(new FuseRequest.Unlink(root, "good"));
+      assertThat(kernel.nodes.keys()).contains("good");
+    }
+  }
+
+  @Test
+  void the_next_try_of_a_refused_link_replaces_the_old_one(@TempDir Path folder) throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.nodes.put("latest.rclonelink", "step-1");
+      FuseRequest.Header root = byRoot(InodeTable.ROOT);
+      kernel.nodes.refusePuts(true);
+      kernel.createAndRelease("meta");
+      kernel.nodes.refusePuts(false);
+      kernel.send(new FuseRequest.MakeLink(root, "tmp", UTF_8.encode("step-2")));
+      assertThat(kernel.nodes.keys()).containsOnly("latest.rclonelink");
+      kernel.send(new FuseRequest.Unlink(root, "meta"));
+
+      kernel.send(new FuseRequest.MakeLink(root, "tmp", UTF_8.encode("step-2")));
+      assertThat(kernel.nodes.keys()).hasSize(2);
+      kernel.send(new FuseRequest.Rename(root, "tmp", root.inode(), "latest", true));
+      assertThat(kernel.nodes.keys()).containsOnly("latest.rclonelink");
     }
   }
 

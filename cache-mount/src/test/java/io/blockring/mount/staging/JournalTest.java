@@ -324,6 +324,13 @@ class JournalTest extends TwoHosts {
   }
 
   @Test
+  void the_log_that_tells_of_a_failed_name_does_not_end_its_hold() throws Exception {
+    here.commits.failed().addName(1, "runs", "run/step-2/");
+    assertThat(open(Mode.TRUNCATE).write("mkdir: Input/output error\n").close()).isZero();
+    assertFails(Errno.EIO, () -> here.unlink(1, "run/step-1/file"));
+  }
+
+  @Test
   void while_a_name_holds_only_a_file_with_new_bytes_replaces_another() throws Exception {
     Handle temporary = open(Mode.TRUNCATE);
     here.commits.failed().addName(1, "runs", KEY);

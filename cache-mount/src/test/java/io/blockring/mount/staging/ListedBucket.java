@@ -64,6 +64,7 @@ public final class ListedBucket extends FakeBucket implements Folders {
   @Override
   public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
       throws ReadException {
+    requireNodes();
     OpenObject plain = super.open(volume, key, intent, scope);
     return OpenObject.of(
         volume,
@@ -101,13 +102,17 @@ public final class ListedBucket extends FakeBucket implements Folders {
 
   @Override
   public Found find(VolumeInfo volume, String name, ReadScope scope) throws ReadException {
-    if (isCutOff) {
-      throw new ReadException(ReadException.Kind.UNAVAILABLE, "no node answers");
-    }
+    requireNodes();
     String folder = name.substring(0, name.lastIndexOf('/', name.length() - 2) + 1);
     var names = listFolder(volume, folder, "", scope).page().entries().stream();
     return new Found(
         names.filter(one -> one.name().equals(name)).findAny().orElse(null), Duration.ZERO);
+  }
+
+  private void requireNodes() throws ReadException {
+    if (isCutOff) {
+      throw new ReadException(ReadException.Kind.UNAVAILABLE, "no node answers");
+    }
   }
 
   @Override
