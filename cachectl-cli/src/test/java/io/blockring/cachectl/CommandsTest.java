@@ -601,6 +601,14 @@ class CommandsTest {
   }
 
   @Test
+  void the_end_of_another_warmup_that_has_taken_the_name_is_no_success() {
+    String running = node.example("GET /api/v1/warmups/w-1");
+    Cli.Run run = waitFrom(running.replace("/models/sd", "/models/other"), "complete");
+    assertThat(run.code()).isEqualTo(3);
+    assertThat(run.err()).contains("a warm-up of other files has taken the name w-1");
+  }
+
+  @Test
   void a_typo_in_a_path_is_not_found() {
     Cli.Run run = waitFrom(node.example("GET /api/v1/warmups/w-1"), "not_found");
     assertThat(run.code()).isEqualTo(66);
@@ -759,6 +767,8 @@ class CommandsTest {
         .contains("'--timeout': '5' is not a duration")
         .doesNotContain("Exception");
     assertThat(cli.run("bench", "/mnt/models", "--time", "0s").code()).isEqualTo(64);
+    assertThat(cli.run("gate", "/models/sd", "--timeout", "999999d").err())
+        .contains("'--timeout': '999999d' is more than 99999d");
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.blockring.wire.v1.WarmupAmount;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -140,18 +139,9 @@ public final class GateChecks implements AutoCloseable {
     gate.running = run;
     remember(set, gate);
     threads.execute(() -> {
-      Result result = new Result(verdict(run.run(), view.excused()), now, ownersNow);
-      end(gate, permit, result, run.requests());
+      Warmup end = run.run().toBuilder().addAllExcusedNodes(view.excused()).build();
+      end(gate, permit, new Result(end, now, ownersNow), run.requests());
     });
-  }
-
-  /** A folder with only empty files, such as {@code .keep}, has no model yet. */
-  private static Warmup verdict(Warmup end, List<String> excused) {
-    boolean isEmpty = end.getState() == State.COMPLETE && end.getBytes().getTotal() == 0;
-    return end.toBuilder()
-        .setState(isEmpty ? State.NOT_FOUND : end.getState())
-        .addAllExcusedNodes(excused)
-        .build();
   }
 
   private synchronized void end(Gate gate, Permits.Permit permit, Result result, long requests) {

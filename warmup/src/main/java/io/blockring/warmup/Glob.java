@@ -5,8 +5,9 @@ import java.util.Map;
 
 /**
  * A pattern of names: {@code *} is anything but a slash, {@code **} anything, {@code ?} one
- * character that is no slash, and {@code \} takes the next character as it is. A pattern with a
- * slash must match a whole path; any other pattern must match the last part. Safe for many threads.
+ * character that is no slash, and {@code \} takes the next character as it is. A pattern that
+ * begins with a slash must match a whole path, and any other its last parts, as with rsync. One
+ * that ends with a slash takes all of that folder. Safe for many threads.
  *
  * <p>Matching reads each character once and never goes back (the shift-and algorithm). Bit n of a
  * mask stands for the state in which n characters of the pattern, stars aside, have matched.
@@ -20,7 +21,10 @@ public final class Glob {
   private final long[] doubleStars;
 
   public Glob(String pattern) {
-    int[] text = pattern.codePoints().toArray();
+    isOfWholePath = pattern.contains("/");
+    boolean isRelative = isOfWholePath && !pattern.startsWith("/") && !pattern.startsWith("**");
+    String whole = (isRelative ? "**/" : "") + pattern + (pattern.endsWith("/") ? "**" : "");
+    int[] text = whole.codePoints().toArray();
     int words = text.length / Long.SIZE + 1;
     questionMarks = new long[words];
     stars = new long[words];
@@ -37,7 +41,6 @@ public final class Glob {
       }
     }
     finalState = state;
-    isOfWholePath = pattern.contains("/");
   }
 
   public boolean matches(String path) {

@@ -1,6 +1,8 @@
 package io.blockring.warmup;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import io.blockring.warmup.WarmupResult.Outcome;
 import io.blockring.wire.v1.Warmup;
 import io.blockring.wire.v1.WarmupAmount;
@@ -16,7 +18,7 @@ import java.util.Set;
  */
 final class WarmupCounts {
   private static final int MAX_FAILURES = 10;
-  private static final int MAX_REASON_CHARACTERS = 300;
+  private static final int MAX_REASON = 300;
 
   /** A count of objects or of bytes. */
   private static final class Count {
@@ -86,6 +88,9 @@ final class WarmupCounts {
   private long failures;
 
   @GuardedBy("this")
+  private long linkBytes;
+
+  @GuardedBy("this")
   private final Set<Outcome> seen = EnumSet.noneOf(Outcome.class);
 
   @GuardedBy("this")
@@ -97,6 +102,7 @@ final class WarmupCounts {
     bytes.beginPass();
     firstFailures.clear();
     failures = 0;
+    linkBytes = 0;
     seen.clear();
     isPassOver = false;
   }
@@ -111,8 +117,9 @@ final class WarmupCounts {
     isPassOver = true;
   }
 
-  /** Adds listed objects to the totals, or corrects the totals for an object that has changed. */
-  synchronized void found(int moreObjects, long moreBytes) {
+  /** Adds a listed object to the totals, or corrects the totals for one that has changed. */
+  synchronized void found(ListPage.Entry listed, int moreObjects, long moreBytes) {
+    linkBytes += listed.name().endsWith(ObjectName.LINK_SUFFIX) ? moreBytes : 0;
     objects.total += moreObjects;
     bytes.total += moreBytes;
   }
@@ -127,10 +134,7 @@ final class WarmupCounts {
   synchronized void failure(String path, String reason) {
     failures++;
     if (firstFailures.size() < MAX_FAILURES) {
-      String brief =
-          reason.length() <= MAX_REASON_CHARACTERS
-              ? reason
-              : reason.substring(0, MAX_REASON_CHARACTERS) + "…";
+      String brief = reason.length() <= MAX_REASON ? reason : reason.substring(0, MAX_REASON) + "…";
       firstFailures.add(WarmupFailure.newBuilder().setPath(path).setReason(brief).build());
     }
   }
@@ -149,8 +153,9 @@ final class WarmupCounts {
     return failures > 0;
   }
 
+  /** A folder with only links or empty files, such as {@code .keep}, has no model. */
   synchronized boolean isEmpty() {
-    return objects.total == 0;
+    return bytes.total == linkBytes;
   }
 
   /**

@@ -191,7 +191,7 @@ final class WarmupPass {
         continue;
       }
       isFound = true;
-      progress.found(1, entry.size());
+      progress.found(entry, 1, entry.size());
       listingHash = 31 * listingHash + entry.hashCode();
 
       // Objects are pinned one by one, so a set with pins has no batches.
@@ -266,7 +266,7 @@ final class WarmupPass {
         String reason = "has no identity: it is read through and never stored";
         count(listed, listed.size(), new WarmupResult(Outcome.REFUSED, reason));
       } else {
-        progress.found(0, version.size() - listed.size());
+        progress.found(listed, 0, version.size() - listed.size());
         switch (kind) {
           case LOOK -> look(listed, version);
           case RENEW -> renew(version);
@@ -279,7 +279,7 @@ final class WarmupPass {
       if (version != null) {
         count(listed, version.size(), WarmupResult.of(e));
       } else if (e instanceof ReadException read && read.kind() == ReadException.Kind.NOT_FOUND) {
-        progress.found(-1, -listed.size()); // It was deleted after it was listed.
+        progress.found(listed, -1, -listed.size()); // It was deleted after it was listed.
       } else {
         count(listed, listed.size(), WarmupResult.of(e));
       }
@@ -463,7 +463,7 @@ final class WarmupPass {
         firstFound.computeIfAbsent(owner, _ -> ControlWire.version(fill.getVersion()));
       }
       long size = fill.getVersion().getSize();
-      progress.found(0, size - listed.size());
+      progress.found(listed, 0, size - listed.size());
       count(listed, size, settle(owner, fill, size));
     }
   }

@@ -16,7 +16,7 @@ class GlobTest {
       String regex = pattern.replace("?", "[^/]").replace("**", ".{0,}").replace("*", "[^/]*");
       assertThat(new Glob(pattern).matches(path))
           .as("%s on %s", pattern, path)
-          .isEqualTo(path.matches(regex));
+          .isEqualTo(path.matches(pattern.endsWith("/") ? regex + ".*" : regex));
     }
   }
 

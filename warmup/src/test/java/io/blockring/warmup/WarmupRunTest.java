@@ -3,6 +3,7 @@ package io.blockring.warmup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ControlWire;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadException.Kind;
@@ -409,6 +410,16 @@ class WarmupRunTest {
     assertThat(end.getState()).isEqualTo(State.COMPLETE);
     assertThat(end.getObjects().getTotal()).isEqualTo(2);
     assertThat(end.getBytes().getTotal()).isEqualTo(10L * BLOCK + 1);
+  }
+
+  @Test
+  void a_folder_has_no_model_while_it_has_only_links_and_empty_files() {
+    cluster.put("/models/new/.keep", 0);
+    assertThat(warm("/models/new").getState()).isEqualTo(State.NOT_FOUND);
+    cluster.put("/models/new/weights.rclonelink", 17);
+    assertThat(warm("/models/new").getState()).isEqualTo(State.NOT_FOUND);
+    cluster.put("/models/new/blobs/weights", 1);
+    assertThat(warm("/models/new").getState()).isEqualTo(State.COMPLETE);
   }
 
   @Test
@@ -826,7 +837,7 @@ class WarmupRunTest {
     WarmupCounts counts = new WarmupCounts();
     for (int pass = 0; pass < 2; pass++) {
       counts.beginPass();
-      counts.found(1, 45);
+      counts.found(new ListPage.Entry("/models/a", false, 45, "", 0), 1, 45);
       counts.add(WarmupResult.Outcome.FETCHED, 1, 45);
     }
     Warmup.Builder shown = Warmup.newBuilder();

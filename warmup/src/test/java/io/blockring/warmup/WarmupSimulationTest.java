@@ -188,7 +188,7 @@ class WarmupSimulationTest {
       }
       end = run(cluster);
 
-      boolean isEmpty = cluster.paths().isEmpty();
+      boolean isEmpty = cluster.paths().stream().allMatch(one -> cluster.current(one).size() == 0);
       assertThat(end.getState())
           .as("seed %d: %s", seed, end)
           .isEqualTo(isEmpty ? State.NOT_FOUND : State.COMPLETE);

@@ -138,8 +138,8 @@ public final class StoredWarmSets implements WarmSetRecords {
 
   /**
    * Stores a set, which is run soon. A set that is named, pinned, kept or scheduled, or has a
-   * freshness, replaces the set of the same name. Any other set replaces this node's oldest
-   * one-time set that has ended.
+   * freshness, replaces the set of the same name. Any other set replaces that one-time set of this
+   * node which has ended first.
    *
    * @param isNamed whether the caller chose the name
    * @throws OperationException of kind BUSY when all one-time sets of this node are unfinished
@@ -191,9 +191,7 @@ public final class StoredWarmSets implements WarmSetRecords {
         IntStream.range(0, count)
             .mapToObj(number -> node + infix + number)
             .filter(id -> !taken.containsKey(id) || hasEnded(taken.get(id), shown))
-            .min(
-                Comparator.comparingLong(
-                    id -> taken.containsKey(id) ? taken.get(id).record().getAskedEpochMillis() : 0))
+            .min(Comparator.comparingLong(id -> taken.containsKey(id) ? ended(taken.get(id)) : 0))
             .orElseThrow(() -> new OperationException(OperationException.Kind.BUSY, refusal));
     clusterState.put(new RecordKey(STATE, free), ByteString.EMPTY);
     return free;
@@ -201,11 +199,14 @@ public final class StoredWarmSets implements WarmSetRecords {
 
   static boolean hasEnded(WarmSetEntry entry, Duration ago) {
     Warmup last = entry.last();
+    boolean isLongAgo = ago.isZero() || ended(entry) + ago.toMillis() <= System.currentTimeMillis();
     return entry.goal() == Goal.CANCEL
-        || (last != null
-            && WarmSets.isEnd(last.getState())
-            && (ago.isZero()
-                || WarmSets.endedEpochMillis(last) + ago.toMillis() <= System.currentTimeMillis()));
+        || (last != null && WarmSets.isEnd(last.getState()) && isLongAgo);
+  }
+
+  private static long ended(WarmSetEntry entry) {
+    Warmup last = entry.last();
+    return last == null ? entry.record().getAskedEpochMillis() : WarmSets.endedEpochMillis(last);
   }
 
   /** Marks a record as asked for now, so that runs that began earlier no longer count. */

@@ -278,6 +278,18 @@ class WarmupsTest {
   }
 
   @Test
+  void a_long_warm_up_that_has_just_ended_keeps_its_record_for_those_who_poll() throws Exception {
+    for (int i = 0; i < 20; i++) {
+      warmups.put(once("w-" + i), false);
+    }
+    end("w-19", State.COMPLETE);
+    end("w-0", State.COMPLETE);
+    warmups.put(once("w-20"), false);
+
+    assertThat(warmups.one("w-0").getState()).isEqualTo(State.COMPLETE);
+  }
+
+  @Test
   void what_has_pins_is_known_until_somebody_removes_it() throws Exception {
     warmups.put(once("p").toBuilder().setPin(true).build(), false);
     warmups.setGoal("p", Goal.CANCEL);

@@ -179,7 +179,11 @@ public final class Cachectl {
 
   private static Duration duration(String text) {
     try {
-      return Durations.parse(text);
+      Duration time = Durations.parse(text);
+      if (time.toDays() > 99_999) { // A deadline counts nanoseconds, which would overflow.
+        throw new IllegalArgumentException("'" + text + "' is more than 99999d");
+      }
+      return time;
     } catch (IllegalArgumentException e) {
       throw new CommandLine.TypeConversionException(e.getMessage()); // Shown without its class.
     }

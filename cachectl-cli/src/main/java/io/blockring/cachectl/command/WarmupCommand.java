@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
       "Brings everything below the paths onto the nodes that own it; the cluster goes on by"
           + " itself.",
       "With --wait the exit status is 0 when every block is there, 3 when something is missing,",
-      "4 when it does not fit, and 66 when no path has an object. Ctrl-C leaves the warm-up running."
+      "4 when it does not fit, and 66 when no path has any bytes. Ctrl-C leaves the warm-up running."
     },
     synopsisSubcommandLabel = "[COMMAND]",
     footer = {
@@ -63,7 +63,7 @@ final class WarmupCommand extends Subcommand {
   @Option(
       names = "--include",
       paramLabel = "PATTERN",
-      description = "Only what matches, as *.safetensors or /models/**/fp16/*. May be repeated.")
+      description = "Only what matches, as *.json, fp16/* or /models/**/fp16/*. May be repeated.")
   private List<String> include = List.of();
 
   @Option(

@@ -29,9 +29,18 @@ record WarmupView(Invocation invocation) {
     while (RUNNING.contains(answer.text("state")) && !waiting.isOver()) {
       progress.show(answer, answer.text("state"), fraction(answer), line(answer));
       answer = waiting.nextOrEnd(client, Request.get("warmups", name));
+      if (!files(answer.object("set")).equals(files(first.object("set")))) {
+        progress.clear();
+        throw new CommandFailure(
+            ExitCode.INCOMPLETE, "a warm-up of other files has taken the name " + name);
+      }
     }
     progress.clear();
     return end(answer);
+  }
+
+  private static List<List<String>> files(Json set) throws CommandFailure {
+    return List.of(set.texts("paths"), set.texts("include"), set.texts("exclude"));
   }
 
   static Optional<String> staleNames(Json answer) throws CommandFailure {
@@ -47,7 +56,7 @@ record WarmupView(Invocation invocation) {
       throw new CommandFailure(
           ExitCode.NOT_FOUND,
           why.isEmpty()
-              ? "all objects were deleted meanwhile"
+              ? "no bytes are there; a warm-up does not follow symbolic links"
               : Human.oneLine(why.getFirst().text("path") + ": " + why.getFirst().text("reason")));
     }
     staleNames(answer).ifPresent(why -> invocation.err().println("warning: " + why));
