@@ -66,13 +66,10 @@ final class UmountCommand implements Callable<Integer> {
       if (e.errno() != Errno.EBUSY) {
         throw e;
       }
-      throw new MountFailure(
-          MountFailure.CONFLICT,
-          ("%s is in use (fuser -vm %s shows by whom). Stop those programs, then unmount"
-                  + " again. With --lazy they keep their open files, but every new open of this path"
-                  + " fails")
-              .formatted(target, target),
-          e);
+      String advice =
+          "%s is in use (fuser -vm %s shows by whom). Stop those programs, then unmount again."
+              + " With --lazy they keep their open files, but every new open of this path fails";
+      throw new MountFailure(MountFailure.CONFLICT, advice.formatted(target, target), e);
     }
   }
 }

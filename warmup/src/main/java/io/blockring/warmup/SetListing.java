@@ -66,7 +66,6 @@ final class SetListing {
   SetListing(WarmupCluster cluster, WarmSet set, BoundedCalls calls) {
     this.cluster = cluster;
     this.calls = calls;
-
     this.isFiltered = set.getIncludeCount() + set.getExcludeCount() > 0;
   }
 

@@ -292,13 +292,10 @@ public final class WarmSetRunner implements AutoCloseable {
         }
         return;
       }
-      end.getFirstFailuresList()
-          .forEach(failure ->
-              LOG.warn(
-                  "{} of warm set {} {}; cachectl unpin releases it",
-                  failure.getPath(),
-                  set.getName(),
-                  failure.getReason()));
+      for (var left : end.getFirstFailuresList()) {
+        String path = left.getPath() + " of warm set " + set.getName();
+        LOG.warn("{} {}; cachectl unpin releases it", path, left.getReason());
+      }
     }
     records.forget(entry);
   }

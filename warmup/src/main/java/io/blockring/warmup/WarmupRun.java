@@ -84,7 +84,6 @@ final class WarmupRun {
     this.cluster = cluster.withReplicas(set.getReplicas());
     this.set = set;
     this.pins = pins;
-
     this.clock = clock;
     this.calls = new BoundedCalls(set, clock);
     this.listing = new SetListing(this.cluster, set, calls);
@@ -240,10 +239,7 @@ final class WarmupRun {
     if (!isListed || progress.has(Outcome.FAILED) || progress.has(Outcome.REFUSED)) {
       return State.INCOMPLETE;
     }
-    if (progress.has(Outcome.NO_CHECKSUM)) {
-      return State.NO_CHECKSUM;
-    }
-    return endOr(State.VERIFIED);
+    return progress.has(Outcome.NO_CHECKSUM) ? State.NO_CHECKSUM : endOr(State.VERIFIED);
   }
 
   private State warm() throws InterruptedException {

@@ -580,9 +580,8 @@ public final class Commits {
   /** One file goes alone. It decides a race of two hosts before the loser has stored anything. */
   private static List<List<Move>> storingOrder(List<Move> moves) {
     Predicate<Move> isLarge = move -> move.file.size > SMALL_BYTES;
-    List<Move> first =
-        moves.stream().max(Comparator.comparing(isLarge::test).thenComparing(Move::key)).stream()
-            .toList();
+    Comparator<Move> order = Comparator.comparing(isLarge::test);
+    List<Move> first = moves.stream().max(order.thenComparing(Move::key)).stream().toList();
     var rest = moves.stream().filter(move -> !first.contains(move)).toList();
     return List.of(
         first,

@@ -36,7 +36,6 @@ public final class DeclaredVolume {
    */
   public static VolumeSettings read(String name, Map<String, String> texts)
       throws SettingsException {
-
     Map<String, String> ours = new TreeMap<>(texts);
     ours.keySet().removeIf(key -> key.matches(NODES_OWN));
     List<String> problems = new ArrayList<>();

@@ -109,17 +109,13 @@ public final class NodeNamespace implements ServedObjects {
     CountedSink counted = new CountedSink(sink);
     try {
       Version version = object.version();
-      TierName tier =
-          version == null
-              ? readThrough(
-                  volumes.require(object.volume()),
-                  object,
-                  offset,
-                  length,
-                  counted,
-                  scope,
-                  counters)
-              : reads.stream(version, offset, length, counted, scope);
+      TierName tier;
+      if (version == null) {
+        Volume volume = volumes.require(object.volume());
+        tier = readThrough(volume, object, offset, length, counted, scope, counters);
+      } else {
+        tier = reads.stream(version, offset, length, counted, scope);
+      }
       counters.onRead(tier, scope.trafficClass(), System.nanoTime() - begun);
       return tier;
     } catch (ReadException e) {

@@ -60,7 +60,6 @@ public final class NodeReads implements BlockSource {
     this.volumes = volumes;
     this.store = store;
     this.tiers = tiers;
-
     this.ownDisks = new StoreSource(store, budget, fills::tierOfResident);
     Tier ssd = new Tier("own SSD", ownDisks);
     this.remembered =

@@ -94,7 +94,6 @@ public record OwnerClient(
   @Override
   public ListPage listKnown(String prefix, String startAfter, ReadScope scope)
       throws ReadException {
-
     VolumePath path = VolumePath.of(namespace, prefix);
     // For a path without a slash, only the first name was listed. It tells whether the path is an
     // object.

@@ -31,7 +31,6 @@ final class LocalRecord {
   private int checkedUnits;
 
   LocalRecord(ClusterState clusterState, IntSupplier weight, String zone, MemberAddress address) {
-
     this.clusterState = clusterState;
     this.nodeId = clusterState.nodeId();
     this.weight = weight;

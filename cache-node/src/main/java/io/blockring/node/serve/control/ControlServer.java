@@ -80,7 +80,6 @@ public final class ControlServer implements AutoCloseable {
       String host, int port, PeerAdmission admission, Limits limits, BindableService... services) {
     this.host = host;
     this.port = port;
-
     this.connections = new ConnectionLimit("control", limits.connections(), shedConnections);
     boolean needsRole = !(admission instanceof PeerAdmission.Everyone);
     this.check = new CallCheck(needsRole, connections, limits.calls());

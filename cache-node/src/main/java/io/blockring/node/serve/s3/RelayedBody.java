@@ -40,7 +40,6 @@ final class RelayedBody extends BulkInputStream {
       Uploads.@Nullable Body blocks,
       WriteProgress progress) {
     this.progress = progress;
-
     this.body = body;
     this.lastCheck = lastCheck;
     this.blocks = blocks;

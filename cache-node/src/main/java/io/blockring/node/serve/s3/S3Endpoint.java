@@ -32,34 +32,13 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
   /** The subresources of S3 that this endpoint does not implement. */
   private static final Set<String> UNSUPPORTED =
       Set.of(
-          "accelerate",
-          "acl",
-          "analytics",
-          "annotation",
-          "cors",
-          "encryption",
-          "intelligent-tiering",
-          "inventory",
-          "legal-hold",
-          "lifecycle",
-          "logging",
-          "metrics",
-          "notification",
-          "object-lock",
-          "ownershipControls",
-          "policy",
-          "policyStatus",
-          "publicAccessBlock",
-          "replication",
-          "requestPayment",
-          "restore",
-          "retention",
-          "select",
-          "session",
-          "torrent",
-          "uploadId",
-          "uploads",
-          "website");
+          """
+          accelerate acl analytics annotation cors encryption intelligent-tiering inventory
+          legal-hold lifecycle logging metrics notification object-lock ownershipControls policy
+          policyStatus publicAccessBlock replication requestPayment restore retention select
+          session torrent uploadId uploads website
+          """
+              .split("\\s+"));
 
   private final S3Settings s3;
   private final SigV4 signatures = new SigV4(InstantSource.system());
