@@ -87,7 +87,7 @@ final class Links {
   byte[] bytes(OpenObject object, ReadScope scope) throws ErrnoException {
     if (object.size() == 0 || object.size() > MAX_TARGET_BYTES) {
       throw new ErrnoException(
-          Errno.EIO,
+          Errno.EBADMSG,
           "%s has %d bytes, but a link has 1 to %d"
               .formatted(object.name().key(), object.size(), MAX_TARGET_BYTES));
     }

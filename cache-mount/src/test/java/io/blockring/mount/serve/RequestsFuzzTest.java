@@ -310,6 +310,20 @@ class RequestsFuzzTest {
   }
 
   @Test
+  void a_link_without_a_target_can_be_removed_after_it_was_read(@TempDir Path folder)
+      throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      kernel.nodes.put("latest.rclonelink", "");
+      kernel.lookUp(InodeTable.ROOT, "latest");
+      kernel.send(new FuseRequest.ReadLink(byRoot(kernel.inodes.getLast())));
+
+      kernel.send(new FuseRequest.Unlink(byRoot(InodeTable.ROOT), "latest"));
+      assertThat(kernel.nodes.keys()).isEmpty();
+    }
+  }
+
+  @Test
   void the_next_try_of_a_refused_link_replaces_the_old_one(@TempDir Path folder) throws Exception {
     try (var directory = new StagingDirectory(folder)) {
       Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
