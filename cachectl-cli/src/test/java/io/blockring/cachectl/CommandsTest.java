@@ -606,6 +606,9 @@ class CommandsTest {
     Cli.Run run = waitFrom(running.replace("/models/sd", "/models/other"), "complete");
     assertThat(run.code()).isEqualTo(3);
     assertThat(run.err()).contains("a warm-up of other files has taken the name w-1");
+    String same = running.replace("\"/models/sd\"", "\"/models/sd/\"");
+    assertThat(same).isNotEqualTo(running);
+    assertThat(waitFrom(same, "complete").code()).isZero();
   }
 
   @Test

@@ -226,6 +226,9 @@ final class WarmupRun {
       return State.DIFFERENT;
     }
     if (isListed && progress.isEmpty() && !progress.has(Outcome.REFUSED)) {
+      if (!progress.hasFailures()) {
+        progress.failure(subject(), "has no bytes; empty files and symbolic links do not count");
+      }
       return State.NOT_FOUND;
     }
     return progress.hasFailures() ? State.INCOMPLETE : success;

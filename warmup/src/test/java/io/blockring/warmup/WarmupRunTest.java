@@ -418,6 +418,7 @@ class WarmupRunTest {
     assertThat(warm("/models/new").getState()).isEqualTo(State.NOT_FOUND);
     cluster.put("/models/new/weights.rclonelink", 17);
     assertThat(warm("/models/new").getState()).isEqualTo(State.NOT_FOUND);
+    assertThat(reason(warm("/models/new"))).contains("symbolic links do not count");
     cluster.put("/models/new/blobs/weights", 1);
     assertThat(warm("/models/new").getState()).isEqualTo(State.COMPLETE);
   }

@@ -346,6 +346,7 @@ final class NameChanges {
           remove(user, volume, to, asked);
         }
         move(user, volume, link.key(), newLink, hasFile || hasLink, asked);
+        commits.endFailures(user.getUid(), volume.name(), to);
         return;
       }
       Links.requirePlain(to);

@@ -310,6 +310,23 @@ class RequestsFuzzTest {
   }
 
   @Test
+  void the_rename_of_a_link_that_succeeds_at_last_ends_its_hold(@TempDir Path folder)
+      throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      List.of("old", "tmp.rclonelink").forEach(key -> kernel.nodes.put(key, "bytes"));
+      FuseRequest.Header root = byRoot(InodeTable.ROOT);
+      for (boolean isCutOff : List.of(true, false)) {
+        kernel.nodes.isCutOff = isCutOff;
+        kernel.send(new FuseRequest.Rename(root, "tmp", root.inode(), "latest", true));
+      }
+
+      kernel.send(new FuseRequest.Unlink(root, "old"));
+      assertThat(kernel.nodes.keys()).containsOnly("latest.rclonelink");
+    }
+  }
+
+  @Test
   void a_link_without_a_target_can_be_removed_after_it_was_read(@TempDir Path folder)
       throws Exception {
     try (var directory = new StagingDirectory(folder)) {

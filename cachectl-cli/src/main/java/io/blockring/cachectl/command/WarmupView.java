@@ -10,10 +10,10 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Shows the progress and the result of warm-ups. */
 record WarmupView(Invocation invocation) {
-
   private static final Set<String> RUNNING =
       Set.of("waiting", "paused", "listing", "fetching", "checking");
 
@@ -39,8 +39,9 @@ record WarmupView(Invocation invocation) {
     return end(answer);
   }
 
-  private static List<List<String>> files(Json set) throws CommandFailure {
-    return List.of(set.texts("paths"), set.texts("include"), set.texts("exclude"));
+  private static List<Set<String>> files(Json set) throws CommandFailure {
+    var paths = set.texts("paths").stream().map(path -> path.replaceFirst("/$", "")).toList();
+    return Stream.of(paths, set.texts("include"), set.texts("exclude")).map(Set::copyOf).toList();
   }
 
   static Optional<String> staleNames(Json answer) throws CommandFailure {
@@ -56,7 +57,7 @@ record WarmupView(Invocation invocation) {
       throw new CommandFailure(
           ExitCode.NOT_FOUND,
           why.isEmpty()
-              ? "no bytes are there; a warm-up does not follow symbolic links"
+              ? "all objects were deleted meanwhile"
               : Human.oneLine(why.getFirst().text("path") + ": " + why.getFirst().text("reason")));
     }
     staleNames(answer).ifPresent(why -> invocation.err().println("warning: " + why));
