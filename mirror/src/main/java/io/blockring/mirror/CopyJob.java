@@ -5,7 +5,6 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
-import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
@@ -47,9 +46,10 @@ record CopyJob(
    *
    * @return the number of bytes that were stored; 0 when there was nothing to do
    */
-  long copy(String key) throws ReadException, OriginException, InterruptedException, IOException {
+  long copy(String key, String listedEtag)
+      throws ReadException, OriginException, InterruptedException, IOException {
     // This fetches no bytes. They come block by block, from the nearest tier that has them.
-    OpenObject object = source.cluster().open(source.volume(), key, Namespace.Intent.STAT, scope());
+    OpenObject object = source.cluster().openListed(source.volume(), key, listedEtag, scope());
     Version version = object.version();
     if (version == null) {
       throw new IOException(

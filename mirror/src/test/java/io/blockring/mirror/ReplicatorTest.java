@@ -108,6 +108,17 @@ class ReplicatorTest {
   }
 
   @Test
+  void copies_a_replaced_object_although_the_cluster_knows_only_its_old_version() throws Exception {
+    source.put("k", bytes(10, 1));
+    replicator.run();
+    ReadScope scope = ReadScope.forReader(10_000);
+    reads.known = reads.openAnew(reads.volume, "k", scope);
+    source.put("k", bytes(20, 2));
+    replicator.run();
+    assertCopied("k");
+  }
+
+  @Test
   void large_objects_go_in_parts() throws Exception {
     source.put("large", bytes(2 * PART + 5, 1));
     replicator.run();
@@ -237,6 +248,9 @@ class ReplicatorTest {
     /** What every object's size is said to be; -1: as it is. */
     private volatile long size = -1;
 
+    /** The version that the cluster still takes for current; null if it asks the source. */
+    private volatile @Nullable OpenObject known;
+
     @Override
     public List<VolumeInfo> volumes() {
       return List.of(volume);
@@ -249,6 +263,12 @@ class ReplicatorTest {
 
     @Override
     public OpenObject open(VolumeInfo volume, String key, Intent intent, ReadScope scope)
+        throws ReadException {
+      return known != null ? known : openAnew(volume, key, scope);
+    }
+
+    @Override
+    public OpenObject openAnew(VolumeInfo volume, String key, ReadScope scope)
         throws ReadException {
       try {
         ObjectMetadata found = source.head(key, scope.deadlineNanos());

@@ -56,6 +56,22 @@ public interface Namespace extends ReadAhead.Owners {
     return open(volume, key, Intent.STAT, scope);
   }
 
+  /** Opens anew what the bucket has just listed, unless the known version has the listed ETag. */
+  default OpenObject openListed(VolumeInfo volume, String key, String etag, ReadScope scope)
+      throws ReadException {
+    try {
+      OpenObject known = open(volume, key, Intent.STAT, scope);
+      if (etag.isEmpty() || etag.equals(known.etag())) {
+        return known;
+      }
+    } catch (ReadException e) {
+      if (e.kind() != ReadException.Kind.NOT_FOUND) {
+        throw e;
+      }
+    }
+    return openAnew(volume, key, scope);
+  }
+
   /**
    * Delivers {@code length} bytes from {@code offset} to the sink, in order, verified. Each commit
    * names its tier. When it throws, what was committed is right and of this version, and the rest

@@ -142,27 +142,12 @@ public record OwnerClient(
 
   @Override
   public OpenObject stat(String path, String listedEtag, ReadScope scope) throws ReadException {
+    VolumePath at = VolumePath.of(namespace, path);
     OpenObject object;
     do {
-      object = current(VolumePath.of(namespace, path), listedEtag, scope);
+      object = namespace.openListed(at.volume(), at.key(), listedEtag, scope);
     } while (object.pauseForIdentity(scope));
     return object;
-  }
-
-  private OpenObject current(VolumePath at, String listedEtag, ReadScope scope)
-      throws ReadException {
-    try {
-      OpenObject known = namespace.open(at.volume(), at.key(), Namespace.Intent.STAT, scope);
-      if (listedEtag.isEmpty() || listedEtag.equals(known.etag())) {
-        return known;
-      }
-    } catch (ReadException e) {
-      if (e.kind() != ReadException.Kind.NOT_FOUND) {
-        throw e;
-      }
-    }
-    // What was known here is older than the listing, or the object has changed since.
-    return namespace.openAnew(at.volume(), at.key(), scope);
   }
 
   @Override

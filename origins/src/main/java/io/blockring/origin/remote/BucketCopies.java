@@ -51,13 +51,18 @@ public final class BucketCopies implements Copies {
   private RangeCheck.Expected requireCopy(
       ResponseHead head, RangeCheck check, ObjectMetadata wanted) throws OriginException {
     ObjectMetadata copied = copied(bucket.metadata(head, check.objectSize()));
-    Identity identity = copied == null || copied.size() != wanted.size() ? null : copied.identity();
-    if (wanted.identity() == null || !wanted.identity().matchesCopy(identity)) {
+    if (copied == null || copied.size() != wanted.size() || !isOf(wanted.identity(), copied)) {
       String is = copied == null ? "is no copy" : "is a copy of " + copied.identity();
       String why = "%s: %s, %s was asked for".formatted(check.asked(), is, wanted.identity());
       throw new OriginException(OriginException.Kind.CHANGED, why);
     }
     return check.range(wanted);
+  }
+
+  /** A name that is known only from a listing has its ETag for an identity, and no version id. */
+  private static boolean isOf(@Nullable Identity wanted, ObjectMetadata copied) {
+    return wanted != null
+        && (wanted.matchesCopy(copied.identity()) || wanted.equals(Identity.ofEtag(copied.etag())));
   }
 
   private @Nullable ObjectMetadata copied(ObjectMetadata object) {

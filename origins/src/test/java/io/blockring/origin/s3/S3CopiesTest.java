@@ -3,6 +3,7 @@ package io.blockring.origin.s3;
 import static io.blockring.origin.s3.ScriptedBucket.answer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
@@ -17,6 +18,7 @@ import io.blockring.origin.remote.CopyMark;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -48,6 +50,22 @@ class S3CopiesTest extends ScriptedBucketTests {
       }
       assertFails(
           Kind.CHANGED, () -> otherBucket.getRange("key", WANTED, 0, 100, in(5000)), "no copy");
+    }
+  }
+
+  @Test
+  void the_copy_of_a_version_id_serves_a_name_that_only_a_listing_has_shown() throws Exception {
+    var copied = new ObjectMetadata(Identity.parse("v:7"), OBJECT.length, 0, ETAG, "");
+    var listed = new ObjectMetadata(Identity.ofEtag(ETAG), OBJECT.length, 0, ETAG, "");
+    try (Copies copies = copies("s3://far/prod", "http://far:9000")) {
+      bucket.then(marked(206, MARK.write(copied)));
+      try (Origin.Body body = copies.getRange("key", listed, 0, 100, in(5000))) {
+        assertThat(readDirect(body)).isEqualTo(slice(0, 100));
+      }
+      for (String identity : List.of("v:8", "e:\"other\"")) {
+        var other = new ObjectMetadata(Identity.parse(identity), OBJECT.length, 0, ETAG, "");
+        assertFails(Kind.CHANGED, () -> copies.getRange("key", other, 0, 100, in(5000)), "v:7");
+      }
     }
   }
 
