@@ -130,7 +130,6 @@ final class BucketDiff {
 
   /** The names of one bucket in order, with one page of them in memory. */
   private static final class Listing {
-
     /** Asks for the page after a name; empty for the first. */
     @FunctionalInterface
     interface Pages {

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -590,12 +591,10 @@ public final class Commits {
   }
 
   private static Collection<List<Move>> deletionOrder(List<Move> moves) {
+    Function<Move, Integer> wave =
+        move -> move.key.endsWith("/") ? -move.key.length() : Integer.MIN_VALUE;
     return moves.stream()
-        .collect(
-            Collectors.groupingBy(
-                move -> move.key.endsWith("/") ? -move.key.length() : Integer.MIN_VALUE,
-                TreeMap::new,
-                Collectors.toList()))
+        .collect(Collectors.groupingBy(wave, TreeMap::new, Collectors.toList()))
         .values();
   }
 

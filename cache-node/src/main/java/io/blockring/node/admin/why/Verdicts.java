@@ -97,12 +97,11 @@ final class Verdicts {
    */
   static List<ReaderVerdict> of(Map<String, Stats> byNode, long ageMillis) {
     Verdicts verdicts = new Verdicts(byNode, ageMillis);
+    var order =
+        Comparator.comparing(Verdicts::isHeldUp).thenComparingLong(ReaderVerdict::getLostMillis);
     return verdicts.clients.entrySet().stream()
         .map(client -> verdicts.judge(client.getKey(), client.getValue()))
-        .sorted(
-            Comparator.comparing(Verdicts::isHeldUp)
-                .thenComparingLong(ReaderVerdict::getLostMillis)
-                .reversed())
+        .sorted(order.reversed())
         .toList();
   }
 

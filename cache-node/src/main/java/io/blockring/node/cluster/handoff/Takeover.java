@@ -104,14 +104,11 @@ public final class Takeover {
             "block " + block.getIndex() + " with " + block.getLength() + " bytes");
       }
     }
-    Routes.Member previousOwner =
-        view.get()
-            .member(fromMember)
-            .filter(Member::isAsked)
-            .orElseThrow(
-                () -> new IllegalArgumentException("no member '" + fromMember + "' to take from"))
-            .route();
-    Offer offer = new Offer(previousOwner);
+    Member giver = view.get().member(fromMember).filter(Member::isAsked).orElse(null);
+    if (giver == null) {
+      throw new IllegalArgumentException("no member '" + fromMember + "' to take from");
+    }
+    Offer offer = new Offer(giver.route());
     try {
       offer.take(blocks);
     } catch (InterruptedException e) {
@@ -186,12 +183,12 @@ public final class Takeover {
     }
 
     private Outcome move(OfferedBlock block, VolumeId volume) throws InterruptedException {
+      BlockKey key = key(block);
+      var wanted = new BlockCopier.Block(key, volume, block.getPlacementHash(), block.getLength());
       BlockCopier.Result copy =
           copier.copyOwned(
-              new BlockCopier.Block(
-                  key(block), volume, block.getPlacementHash(), block.getLength()),
-              sink ->
-                  previousOwners.read(previousOwner, key(block), block.getLength(), sink, scope),
+              wanted,
+              sink -> previousOwners.read(previousOwner, key, block.getLength(), sink, scope),
               scope);
       return switch (copy.outcome()) {
         case STORED -> {

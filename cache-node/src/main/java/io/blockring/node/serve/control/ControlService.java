@@ -17,7 +17,6 @@ import io.blockring.wire.v1.AdmitReply;
 import io.blockring.wire.v1.AdmitRequest;
 import io.blockring.wire.v1.ControlGrpc;
 import io.blockring.wire.v1.GateRequest;
-import io.blockring.wire.v1.RingParameters;
 import io.blockring.wire.v1.StateExchange;
 import io.blockring.wire.v1.Stats;
 import io.blockring.wire.v1.StatsRequest;
@@ -91,14 +90,12 @@ public final class ControlService extends Service {
 
   private Topology topology(ClusterView view, List<VolumeInfo> infos) {
     var ring = view.ring().parameters();
-    Topology.Builder topology =
-        Topology.newBuilder()
-            .setRing(
-                RingParameters.newBuilder()
-                    .setSlotBits(ring.slotBits())
-                    .setEpsilonPpm(ring.epsilonPpm())
-                    .setSeed(ring.seed()))
-            .setRingFingerprint(view.ring().fingerprint());
+    var topology = Topology.newBuilder().setRingFingerprint(view.ring().fingerprint());
+    topology
+        .getRingBuilder()
+        .setSlotBits(ring.slotBits())
+        .setEpsilonPpm(ring.epsilonPpm())
+        .setSeed(ring.seed());
     view.members().forEach(member -> topology.addMembers(member(member)));
     for (VolumeInfo volume : infos) {
       topology.addVolumes(ControlWire.wire(volume));
