@@ -20,6 +20,7 @@ import io.blockring.node.serve.control.FakeMember;
 import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.store.StoreStatistics;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,7 +88,10 @@ class OwnerClientTest {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (_, method, _) -> answers.to(method.getName())));
+            (self, method, arguments) ->
+                method.getName().equals("openListed")
+                    ? InvocationHandler.invokeDefault(self, method, arguments)
+                    : answers.to(method.getName())));
   }
 
   private static OpenObject object(String etag) {
