@@ -105,17 +105,19 @@ final class BucketDiff {
       return true;
     }
     ObjectMetadata copied = own.head(wanted.name(), deadline());
-    boolean isCurrent =
-        copied != null
-            && copied.size() == wanted.size()
-            && (wanted.etag().isEmpty() || copied.etag().equals(wanted.etag()))
-            // A HEAD gives whole seconds, while the listings of some stores are more exact.
-            && copied.lastModifiedEpochMillis() / SECOND
-                == wanted.lastModifiedEpochMillis() / SECOND;
-    if (isCurrent) {
-      current[place] = fingerprint;
+    if (copied == null
+        || !isListed(wanted, copied.size(), copied.etag(), copied.lastModifiedEpochMillis())) {
+      return false;
     }
-    return isCurrent;
+    current[place] = fingerprint;
+    return true;
+  }
+
+  /** A HEAD gives whole seconds, and the listing of a file system has no ETags. */
+  static boolean isListed(ListPage.Entry listed, long size, String etag, long epochMillis) {
+    return size == listed.size()
+        && (listed.etag().isEmpty() || etag.equals(listed.etag()))
+        && epochMillis / SECOND == listed.lastModifiedEpochMillis() / SECOND;
   }
 
   /** Returns 64 bits that change when the object changes on either side. */

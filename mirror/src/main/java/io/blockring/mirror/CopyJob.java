@@ -2,6 +2,7 @@ package io.blockring.mirror;
 
 import io.blockring.client.flow.TokenBucket;
 import io.blockring.client.names.Digest;
+import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.Version;
 import io.blockring.client.read.ByteSink;
@@ -20,6 +21,7 @@ import java.util.HexFormat;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,14 +44,17 @@ record CopyJob(
   private static final long MAX_PART_BYTES = 64L << 20;
 
   /**
-   * Copies the current version of a key, unless the mirror's bucket has it.
+   * Copies the listed version of a key or a later one, unless the mirror's bucket has it.
    *
    * @return the number of bytes that were stored; 0 when there was nothing to do
    */
-  long copy(String key, String listedEtag)
+  long copy(ListPage.Entry listed)
       throws ReadException, OriginException, InterruptedException, IOException {
+    String key = listed.name();
+    Predicate<OpenObject> isListed =
+        one -> BucketDiff.isListed(listed, one.size(), one.etag(), one.lastModifiedEpochMillis());
     // This fetches no bytes. They come block by block, from the nearest tier that has them.
-    OpenObject object = source.cluster().openListed(source.volume(), key, listedEtag, scope());
+    OpenObject object = source.cluster().openListed(source.volume(), key, isListed, scope());
     Version version = object.version();
     if (version == null) {
       throw new IOException(

@@ -186,7 +186,7 @@ public final class Replicator implements AutoCloseable {
 
   private void copy(ListPage.Entry object) throws InterruptedException {
     try {
-      long bytes = job.copy(object.name(), object.etag());
+      long bytes = job.copy(object);
       settled(object, bytes > 0 || object.size() == 0);
     } catch (ReadException | OriginException | IOException e) {
       failed(String.valueOf(e.getMessage()));

@@ -54,6 +54,9 @@ final class FakeBucket implements Origin, Copies {
   /** The MD5 that the bucket reports for every object; empty for none. */
   volatile String md5 = "";
 
+  /** The listing of a file system has none. */
+  volatile boolean listsEtags = true;
+
   private int versions;
 
   synchronized ObjectMetadata put(String key, byte[] bytes) {
@@ -207,7 +210,7 @@ final class FakeBucket implements Origin, Copies {
                           e.getKey(),
                           false,
                           e.getValue().bytes.length,
-                          e.getValue().metadata.etag(),
+                          listsEtags ? e.getValue().metadata.etag() : "",
                           e.getValue().metadata.lastModifiedEpochMillis()))
                   .toList();
           return new ListPage(page, page.size() < rest.size() ? page.getLast().name() : "");

@@ -31,6 +31,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 class ReplicatorTest {
@@ -107,13 +109,16 @@ class ReplicatorTest {
     assertThat(bucket.asked).containsExactly("LIST ");
   }
 
-  @Test
-  void copies_a_replaced_object_although_the_cluster_knows_only_its_old_version() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"true, 20", "false, 20", "false, 10"})
+  void copies_a_replaced_object_although_the_cluster_knows_only_its_old_version(
+      boolean listsEtags, int newSize) throws Exception {
+    source.listsEtags = listsEtags;
     source.put("k", bytes(10, 1));
     replicator.run();
     ReadScope scope = ReadScope.forReader(10_000);
     reads.known = reads.openAnew(reads.volume, "k", scope);
-    source.put("k", bytes(20, 2));
+    source.put("k", bytes(newSize, 2));
     replicator.run();
     assertCopied("k");
   }

@@ -4,6 +4,7 @@ import io.blockring.client.names.ListPage;
 import io.blockring.client.names.VolumeInfo;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,12 +57,13 @@ public interface Namespace extends ReadAhead.Owners {
     return open(volume, key, Intent.STAT, scope);
   }
 
-  /** Opens anew what the bucket has just listed, unless the known version has the listed ETag. */
-  default OpenObject openListed(VolumeInfo volume, String key, String etag, ReadScope scope)
+  /** Opens anew what the bucket has just listed, unless the known version is the listed one. */
+  default OpenObject openListed(
+      VolumeInfo volume, String key, Predicate<OpenObject> isListed, ReadScope scope)
       throws ReadException {
     try {
       OpenObject known = open(volume, key, Intent.STAT, scope);
-      if (etag.isEmpty() || etag.equals(known.etag())) {
+      if (isListed.test(known)) {
         return known;
       }
     } catch (ReadException e) {

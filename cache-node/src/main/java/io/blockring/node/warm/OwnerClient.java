@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
@@ -143,9 +144,10 @@ public record OwnerClient(
   @Override
   public OpenObject stat(String path, String listedEtag, ReadScope scope) throws ReadException {
     VolumePath at = VolumePath.of(namespace, path);
+    Predicate<OpenObject> isListed = one -> listedEtag.isEmpty() || listedEtag.equals(one.etag());
     OpenObject object;
     do {
-      object = namespace.openListed(at.volume(), at.key(), listedEtag, scope);
+      object = namespace.openListed(at.volume(), at.key(), isListed, scope);
     } while (object.pauseForIdentity(scope));
     return object;
   }
