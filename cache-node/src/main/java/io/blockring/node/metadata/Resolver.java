@@ -521,7 +521,7 @@ public final class Resolver {
         stale = stale.stream().takeWhile(page -> !page.listed().isNever()).toList();
       } else {
         Fact fact = known.first().fact(name);
-        if (fact == null) {
+        if (fact == null || fact.trust() == Fact.Trust.QUESTIONED) {
           stale = copied();
         } else if (!MetadataClient.serves(fact, needsDetails)
             || isOnlyUnlisted(fact)

@@ -4,15 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.blockring.client.flow.Breaker;
 import io.blockring.client.metadata.Folder;
 import io.blockring.client.metadata.MetadataClient;
+import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectMetadata;
 import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.OpenObject;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
+import io.blockring.mirror.LocalBucket;
+import io.blockring.origin.Copies;
 import io.blockring.wire.v1.WriteMark.Outcome;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -212,6 +218,22 @@ class OneTruthTest {
     assertThat(caches.open(0, "k")).isOne();
 
     assertThat(caches.open(0, "k")).isEqualTo(2);
+  }
+
+  @Test
+  void an_event_for_an_unknown_name_leaves_its_copy_to_a_mirror_in_an_outage() throws Exception {
+    var copy = new ObjectMetadata(Identity.ofEtag("\"7\""), 7, 0, "\"7\"", "");
+    Class<?>[] type = {Copies.class};
+    var copies = (Copies) Proxy.newProxyInstance(type[0].getClassLoader(), type, (_, _, _) -> copy);
+    Duration wait = Duration.ofMinutes(1);
+    start(0, "freshness", "immutable");
+    caches.localBucket =
+        new LocalBucket(copies, new Breaker(1, wait, wait, () -> 0), wait, 1, () -> 0);
+    caches.add(1);
+    caches.nodes.getFirst().cache.question(List.of(new ObjectName(caches.volume.id(), "k")));
+    caches.beginOutage();
+
+    assertThat(caches.open(0, "k")).isEqualTo(7);
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.blockring.client.read.OriginException;
 import io.blockring.client.read.ReadException;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TrafficClass;
+import io.blockring.mirror.LocalBucket;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterRoutes;
@@ -74,6 +75,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
@@ -103,6 +105,7 @@ final class TestedCaches implements AutoCloseable {
   volatile long maxBytes = 1L << 30;
   volatile int maxPagesInShard = PageHandoff.MAX_PAGES_IN_SHARD;
   volatile long clockAheadMillis;
+  volatile @Nullable LocalBucket localBucket;
   volatile List<ControlAddress> moreSeeds = List.of();
 
   /** The methods of the names service that were called. */
@@ -290,7 +293,8 @@ final class TestedCaches implements AutoCloseable {
               WAIT,
               settings.staleIfError(),
               nanos::get);
-      volumes = new VolumeTable(List.of(new Volume(volume, settings, bucket, null, null, health)));
+      volumes =
+          new VolumeTable(List.of(new Volume(volume, settings, bucket, null, localBucket, health)));
       control.answerSelf(blocks);
       cache = newCache();
       server = newServer(0);
