@@ -14,7 +14,6 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.tree.Children;
 import io.blockring.mount.tree.Inode;
-import io.blockring.mount.tree.Stamp;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -30,7 +29,7 @@ final class Links {
   private final Lookups lookups;
 
   /** The kernel asks for a target each time that a path leads through the link. */
-  private final Cache<Inode.File, byte[]> targets = Caches.bounded(MAX_TARGETS);
+  private final Cache<OpenObject, byte[]> targets = Caches.bounded(MAX_TARGETS);
 
   Links(Lookups lookups) {
     this.lookups = lookups;
@@ -58,20 +57,21 @@ final class Links {
     }
   }
 
-  /** Returns a link's target. A link that was replaced since its look-up may give the new one. */
+  /** Returns the target of a link's current version, also if the kernel has kept an older one. */
   ByteBuffer read(Inode inode, ReadScope scope) throws ErrnoException {
     if (!(inode instanceof Inode.File link) || !Children.isLink(link.key())) {
       throw new ErrnoException(Errno.EINVAL, "inode " + inode.id() + " is no link");
     }
     Retry retry = ErrnoException.pauses(scope);
-    byte[] target = targets.getIfPresent(link);
-    while (target == null) {
+    while (true) {
       try {
         OpenObject object = lookups.open(link, Namespace.Intent.READ, scope);
-        target = bytes(object, scope);
-        if (link.stamp().matches(Stamp.of(object))) {
-          targets.put(link, target);
+        byte[] target = targets.getIfPresent(object);
+        if (target == null) {
+          target = bytes(object, scope);
+          targets.put(object, target);
         }
+        return ByteBuffer.wrap(target);
       } catch (ErrnoException e) {
         if (e.errno() == Errno.ENOENT) { // The kernel looks again, and may find a file.
           throw new ErrnoException(Errno.ESTALE, link.key() + " was deleted");
@@ -81,7 +81,6 @@ final class Links {
         }
       }
     }
-    return ByteBuffer.wrap(target);
   }
 
   byte[] bytes(OpenObject object, ReadScope scope) throws ErrnoException {

@@ -394,6 +394,18 @@ class NamesTest {
   }
 
   @Test
+  void a_link_whose_name_the_kernel_has_kept_leads_to_its_new_target() throws Exception {
+    cluster.put("latest.rclonelink", 6, "1");
+    long link = find("latest");
+    for (String version : List.of("1", "2")) {
+      cluster.put("latest.rclonelink", 6, version);
+      pass(30);
+      ByteBuffer target = kernel.ask(new FuseRequest.ReadLink(kernel.header(link))).bytes();
+      assertThat(target.get(5)).isEqualTo(FakeCluster.at('"' + version + '"', 5));
+    }
+  }
+
+  @Test
   void a_file_or_a_folder_hides_a_link() throws Exception {
     for (String key : List.of(".rclonelink", "d.rclonelink", "d/f", "f", "f.a", "f.rclonelink")) {
       cluster.put(key, 1, "1");
