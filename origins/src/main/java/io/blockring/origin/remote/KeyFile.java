@@ -9,11 +9,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The credentials in the file of {@code credentials.file}. The file is read again every few
- * seconds, so that they can be rotated. Safe for many threads.
+ * The credentials in the file of {@code credentials.file}. The file is read again after a second,
+ * so that they can be rotated. Safe for many threads.
  */
 public final class KeyFile<T> {
-  public static final Duration INTERVAL = Duration.ofSeconds(10);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   /** Turns the file's text into credentials. It runs only when the text has changed. */
   public interface Parser<T> {

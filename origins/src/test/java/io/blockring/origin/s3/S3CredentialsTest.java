@@ -10,7 +10,6 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginCounters;
 import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
-import io.blockring.origin.remote.KeyFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -18,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Objects;
@@ -177,7 +177,7 @@ class S3CredentialsTest {
 
     Files.writeString(file, "AKIANEW\n" + SECRET + "\ntoken");
     assertThat(keys.resolveCredentials().accessKeyId()).isEqualTo("AKIAOLD");
-    now.addAndGet(KeyFile.INTERVAL.toNanos());
+    now.addAndGet(Duration.ofSeconds(2).toNanos()); // security.md revokes the old key after 5 s.
 
     AwsCredentials renewed = keys.resolveCredentials();
     assertThat(renewed.accessKeyId()).isEqualTo("AKIANEW");
