@@ -1391,6 +1391,7 @@ paths:
                 spareBytes: 0
                 excusedNodes: []
                 hasStaleNames: false
+                links: 0
                 objects: {total: 0, resident: 0, fetched: 0, failed: 0}
                 bytes: {total: 0, resident: 0, fetched: 0, failed: 0}
                 failures: 0
@@ -1432,6 +1433,7 @@ paths:
                     spareBytes: 1099301502976
                     excusedNodes: []
                     hasStaleNames: false
+                    links: 0
                     objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                     bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                     failures: 1
@@ -1534,6 +1536,7 @@ paths:
                 spareBytes: 1099301502976
                 excusedNodes: []
                 hasStaleNames: false
+                links: 0
                 objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                 bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                 failures: 1
@@ -1571,6 +1574,7 @@ paths:
                 spareBytes: 1099301502976
                 excusedNodes: []
                 hasStaleNames: false
+                links: 0
                 objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                 bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                 failures: 1
@@ -1609,6 +1613,7 @@ paths:
                 spareBytes: 1099301502976
                 excusedNodes: []
                 hasStaleNames: false
+                links: 0
                 objects: {total: 10, resident: 4, fetched: 3, failed: 1}
                 bytes: {total: 419430400, resident: 167772160, fetched: 125829120, failed: 4194304}
                 failures: 1
@@ -1668,6 +1673,7 @@ paths:
                 spareBytes: 0
                 excusedNodes: []
                 hasStaleNames: false
+                links: 0
                 objects: {total: 10, resident: 10, fetched: 0, failed: 0}
                 bytes: {total: 419430400, resident: 419430400, fetched: 0, failed: 0}
                 failures: 0
@@ -2326,6 +2332,7 @@ components:
             | `disk_down` | node | it stayed suspect, or is not mounted any more: its blocks are misses and its files closed until it is back |
             | `disk_full` | node | the file system of a disk has no space, or less than `freeSpaceFloor`; the message names the disk |
             | `no_quorum` | node | a volume is writable, and the node has had no majority of votes for 20 s: it asks the bucket for each name of that volume |
+            | `keys_outdated` | node | its `security.keysFile` has changed and cannot be used, so the old keys stay valid: the node's log names the mistake |
             | `node_slow` | node | it is alive, but has failed requests or answered much more slowly than other nodes for 10 s: its peers ask it last |
             | `volume_not_open` | volume | declared, and one node cannot open it: the message says which and why; it tries again every 5 s |
             | `volume_shadowed` | volume | a node's own settings have a volume of this name, which wins there, and differs from the declared one |
@@ -2637,7 +2644,7 @@ components:
       type: object
       required:
         [set, node, state, isListed, startedEpochMillis, elapsedMillis, objects, bytes, failures, firstFailures, checkedEpochMillis,
-         etaMillis, neededBytes, spareBytes, excusedNodes, hasStaleNames]
+         etaMillis, neededBytes, spareBytes, excusedNodes, hasStaleNames, links]
       properties:
         set: {$ref: '#/components/schemas/WarmSet'}
         node: {type: string, description: 'The node that runs it, or ran it last; empty before.'}
@@ -2683,6 +2690,10 @@ components:
         hasStaleNames:
           type: boolean
           description: The origin did not list a path, so its last known names were used. A newer upload is not counted.
+        links:
+          type: integer
+          format: int64
+          description: How many of the objects are symbolic links. Their targets count only if they belong to the set too.
         excusedNodes:
           type: array
           items: {type: string}

@@ -146,6 +146,16 @@ class ClusterTest(unittest.TestCase):
                 call("/data/any")
             self.assertIn("a new upload to /data/any is not counted", log.output[0])
 
+    def test_each_call_warns_of_links_and_takes_none_for_a_model(self):
+        path = folder("linked")
+        Path(f"{HOME}{path}/weights.rclonelink").write_text("../blobs/weights")
+        for call in (cluster().warm, cluster().residency, cluster().wait):
+            with self.subTest(call=call.__name__):
+                with self.assertLogs("blockring") as log:
+                    call(path)
+                self.assertIn(f"symbolic links in {path} were not followed", log.output[0])
+                self.assertRaisesRegex(NotFound, "no bytes are at", call, path, include="*.rclonelink")
+
     def test_a_wait_that_gives_up_in_an_outage_names_the_bucket(self):
         data = {"total": 2, "resident": 1, "fetched": 0}
         run = {"state": "fits", "bytes": data, "objects": data, "etaMillis": 0, "hasStaleNames": True}

@@ -62,7 +62,7 @@ class Cluster:
                     raise NotWarm(f"the warm-up {name} was removed or replaced before its end was seen") from None
                 bar.show(run["state"], run)
         if run["state"] == "not_found":
-            raise NotFound(f"no file is at or below {', '.join(map(os.fspath, paths))}")
+            raise NotFound(f"no bytes are at or below {', '.join(map(os.fspath, paths))}")
         if run["state"] != "complete":
             end = f"is still {run['state']} after {timeout:g} s" if run["state"] in RUNNING else f"ended {run['state']}"
             raise NotWarm(f"the warm-up {name} {end} ({residency_of(run)}){_reason(run)}{silence}")
@@ -136,8 +136,11 @@ def _patterns(patterns: Sequence[str]) -> list[str]:
 
 
 def _result(run: Json, path: StrPath) -> Residency:
+    log = logging.getLogger("blockring")
     if run.get("hasStaleNames"):
-        logging.getLogger("blockring").warning("the bucket did not answer, so a new upload to %s is not counted", path)
+        log.warning("the bucket did not answer, so a new upload to %s is not counted", path)
+    if run.get("links"):
+        log.warning("symbolic links in %s were not followed, so a target elsewhere is not counted", path)
     return residency_of(run)
 
 

@@ -740,6 +740,8 @@ class CommandsTest {
         node.example("GET /api/v1/warmups/w-1")
             .replace("\"hasStaleNames\": false", "\"hasStaleNames\": true");
     assertThat(waitFrom(stale, "complete").err()).contains("a new upload is not counted");
+    String linked = node.example("GET /api/v1/warmups/w-1").replace("\"links\": 0", "\"links\": 2");
+    assertThat(waitFrom(linked, "complete").err()).contains("symbolic links were not followed");
   }
 
   @Test
@@ -747,12 +749,13 @@ class CommandsTest {
     String one =
         node.example("GET /api/v1/warmups/w-1")
             .replaceFirst("(\"freshness\": ?\")", "$1immutable")
+            .replaceFirst("(\"schedule\": ?\")[^\"]*", "$1@daily")
             .replaceFirst("(\"pin\": ?)\\w+", "$1true")
             .replaceFirst("(\"keep\": ?)\\w+", "$1false");
     node.script("GET /api/v1/warmups", Reply.json("{\"warmups\":[" + one + "]}"));
     node.script("GET /api/v1/warmups/w-1/history", Reply.json("{\"runs\":[" + one + "]}"));
     assertThat(cli.run("warmup", "list").out())
-        .contains("CHECKED", "OPTIONS", "pin immutable")
+        .contains("CHECKED", "OPTIONS", "pin schedule immutable")
         .containsPattern("w-1   gpu-01  fetching .* ago");
     assertThat(cli.run("warmup", "show", "w-1").out()).contains("vae.safetensors: the bucket");
     for (String action : List.of("pause", "resume", "cancel")) {

@@ -62,11 +62,10 @@ public interface WarmSetRecords {
   default void reportCheck(WarmSetEntry entry, String owners, Warmup check) {
     edit(
         entry,
-        before ->
-            before.toBuilder()
-                .setFound(corrected(before.getFound(), check))
-                .setFoundOwners(owners)
-                .build());
+        before -> {
+          Warmup found = corrected(before.getFound(), check);
+          return before.toBuilder().setFound(found).setFoundOwners(owners).build();
+        });
   }
 
   private static Warmup corrected(Warmup before, Warmup check) {
@@ -75,6 +74,7 @@ public interface WarmSetRecords {
             .setObjects(check.getObjects().toBuilder().setFetched(before.getObjects().getFetched()))
             .setBytes(check.getBytes().toBuilder().setFetched(before.getBytes().getFetched()))
             .setHasStaleNames(check.getHasStaleNames())
+            .setLinks(check.getLinks())
             .setNeededBytes(check.getNeededBytes())
             .setSpareBytes(check.getSpareBytes())
             .setCheckedEpochMillis(check.getCheckedEpochMillis());

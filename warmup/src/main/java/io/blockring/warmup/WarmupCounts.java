@@ -18,7 +18,7 @@ import java.util.Set;
  */
 final class WarmupCounts {
   private static final int MAX_FAILURES = 10;
-  private static final int MAX_REASON = 300;
+  private static final int MAX_REASON_CHARS = 300;
 
   /** A count of objects or of bytes. */
   private static final class Count {
@@ -88,6 +88,9 @@ final class WarmupCounts {
   private long failures;
 
   @GuardedBy("this")
+  private long links;
+
+  @GuardedBy("this")
   private long linkBytes;
 
   @GuardedBy("this")
@@ -102,6 +105,7 @@ final class WarmupCounts {
     bytes.beginPass();
     firstFailures.clear();
     failures = 0;
+    links = 0;
     linkBytes = 0;
     seen.clear();
     isPassOver = false;
@@ -119,7 +123,10 @@ final class WarmupCounts {
 
   /** Adds a listed object to the totals, or corrects the totals for one that has changed. */
   synchronized void found(ListPage.Entry listed, int moreObjects, long moreBytes) {
-    linkBytes += listed.name().endsWith(ObjectName.LINK_SUFFIX) ? moreBytes : 0;
+    if (listed.name().endsWith(ObjectName.LINK_SUFFIX)) {
+      links += moreObjects;
+      linkBytes += moreBytes;
+    }
     objects.total += moreObjects;
     bytes.total += moreBytes;
   }
@@ -134,7 +141,10 @@ final class WarmupCounts {
   synchronized void failure(String path, String reason) {
     failures++;
     if (firstFailures.size() < MAX_FAILURES) {
-      String brief = reason.length() <= MAX_REASON ? reason : reason.substring(0, MAX_REASON) + "…";
+      String brief =
+          reason.length() <= MAX_REASON_CHARS
+              ? reason
+              : reason.substring(0, MAX_REASON_CHARS) + "…";
       firstFailures.add(WarmupFailure.newBuilder().setPath(path).setReason(brief).build());
     }
   }
@@ -168,6 +178,7 @@ final class WarmupCounts {
     warmup
         .setObjects(objects.shown(isPassOver, isRetried))
         .setBytes(bytes.shown(isPassOver, isRetried))
+        .setLinks(links)
         .setFailures(isRetried ? 0 : failures)
         .addAllFirstFailures(firstFailures);
   }

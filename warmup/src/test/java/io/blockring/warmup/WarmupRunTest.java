@@ -424,6 +424,14 @@ class WarmupRunTest {
   }
 
   @Test
+  void a_run_counts_each_link_once_although_it_makes_several_passes() {
+    cluster.put("/models/new/config.json", 100);
+    cluster.put("/models/new/weights.rclonelink", 17);
+
+    assertThat(warm("/models/new").getLinks()).isEqualTo(1);
+  }
+
+  @Test
   void an_object_without_identity_is_incomplete() {
     cluster.putWeak("/models/sd/weak");
 

@@ -187,9 +187,10 @@ final class GateCommand extends Subcommand {
     String amounts = "%s is %d %% resident, %s of %s".formatted(path, percent, resident, total);
     List<Json> failures = answer.objects("firstFailures");
     String why = failures.isEmpty() ? "" : ": " + failures.getFirst().text("reason");
-    String stale = WarmupView.staleNames(answer).map(names -> "; " + names).orElse("");
+    String warnings =
+        WarmupView.warnings(answer).stream().map("; "::concat).reduce("", String::concat);
     return switch (answer.text("state")) {
-      case "complete" -> "open: " + amounts + stale + excused(answer);
+      case "complete" -> "open: " + amounts + warnings + excused(answer);
       case "fits" -> "closed: " + amounts + "; a warm-up has to fetch the rest";
       case "does_not_fit" -> "closed: " + amounts + "; the rest does not fit" + why;
       case "not_found" -> "closed: no bytes are at or below " + path;

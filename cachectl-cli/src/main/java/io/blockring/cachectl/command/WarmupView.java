@@ -7,8 +7,8 @@ import io.blockring.cachectl.admin.Json;
 import io.blockring.cachectl.admin.Request;
 import io.blockring.client.units.Human;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -44,10 +44,16 @@ record WarmupView(Invocation invocation) {
     return Stream.of(paths, set.texts("include"), set.texts("exclude")).map(Set::copyOf).toList();
   }
 
-  static Optional<String> staleNames(Json answer) throws CommandFailure {
-    return answer.has("hasStaleNames") && answer.flag("hasStaleNames")
-        ? Optional.of("the bucket did not answer, so a new upload is not counted")
-        : Optional.empty();
+  /** Says what a result may have left out. Older nodes send neither field. */
+  static List<String> warnings(Json answer) throws CommandFailure {
+    List<String> warnings = new ArrayList<>();
+    if (answer.has("hasStaleNames") && answer.flag("hasStaleNames")) {
+      warnings.add("the bucket did not answer, so a new upload is not counted");
+    }
+    if (answer.has("links") && answer.number("links") > 0) {
+      warnings.add("symbolic links were not followed, so a target elsewhere is not counted");
+    }
+    return warnings;
   }
 
   /** Shows the end, and returns the exit status. */
@@ -60,7 +66,7 @@ record WarmupView(Invocation invocation) {
               ? "all objects were deleted meanwhile"
               : Human.oneLine(why.getFirst().text("path") + ": " + why.getFirst().text("reason")));
     }
-    staleNames(answer).ifPresent(why -> invocation.err().println("warning: " + why));
+    warnings(answer).forEach(why -> invocation.err().println("warning: " + why));
     invocation.print(answer, this::printEnd);
     return switch (answer.text("state")) {
       case "complete", "fits", "verified" -> ExitCode.OK;
@@ -140,6 +146,7 @@ record WarmupView(Invocation invocation) {
   /** Names what lasts until the warm-up is removed. */
   private static String options(Json set) throws CommandFailure {
     String flags = (set.flag("pin") ? "pin " : "") + (set.flag("keep") ? "keep " : "");
-    return Human.orDash((flags + set.text("freshness")).strip());
+    String schedule = set.text("schedule").isEmpty() ? "" : "schedule ";
+    return Human.orDash((flags + schedule + set.text("freshness")).strip());
   }
 }
