@@ -29,6 +29,7 @@ const CAUSES = {
   peers_unreachable: ['Other servers have never answered', 'Check the firewalls, `cluster.join`, `cluster.name` and the certificates.'],
   no_owners: ['No node has weight', 'All reads go to the bucket. Undrain a node, or give one a weight.'],
   no_quorum: ['Too few nodes vote on writes', 'Bring the missing nodes back, or remove those that are lost.'],
+  keys_outdated: ['A node still uses its old keys', 'Mend its `keys.yaml`. The node’s log names the mistake.'],
   pool_full: ['Requests wait for their turn', 'Slow down the client that the details name, or spread readers over more nodes.'],
   reads_failing: ['Reads fail', 'The details have the last error. Run the doctor under Diagnose if it goes on.'],
   mount_failing: ['A mount gave a program an error', 'The details have the last error, and the mount’s log on that host has all.'],

@@ -1,5 +1,6 @@
 package io.blockring.node;
 
+import io.blockring.client.credentials.WatchedFiles;
 import io.blockring.client.flow.Permits;
 import io.blockring.client.read.Namespace;
 import io.blockring.client.read.ReadException;
@@ -53,6 +54,7 @@ import io.blockring.wire.v1.Problem;
 import io.blockring.wire.v1.StatsRequest;
 import io.blockring.wire.v1.StatsSample;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -137,6 +139,7 @@ final class AdminParts {
                 kind -> kind != ReadException.Kind.NOT_FOUND && kind != ReadException.Kind.CHANGED)
             .mapToLong(reads::failures)
             .sum();
+    long failedWrites = writes.ofMounts.count(Outcome.FAILED) + writes.ofS3.count(Outcome.FAILED);
     return StatsSample.newBuilder()
         .setEpochMillis(epochMillis)
         .setDeliveredBytes(bytes.forReaders(TierName.values()))
@@ -159,22 +162,12 @@ final class AdminParts {
         .setWrites(writes.ofMounts.count() + writes.ofS3.count())
         .setWriteMicros(writes.ofMounts.micros.sum() + writes.ofS3.micros.sum())
         .setWrittenBytes(writes.ofMounts.bytes.sum() + writes.ofS3.bytes.sum())
-        .setFailedWrites(
-            writes.ofMounts.count(Outcome.FAILED)
-                + writes.ofS3.count(Outcome.FAILED)
-                + mounts.writeErrors.sum())
+        .setFailedWrites(failedWrites + mounts.writeErrors.sum())
         .setUnsavedFiles(unsaved.sum(one -> one.getPending() + one.getSetAside()))
         .setHubRequests(hub.count())
         .setHubMicros(hub.micros.sum())
         .setFailedHubRequests(hub.count(Outcome.FAILED))
         .build();
-  }
-
-  private List<Problem> lackOfVotes() {
-    return Stream.ofNullable(node.metadata.quorum.trouble())
-        .map(why -> "each read of a writable volume asks the bucket, because " + why)
-        .map(message -> Problems.degraded("no_quorum", node.nodeId, message))
-        .toList();
   }
 
   private LocalProblems problems() {
@@ -186,17 +179,28 @@ final class AdminParts {
             at -> node.volumes.all().stream().anyMatch(one -> one.health().hasRecoveredSince(at)),
             node.budgets::spent,
             node.peers.health(),
-            () ->
-                Stream.of(
-                        node.liveVolumes.problems(),
-                        mounts.problems(),
-                        fullPools(),
-                        lackOfVotes(),
-                        OverBudget.problems(node.metadataCounters.overBudget()))
-                    .flatMap(List::stream)
-                    .toList());
+            this::problemsOfParts);
     node.cluster.onChange(view -> problems.follow(view.members(), System.nanoTime()));
     return problems;
+  }
+
+  private List<Problem> problemsOfParts() {
+    List<Problem> all = new ArrayList<>(node.liveVolumes.problems());
+    all.addAll(mounts.problems());
+    Stream<String> ofPools = shortages.stream().flatMap(one -> Stream.ofNullable(one.get()));
+    Stream.concat(ofPools, node.budgets.shortages())
+        .forEach(message -> all.add(Problems.degraded("pool_full", node.nodeId, message)));
+    String why = node.metadata.quorum.trouble();
+    if (why != null) {
+      String message = "each read of a writable volume asks the bucket, because " + why;
+      all.add(Problems.degraded("no_quorum", node.nodeId, message));
+    }
+    if (node.security.keys() instanceof WatchedFiles<?> file && file.isOutdated()) {
+      String message = "security.keysFile cannot be used, so its old keys stay; the log says why";
+      all.add(Problems.degraded("keys_outdated", node.nodeId, message));
+    }
+    all.addAll(OverBudget.problems(node.metadataCounters.overBudget()));
+    return all;
   }
 
   /** Shows the pools of a port in metrics, and in status who holds a full one. */
@@ -208,14 +212,6 @@ final class AdminParts {
   private void watch(Permits pool) {
     shortages.add(pool::shortage);
     NodeMeters.pool(node.metrics, pool);
-  }
-
-  private List<Problem> fullPools() {
-    return Stream.concat(
-            shortages.stream().flatMap(shortage -> Stream.ofNullable(shortage.get())),
-            node.budgets.shortages())
-        .map(message -> Problems.degraded("pool_full", node.nodeId, message))
-        .toList();
   }
 
   /** Returns what this node examines for {@code cachectl doctor}. */
@@ -249,14 +245,15 @@ final class AdminParts {
     AuditHandler audit =
         new AuditHandler(
             gatherer, query -> (other, left) -> node.control.audit(other.control(), query, left));
-    RingHandler ring = new RingHandler(cluster, gatherer, node.handoff.usualRate());
+    RingHandler ring =
+        new RingHandler(cluster, gatherer, node.handoff.usualRate(), node.metadata.quorum::needs);
     List<Supplier<List<Problem>>> problems =
         List.of(node.mirrors::problems, node.warmups::problems, unsaved::problems);
     String name = settings.cluster().name();
     return Stream.of(
             new StatusHandler(name, cluster, gatherer, history::now, problems, System.nanoTime())
                 .routes(),
-            new NodesHandler(cluster, gatherer, ring, node.metadata.quorum::needs).routes(),
+            new NodesHandler(cluster, gatherer, ring).routes(),
             ring.routes(),
             List.of(StatusHandler.forgetting(unsaved), events.route()),
             List.of(doctor.route(), audit.route(), AdminServer.readiness(isReady)),

@@ -35,8 +35,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
   private List<Map<String, Object>> stamps;
 
   // Why those files are not in use, or null when they are.
-  @GuardedBy("this")
-  private @Nullable String problem;
+  private volatile @Nullable String problem;
 
   /** Creates a value that changes only when {@link #look} is called. */
   WatchedFiles(List<Path> files, CallableOp<T, IOException> reader) throws IOException {
@@ -72,6 +71,11 @@ public final class WatchedFiles<T> implements Supplier<T> {
   @Override
   public T get() {
     return value;
+  }
+
+  /** Whether the files have changed and cannot be used, so that the old value stays. */
+  public boolean isOutdated() {
+    return problem != null;
   }
 
   synchronized void look() {

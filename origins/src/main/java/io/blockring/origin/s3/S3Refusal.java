@@ -27,7 +27,7 @@ final class S3Refusal extends StoreRefusal {
           "AllAccessDisabled",
           "AuthorizationHeaderMalformed",
           "RequestTimeTooSkewed");
-  private static final Set<String> BAD_CREDENTIALS =
+  static final Set<String> BAD_CREDENTIALS =
       Set.of(
           "ExpiredToken",
           "InvalidAccessKeyId",

@@ -74,6 +74,11 @@ public record S3Relay(S3Connection connection) {
     return HexFormat.of().toHexDigits(RANDOM.nextLong());
   }
 
+  /** Whether an error code says that the bucket refuses the key with which this node has signed. */
+  public static boolean isOfCredentials(String code) {
+    return S3Refusal.BAD_CREDENTIALS.contains(code);
+  }
+
   /**
    * Sends a request and waits for the whole answer.
    *

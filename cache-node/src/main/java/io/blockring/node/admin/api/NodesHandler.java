@@ -22,16 +22,15 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
  * The members of the cluster, and what operators change about them.
  *
- * @param ring says whether the pinned blocks have room after a change
+ * @param ring says whether saves work and pinned blocks have room after a change
  */
-public record NodesHandler(
-    Cluster cluster, Gatherer gatherer, RingHandler ring, Predicate<String> writesNeed) {
+public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring) {
   public List<Route> routes() {
     return List.of(
         Route.of("GET", "nodes", call -> Map.of("nodes", nodesFor(call))),
@@ -140,11 +139,9 @@ public record NodesHandler(
             : 0;
     boolean isForced = fields.flag("force", false);
     Member member = drainable(member(call));
-    if (!isForced && writesNeed.test(member.id())) {
-      throw RingHandler.refusedUnlessForced(
-          "no save would work without "
-              + member.id()
-              + ". Start or remove the nodes that are down");
+    Optional<String> refusal = ring.refusalToDrain(List.of(member.id()));
+    if (!isForced && refusal.isPresent()) {
+      throw RingHandler.refusedUnlessForced(refusal.get());
     }
     reweigh(member, 0, isForced, its -> its.setDraining(true).setDrainRateBytes(rate));
     return handoff(member.id());

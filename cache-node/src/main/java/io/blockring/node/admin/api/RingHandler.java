@@ -20,8 +20,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.roaringbitmap.RoaringBitmap;
 
@@ -29,8 +31,12 @@ import org.roaringbitmap.RoaringBitmap;
  * Shows the ring as it is, and as it would be after a change of its members.
  *
  * @param rateBytes the bytes per second that a forecast assumes for a member that names no rate
+ * @param writesNeed accepts the ids of the members without whose vote no save would work
  */
-public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
+public record RingHandler(
+    Cluster cluster, Gatherer gatherer, long rateBytes, Predicate<String> writesNeed) {
+  private static final String NO_SAVES =
+      "no save would work without %s. Start or remove the nodes that are down";
 
   public List<Route> routes() {
     return List.of(
@@ -112,7 +118,14 @@ public record RingHandler(Cluster cluster, Gatherer gatherer, long rateBytes) {
       }
       members.put(added.id(), added);
     }
-    return plan(view, members);
+    RingPlan.Builder plan = plan(view, members).toBuilder();
+    refusalToDrain(items(call, "drain")).ifPresent(plan::setRefusal);
+    return plan.build();
+  }
+
+  /** Returns why one of these members must not be stopped now. */
+  Optional<String> refusalToDrain(List<String> ids) {
+    return ids.stream().filter(writesNeed).findFirst().map(NO_SAVES::formatted);
   }
 
   /** Reads the members' records, because the ring in use may be half a second behind them. */

@@ -185,6 +185,10 @@ final class Write {
       if (addsCondition && (answer.status() == 409 || answer.status() == 412)) {
         throw unavailable("Nothing was written: another writer has just made this folder");
       }
+      String code = answer.document().text("Code");
+      if (S3Relay.isOfCredentials(code)) {
+        throw unavailable("Nothing was written: the bucket refuses the node's key with " + code);
+      }
       if (isCached && answer.isSuccess()) {
         cache(answer, document);
       }
@@ -607,8 +611,19 @@ final class Write {
     return value;
   }
 
-  private static S3Exception notDone(Exception cause) {
-    return unavailable("Nothing was written: " + cause.getMessage());
+  /** No retry helps if the bucket's policy hides the marker that names a folder's owner. */
+  private S3Exception notDone(Exception cause) {
+    String message = "Nothing was written: " + cause.getMessage();
+    try {
+      if (cause.getCause() instanceof ReadException read
+          && read.kind() == ReadException.Kind.DENIED
+          && !volume.health().refusesCredentials()) {
+        return S3Exception.denied(message);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    return unavailable(message);
   }
 
   private static S3Exception unavailable(String message) {

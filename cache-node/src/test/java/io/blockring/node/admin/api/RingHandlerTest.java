@@ -61,7 +61,7 @@ class RingHandlerTest {
         new Gatherer(
             () -> List.of(Views.member("a", Member.Liveness.ALIVE, true)),
             (node, request, deadline) -> stats);
-    routes = new RingHandler(cluster, gatherer, 1 << 30).routes();
+    routes = new RingHandler(cluster, gatherer, 1 << 30, _ -> false).routes();
   }
 
   @AfterEach

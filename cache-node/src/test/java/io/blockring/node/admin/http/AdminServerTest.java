@@ -156,7 +156,10 @@ class AdminServerTest {
     assertThat(changed.path("draining").asBoolean()).isTrue();
     assertThat(node.cluster.view().member("gpu-01").orElseThrow().drainRateBytes()).isEqualTo(1000);
     post(at + "undrain", "{}");
+    assertThat(get("/api/v1/ring/plan?drain=gpu-01").body()).doesNotContain("no save");
     node.writesNeedIt = true;
+    JsonNode forecast = JSON.readTree(get("/api/v1/ring/plan?drain=gpu-01").body());
+    assertThat(forecast.path("refusal").asText()).startsWith("no save would work without gpu-01");
     assertThat(post(at + "drain", "{}").body()).contains("no save would work without gpu-01");
     assertThat(node.cluster.view().member("gpu-01").orElseThrow().isDraining()).isFalse();
     assertThat(post(at + "drain", "{\"force\": true}").statusCode()).isEqualTo(200);

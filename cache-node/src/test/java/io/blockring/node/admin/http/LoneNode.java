@@ -155,7 +155,7 @@ final class LoneNode implements AutoCloseable {
             EventSecret.open(folder.resolve("events.secret")),
             volumes,
             names -> names.forEach(name -> questioned.add(name.key())));
-    RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000);
+    RingHandler ring = new RingHandler(cluster, gatherer, 1_000_000_000, _ -> writesNeedIt);
     UnsavedFiles unsaved = new UnsavedFiles(clusterState, System::nanoTime);
     unsaved.add("10.0.4.17", MountReport.newBuilder().setPendingCommits(1).build());
     routes =
@@ -176,7 +176,7 @@ final class LoneNode implements AutoCloseable {
                         List.of(() -> problems),
                         System.nanoTime())
                     .routes(),
-                new NodesHandler(cluster, gatherer, ring, _ -> writesNeedIt).routes(),
+                new NodesHandler(cluster, gatherer, ring).routes(),
                 ring.routes(),
                 List.of(StatusHandler.forgetting(unsaved), events.route()),
                 List.of(

@@ -117,6 +117,7 @@ class S3WritesTest {
   private static final int ANN = 1001;
   private static final int BOB = 1002;
 
+  private static Path keys;
   private static BucketLine line;
   private static TestedNode first;
   private static TestedNode second;
@@ -142,8 +143,9 @@ class S3WritesTest {
     put(bucket, "bucket", "prod/untouched", content(9));
     assertRefused("NoSuchKey", () -> get(bucket, "bucket", "missing"));
     line = closing(new BucketLine(server.getPort()));
+    keys = SecretFile.recreate(folder.resolve("keys"));
     Files.writeString(
-        SecretFile.recreate(folder.resolve("keys")),
+        keys,
         """
         keys:
           writer: {role: writer, token: w-%1$s, accessKeyId: WRITER, secretAccessKey: %1$s}
@@ -1107,10 +1109,60 @@ class S3WritesTest {
 
     mend();
     awaitTrue(() -> send(ANN, rename) == Status.DONE);
+    awaitNoOutage();
+  }
+
+  @Test
+  void a_client_tries_again_when_the_head_of_a_marker_meets_a_revoked_key() throws Exception {
+    line.beforeRequest =
+        request -> {
+          if (request.startsWith("HEAD /bucket/prod/late/ ")) {
+            line.editRequest = text -> text.replace("Credential=NODE/", "Credential=GONE/");
+          }
+        };
+    assertRefused("ServiceUnavailable", () -> put(one, "data", "late/", content(0)));
+
+    mend();
+    awaitNoOutage();
+  }
+
+  private static void awaitNoOutage() throws Exception {
     awaitTrue(() ->
         (metrics(first) + metrics(second))
             .lines()
             .noneMatch(one -> one.matches("blockring_origin_outage.*} 1.*")));
+  }
+
+  @Test
+  void a_client_may_try_again_when_the_bucket_refuses_the_key_of_the_node() {
+    line.editRequest =
+        text ->
+            text.startsWith("PUT ") ? text.replace("Credential=NODE/", "Credential=GONE/") : text;
+    assertRefused("ServiceUnavailable", () -> put(one, "data", "rotated", content(1)));
+
+    mend();
+    put(one, "data", "rotated", content(1));
+  }
+
+  @Test
+  void a_write_is_denied_when_the_bucket_hides_the_owner_of_its_folder() {
+    line.passesAnswer =
+        request -> {
+          boolean isMarker = request.equals("HEAD /bucket/prod/hidden/");
+          line.editAnswer = answer -> isMarker ? answer.replaceFirst(" 404 ", " 403 ") : answer;
+          return true;
+        };
+    assertRefused("AccessDenied", () -> put(one, "data", "hidden/", content(0)));
+  }
+
+  @Test
+  void the_status_reports_a_file_of_keys_that_cannot_be_used() throws Exception {
+    String good = Files.readString(keys);
+    Files.writeString(keys, good + "  short: {token: x}\n");
+    awaitTrue(() -> admin(first, "GET", "status", "").contains("keys_outdated"));
+
+    Files.writeString(keys, good);
+    awaitTrue(() -> !admin(first, "GET", "status", "").contains("keys_outdated"));
   }
 
   private static long endedWrites(String port) throws IOException {
