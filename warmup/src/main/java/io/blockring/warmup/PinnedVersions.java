@@ -75,12 +75,11 @@ final class PinnedVersions {
     for (String root : roots) {
       listing.read(
           root,
-          page ->
-              hashes.addAll(
-                  page.stream()
-                      .filter(entry -> filter.test(entry.name()))
-                      .flatMap(entry -> Stream.ofNullable(entry.identity()))
-                      .toList()));
+          page -> {
+            var taken = page.stream().filter(entry -> filter.test(entry.name()));
+            return hashes.addAll(
+                taken.flatMap(entry -> Stream.ofNullable(entry.identity())).toList());
+          });
     }
   }
 

@@ -132,12 +132,8 @@ record WarmSetSchedule(String owners, long ownersSince, long now) {
    * store refused blocks, the run is also repeated after pauses that grow tenfold.
    */
   private static boolean mayFitNow(List<Warmup> runs, Warmup found, long restMillis) {
-    boolean hasFailedTwice =
-        runs.stream()
-                .limit(2)
-                .filter(run -> run.getState() == State.DOES_NOT_FIT && run.getSpareBytes() >= 0)
-                .count()
-            == 2;
+    var tooLarge = runs.stream().limit(2).filter(run -> run.getState() == State.DOES_NOT_FIT);
+    boolean hasFailedTwice = tooLarge.filter(run -> run.getSpareBytes() >= 0).count() == 2;
     if (!hasFailedTwice || found.getSpareBytes() < 0) {
       return found.getSpareBytes() >= 0;
     }

@@ -138,21 +138,14 @@ public record CertificateAuthority(Path directory) {
       throws IOException {
     try {
       JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
+      var subjectId = ids.createSubjectKeyIdentifier(subject.publicKey);
+      var issuerId = ids.createAuthorityKeyIdentifier(issuer.publicKey);
+      BigInteger serial = new BigInteger(127, new SecureRandom());
+      Date start = Date.from(Instant.now().minus(CLOCK_SKEW));
       return new JcaX509v3CertificateBuilder(
-              issuer.name,
-              new BigInteger(127, new SecureRandom()),
-              Date.from(Instant.now().minus(CLOCK_SKEW)),
-              Date.from(expiry),
-              subject.name,
-              subject.publicKey)
-          .addExtension(
-              Extension.subjectKeyIdentifier,
-              false,
-              ids.createSubjectKeyIdentifier(subject.publicKey))
-          .addExtension(
-              Extension.authorityKeyIdentifier,
-              false,
-              ids.createAuthorityKeyIdentifier(issuer.publicKey));
+              issuer.name, serial, start, Date.from(expiry), subject.name, subject.publicKey)
+          .addExtension(Extension.subjectKeyIdentifier, false, subjectId)
+          .addExtension(Extension.authorityKeyIdentifier, false, issuerId);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java platform has SHA-1", e);
     }

@@ -132,10 +132,10 @@ final class Directories {
     DirectoryStream.Source source = (startAfter, scope) -> list(directory, startAfter, scope);
     return streams.compute(
         handle,
-        (_, open) ->
-            open != null && open.lists(directory)
-                ? open
-                : new DirectoryStream(directory, source, kept, times, nanoTime));
+        (_, open) -> {
+          boolean isUsable = open != null && open.lists(directory);
+          return isUsable ? open : new DirectoryStream(directory, source, kept, times, nanoTime);
+        });
   }
 
   /** Returns the next part of a directory, and has what probably follows listed ahead. */

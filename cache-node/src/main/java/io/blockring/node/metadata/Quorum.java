@@ -350,12 +350,10 @@ public final class Quorum {
     long now = clock.uptimeMicros();
     List<String> all = tally.roster().witnesses;
     List<String> missing = all.stream().filter(id -> votes.getOrDefault(id, 0L) <= now).toList();
-    return "this node has %d of the %d votes that it needs; %s"
-        .formatted(
-            all.size() - missing.size(),
-            isForWriter ? tally.roster().half() : tally.roster().majority(),
-            missing.isEmpty()
-                ? "the other member is gone"
-                : "it has none from " + String.join(", ", missing));
+    int has = all.size() - missing.size();
+    int needed = isForWriter ? tally.roster().half() : tally.roster().majority();
+    String absent = "it has none from " + String.join(", ", missing);
+    String why = missing.isEmpty() ? "the other member is gone" : absent;
+    return "this node has %d of the %d votes that it needs; %s".formatted(has, needed, why);
   }
 }

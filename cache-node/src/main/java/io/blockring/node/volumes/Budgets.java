@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.DoubleSupplier;
+import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,16 +75,12 @@ public final class Budgets implements AutoCloseable {
       OriginBudget.Limits limits,
       OriginCounters counters) {
     Budgeted before = byVolume.get(volume);
+    IntSupplier atOnce = counters.concurrencyLimit::get;
     OriginBudget budget =
         before != null
             ? before.budget()
             : new OriginBudget(
-                volume,
-                limits,
-                share,
-                counters.concurrencyLimit::get,
-                System::currentTimeMillis,
-                System::nanoTime);
+                volume, limits, share, atOnce, System::currentTimeMillis, System::nanoTime);
     budget.limit(limits);
     byVolume.put(volume, new Budgeted(id, blockBytes, budget));
     OriginBudget.Day day = restored.get(id.toString());

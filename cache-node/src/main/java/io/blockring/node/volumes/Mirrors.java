@@ -1,7 +1,6 @@
 package io.blockring.node.volumes;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.ByteString;
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Namespace;
 import io.blockring.mirror.LocalBucket;
@@ -119,13 +118,8 @@ public final class Mirrors implements AutoCloseable {
   }
 
   private void publish(RecordKey key, MirrorStatus report) {
-    ByteString body = report.toByteString();
-    clusterState.edit(
-        key,
-        before ->
-            before != null && before.body().equals(body)
-                ? null
-                : new ClusterState.Content(false, body));
+    var now = new ClusterState.Content(false, report.toByteString());
+    clusterState.edit(key, old -> old != null && old.body().equals(now.body()) ? null : now);
   }
 
   public synchronized void start() {

@@ -170,13 +170,12 @@ public final class Imports implements AutoCloseable {
     private void report(Import now) {
       edit(
           volume,
-          record ->
-              isIn(record) && (isRunning(record.getLastImport()) || !isRunning(now))
-                  ? record.toBuilder()
-                      .setLastImport(now)
-                      .setIsImported(record.getIsImported() || now.getState() == Import.State.DONE)
-                      .build()
-                  : record);
+          record -> {
+            boolean isImported = record.getIsImported() || now.getState() == Import.State.DONE;
+            return isIn(record) && (isRunning(record.getLastImport()) || !isRunning(now))
+                ? record.toBuilder().setLastImport(now).setIsImported(isImported).build()
+                : record;
+          });
     }
   }
 

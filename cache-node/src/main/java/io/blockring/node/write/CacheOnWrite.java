@@ -326,11 +326,10 @@ public final class CacheOnWrite implements AutoCloseable {
     private void tell(Member owner, Set<SentPart> parts, WriteEnd.Builder message) {
       parts.stream()
           .sorted(Comparator.comparingLong(SentPart::getOffset))
-          .forEach(part ->
-              (kept.contains(part) ? message.addKeptBuilder() : message.addDroppedBuilder())
-                  .mergeFrom(part)
-                  .clearEtag()
-                  .clearHolders());
+          .forEach(part -> {
+            var sent = kept.contains(part) ? message.addKeptBuilder() : message.addDroppedBuilder();
+            sent.mergeFrom(part).clearEtag().clearHolders();
+          });
       try {
         missing.add(
             -(owner.isSelf()

@@ -208,15 +208,13 @@ final class ConditionalWrite {
       return null;
     }
     Conditional ignored = needed.get(honoured.indexOf(false));
+    String header = ignored.namesEtag() ? "If-Match" : "If-None-Match";
+    String completion = "the completion of an upload (or has no uploads in parts)";
+    String request = ignored.operation() == Operation.PUT ? "a put" : completion;
     return reply(
         Status.READ_ONLY,
         "the store of volume %s does not honour %s on %s, so two writers could overwrite each other unnoticed"
-            .formatted(
-                volume.name(),
-                ignored.namesEtag() ? "If-Match" : "If-None-Match",
-                ignored.operation() == Operation.PUT
-                    ? "a put"
-                    : "the completion of an upload (or has no uploads in parts)"));
+            .formatted(volume.name(), header, request));
   }
 
   /** Returns a retry's conflict with a later change that its condition may miss; or null. */
@@ -417,15 +415,13 @@ final class ConditionalWrite {
     }
     progress.awaits(ReadCause.SAVE_NODES);
     boolean isPlainPut = change.getKind() == Change.Kind.PUT && isAnswered;
-    writes.end(
-        mark,
-        volume,
-        List.of(key),
-        stored == null ? Outcome.DELETED : Outcome.WRITTEN,
+    var written =
         stored != null && isPlainPut
             ? Writes.entry(change.getLength(), stored.etag(), identityId())
                 .withIdentityText(Objects.toString(identity(stored), ""))
-            : null);
+            : null;
+    Outcome outcome = stored == null ? Outcome.DELETED : Outcome.WRITTEN;
+    writes.end(mark, volume, List.of(key), outcome, written);
     if (stored != null && isAnswered) { // Only the answer proves that the object has these bytes.
       cache.accept(stored);
     } else if (change.getKind() == Change.Kind.COMPLETE_UPLOAD) {

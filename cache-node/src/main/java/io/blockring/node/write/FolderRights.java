@@ -82,14 +82,12 @@ public final class FolderRights {
     DeniedException mayNot(String what, Volume volume, String top, @Nullable FolderOwner owner) {
       String who =
           user == null ? "key " + key.name() : "uid " + Integer.toUnsignedString(user.getUid());
-      String rights =
-          owner == null
-              ? "no owner"
-              : "the owner %s, the group %s and the mode %03o"
-                  .formatted(
-                      Integer.toUnsignedString(owner.uid()),
-                      Integer.toUnsignedString(owner.gid()),
-                      owner.mode());
+      String rights = "no owner";
+      if (owner != null) {
+        String uid = Integer.toUnsignedString(owner.uid());
+        String gid = Integer.toUnsignedString(owner.gid());
+        rights = "the owner %s, the group %s and the mode %03o".formatted(uid, gid, owner.mode());
+      }
       return new DeniedException(
           "%s may not %s /%s/%s, which has %s".formatted(who, what, volume.name(), top, rights));
     }

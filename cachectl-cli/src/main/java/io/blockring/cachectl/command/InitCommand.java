@@ -149,17 +149,14 @@ final class InitCommand extends Subcommand {
       if (bucket.isEmpty() && hub.isEmpty()) {
         askQuestions();
       }
+      Installation.Bucket store =
+          bucket.isEmpty() && !hub.isEmpty()
+              ? null
+              : new Installation.Bucket(
+                  volume, bucket, endpoint, region, isPathStyle, readKey(), readAuthority());
+      var allDisks = split(disks).stream().map(Installation.Disk::parse).toList();
       Installation installation =
-          new Installation(
-              bucket.isEmpty() && !hub.isEmpty()
-                  ? null
-                  : new Installation.Bucket(
-                      volume, bucket, endpoint, region, isPathStyle, readKey(), readAuthority()),
-              hub,
-              writable,
-              split(disks).stream().map(Installation.Disk::parse).toList(),
-              split(members),
-              isNetworkTrusted);
+          new Installation(store, hub, writable, allDisks, split(members), isNetworkTrusted);
       write(new InitDirectory(root, installation), CredentialsCommand.expiryAfter(validity));
       return ExitCode.OK.code();
     } catch (IllegalArgumentException e) {

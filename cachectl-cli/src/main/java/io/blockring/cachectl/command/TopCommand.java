@@ -158,12 +158,9 @@ final class TopCommand extends Subcommand {
     long failed = recent.number("failedWrites");
     long unsaved = recent.number("unsavedFiles");
     if (writes + failed + unsaved > 0) {
-      lines.add(
-          "saves: %s, %s, %d files unsaved"
-              .formatted(
-                  Human.speed(recent.number("writtenBytes"), millis),
-                  requests(writes, recent.number("writeMicros"), failed, millis),
-                  unsaved));
+      String speed = Human.speed(recent.number("writtenBytes"), millis);
+      String requests = requests(writes, recent.number("writeMicros"), failed, millis);
+      lines.add("saves: %s, %s, %d files unsaved".formatted(speed, requests, unsaved));
     }
     long ofHub = recent.number("hubRequests");
     if (ofHub > 0) {

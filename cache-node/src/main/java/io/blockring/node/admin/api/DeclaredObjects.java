@@ -130,12 +130,8 @@ public record DeclaredObjects(ClusterState clusterState, Map<Kind, Declarable> k
         applied == null || now == null
             ? List.of()
             : things(kind).differences(name, applied.getSettingsMap(), now);
-    State state =
-        applied == null
-            ? State.BY_HAND
-            : now == null
-                ? State.MISSING
-                : differences.isEmpty() ? State.AS_APPLIED : State.CHANGED;
+    State ofPresent = differences.isEmpty() ? State.AS_APPLIED : State.CHANGED;
+    State state = applied == null ? State.BY_HAND : now == null ? State.MISSING : ofPresent;
     return DeclaredObject.newBuilder()
         .setKind(kind)
         .setName(name)

@@ -189,12 +189,9 @@ final class AdminExchange {
         server.vertx.setTimer(
             deadline.toMillis(),
             fired -> {
-              Reply late =
-                  permit != null && handlerThread == null
-                      ? error(Kind.BUSY, pool.refusal())
-                      : error(
-                          Kind.DEADLINE,
-                          "no answer within the deadline of " + deadline.toMillis() + " ms");
+              String why = "no answer within the deadline of " + deadline.toMillis() + " ms";
+              boolean isQueued = permit != null && handlerThread == null;
+              Reply late = isQueued ? error(Kind.BUSY, pool.refusal()) : error(Kind.DEADLINE, why);
               if (send(late)) {
                 interruptHandler();
               }

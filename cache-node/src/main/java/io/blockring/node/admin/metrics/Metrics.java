@@ -58,15 +58,15 @@ public record Metrics(
         "Code, classes and the like.",
         () -> memory.getNonHeapMemoryUsage().getUsed());
     List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
+    var direct = pools.stream().filter(pool -> pool.getName().equals("direct")).toList();
+    String help = "Buffers of blocks, and direct buffers that the JVM counts.";
     gauge(
         "jvm_direct_used_bytes",
-        "Buffers of blocks, and direct buffers that the JVM counts.",
-        () ->
-            DiskFile.blockBufferBytes()
-                + pools.stream()
-                    .filter(pool -> pool.getName().equals("direct"))
-                    .mapToLong(BufferPoolMXBean::getTotalCapacity)
-                    .sum());
+        help,
+        () -> {
+          long counted = direct.stream().mapToLong(BufferPoolMXBean::getTotalCapacity).sum();
+          return DiskFile.blockBufferBytes() + counted;
+        });
     gauge(
         "jvm_threads",
         "Platform threads.",
@@ -75,11 +75,10 @@ public record Metrics(
     counter(
         "jvm_gc_seconds",
         "Time spent in garbage collections.",
-        () ->
-            collectors.stream()
-                    .mapToLong(collector -> Math.max(0, collector.getCollectionTime()))
-                    .sum()
-                / 1e3);
+        () -> {
+          var millis = collectors.stream().mapToLong(one -> Math.max(0, one.getCollectionTime()));
+          return millis.sum() / 1e3;
+        });
     RuntimeMXBean runtime = ManagementFactory.getRuntimeMXBean();
     gauge("process_uptime_seconds", "Since the process started.", () -> runtime.getUptime() / 1e3);
     UnixOperatingSystemMXBean system =

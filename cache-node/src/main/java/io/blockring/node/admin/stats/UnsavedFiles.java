@@ -63,17 +63,13 @@ public final class UnsavedFiles {
       return report;
     }
     ApiKey key = keys.ofToken(report.getWriteToken());
-    return key != null && key.mayWrite()
-        ? report
-        : report.toBuilder()
-            .clearJournalId()
-            .clearPendingCommits()
-            .clearSetAsideCommits()
-            .setLastError(
-                "it names unsaved files, but no valid write token: "
-                    + report.getOldestFailedCommit())
-            .clearLastErrorAgeMicros()
-            .build();
+    if (key != null && key.mayWrite()) {
+      return report;
+    }
+    String why = "it names unsaved files, but no valid write token: ";
+    var without = report.toBuilder().clearJournalId().clearPendingCommits().clearSetAsideCommits();
+    without.setLastError(why + report.getOldestFailedCommit());
+    return without.clearLastErrorAgeMicros().build();
   }
 
   /** Takes the journal of a report, which any writer may have made up. */
@@ -99,16 +95,15 @@ public final class UnsavedFiles {
     UnsavedRecord known = journals.getOrDefault(key, UnsavedRecord.getDefaultInstance());
     if ((known.getPending() != pending || known.getSetAside() != setAside)
         && changes.tryTake(1) == 0) {
+      int max = MountReports.MAX_MESSAGE_CHARS;
       UnsavedRecord record =
           UnsavedRecord.newBuilder()
               .setJournal(id)
               .setClient(client)
-              .setPath(MountReports.printable(report.getPath(), MountReports.MAX_MESSAGE_CHARS))
+              .setPath(MountReports.printable(report.getPath(), max))
               .setPending(pending)
               .setSetAside(setAside)
-              .setOldest(
-                  MountReports.printable(
-                      report.getOldestFailedCommit(), MountReports.MAX_MESSAGE_CHARS))
+              .setOldest(MountReports.printable(report.getOldestFailedCommit(), max))
               .build();
       state.edit(key, _ -> new ClusterState.Content(false, record.toByteString()));
     }

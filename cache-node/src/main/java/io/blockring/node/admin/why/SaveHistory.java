@@ -111,11 +111,10 @@ public final class SaveHistory {
     double all = ticks.values().stream().mapToDouble(Double::doubleValue).sum();
     List<TimeShare> shares =
         ticks.entrySet().stream()
-            .map(one ->
-                TimeShare.newBuilder()
-                    .setCause(one.getKey())
-                    .setPercent(Math.round(1_000 * one.getValue() / all) / 10.0)
-                    .build())
+            .map(one -> {
+              double percent = Math.round(1_000 * one.getValue() / all) / 10.0;
+              return TimeShare.newBuilder().setCause(one.getKey()).setPercent(percent).build();
+            })
             .sorted(Comparator.comparingDouble(TimeShare::getPercent).reversed())
             .toList();
     long millis = Math.round(all) * Window.TICK_MILLIS;

@@ -151,12 +151,10 @@ public final class Cluster implements AutoCloseable {
   public void start(IntSupplier weight, String zone, MemberAddress address) {
     join(weight, zone, address);
     clusterState.onChange(changed -> updates.wake());
+    var byId = Collectors.toMap(Member::id, Member::address);
     membership.start(
         nodeId,
-        () ->
-            view.members().stream()
-                .filter(Member::isAlive)
-                .collect(Collectors.toMap(Member::id, Member::address)),
+        () -> view.members().stream().filter(Member::isAlive).collect(byId),
         this::peersChanged);
     exchanger.start();
     updates.start();
@@ -306,12 +304,10 @@ public final class Cluster implements AutoCloseable {
     return records.living().values().stream().allMatch(one -> MemberRecords.ringWeight(one) == 0)
         && edit(
             before.id(),
-            member ->
-                member
-                    .setWeight(before.weight())
-                    .setWeightIsPinned(before.isWeightPinned())
-                    .clearDraining()
-                    .clearDrainRateBytes());
+            member -> {
+              member.setWeight(before.weight()).setWeightIsPinned(before.isWeightPinned());
+              return member.clearDraining().clearDrainRateBytes();
+            });
   }
 
   /**

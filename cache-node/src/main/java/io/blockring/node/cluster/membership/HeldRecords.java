@@ -101,10 +101,10 @@ final class HeldRecords {
       ByteString body = body(slots.selectRange(first, first + partSlots));
       clusterState.edit(
           new RecordKey(HELD, nodeId + "/" + part),
-          before ->
-              body.equals(before == null ? ByteString.EMPTY : before.body())
-                  ? null
-                  : new ClusterState.Content(body.isEmpty(), body));
+          before -> {
+            boolean isSame = body.equals(before == null ? ByteString.EMPTY : before.body());
+            return isSame ? null : new ClusterState.Content(body.isEmpty(), body);
+          });
     }
   }
 

@@ -287,10 +287,8 @@ public final class ClusterState implements AutoCloseable {
 
   /** Replaces a record with a tombstone. Does nothing if there is no such record. */
   public void remove(RecordKey key) {
-    edit(
-        key,
-        before ->
-            before == null || before.isTombstone() ? null : new Content(true, ByteString.EMPTY));
+    Content tombstone = new Content(true, ByteString.EMPTY);
+    edit(key, before -> before == null || before.isTombstone() ? null : tombstone);
   }
 
   /** Applies this node's own records, and returns those that changed. */

@@ -69,11 +69,10 @@ final class SendQueue {
       copies.merge(
           block,
           List.of(member),
-          (old, added) ->
-              Stream.concat(added.stream(), old.stream())
-                  .distinct()
-                  .limit(COPIES_PER_BLOCK)
-                  .toList());
+          (old, added) -> {
+            Stream<String> newestFirst = Stream.concat(added.stream(), old.stream());
+            return newestFirst.distinct().limit(COPIES_PER_BLOCK).toList();
+          });
     }
   }
 

@@ -84,17 +84,17 @@ record BucketHandler(Namespace namespace, Details details, String region) {
           details.ask(
               volume,
               query.prefix,
-              bucket ->
-                  bucket.versions(
-                      query.prefix, query.delimiter, after, query.maxKeys, scope.deadlineNanos()));
+              bucket -> {
+                long deadline = scope.deadlineNanos();
+                return bucket.versions(
+                    query.prefix, query.delimiter, after, query.maxKeys, deadline);
+              });
     } else {
       ListPage files = page(volume, query, after.key(), scope);
-      page =
-          new VersionPage(
-              files.entries().stream()
-                  .map(file -> new ListedVersion(file, "null", true, false, Details.BLOCKRING))
-                  .toList(),
-              new Marker(files.nextStartAfter(), "null"));
+      var versions =
+          files.entries().stream()
+              .map(file -> new ListedVersion(file, "null", true, false, Details.BLOCKRING));
+      page = new VersionPage(versions.toList(), new Marker(files.nextStartAfter(), "null"));
     }
     return query.writeVersions(after, page);
   }

@@ -257,13 +257,10 @@ final class ObjectHandler {
   }
 
   private static S3Exception preconditionFailed(OpenObject object) {
-    return new S3Exception(
-            S3Code.PRECONDITION_FAILED,
-            "At least one of the pre-conditions you specified did not hold: the object has ETag "
-                + object.etag()
-                + ", last modified "
-                + HttpDates.date(object.lastModifiedEpochMillis()))
-        .header("ETag", object.etag());
+    String modified = HttpDates.date(object.lastModifiedEpochMillis());
+    String found = "the object has ETag " + object.etag() + ", last modified " + modified;
+    String message = "At least one of the pre-conditions you specified did not hold: " + found;
+    return new S3Exception(S3Code.PRECONDITION_FAILED, message).header("ETag", object.etag());
   }
 
   private static S3Exception invalidRange(S3Request request, OpenObject object) {
