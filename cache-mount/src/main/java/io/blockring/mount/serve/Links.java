@@ -26,10 +26,12 @@ final class Links {
   static final int MAX_TARGET_BYTES = 4_095;
   private static final int MAX_TARGETS = 2_000;
 
+  private record Target(OpenObject version, ByteBuffer bytes) {}
+
   private final Lookups lookups;
 
   /** The kernel asks for a target each time that a path leads through the link. */
-  private final Cache<OpenObject, byte[]> targets = Caches.bounded(MAX_TARGETS);
+  private final Cache<Inode.File, Target> targets = Caches.bounded(MAX_TARGETS);
 
   Links(Lookups lookups) {
     this.lookups = lookups;
@@ -57,22 +59,26 @@ final class Links {
     }
   }
 
-  /** Returns the target of a link's current version, also if the kernel has kept an older one. */
+  /** Returns the target of a link's current version, or its last one while no node answers. */
   ByteBuffer read(Inode inode, ReadScope scope) throws ErrnoException {
     if (!(inode instanceof Inode.File link) || !Children.isLink(link.key())) {
       throw new ErrnoException(Errno.EINVAL, "inode " + inode.id() + " is no link");
     }
     Retry retry = ErrnoException.pauses(scope);
+    Target known = targets.getIfPresent(link);
     while (true) {
       try {
         OpenObject object = lookups.open(link, Namespace.Intent.READ, scope);
-        byte[] target = targets.getIfPresent(object);
-        if (target == null) {
-          target = bytes(object, scope);
-          targets.put(object, target);
+        if (known == null || !known.version.equals(object)) {
+          known = null; // It must not stand in if the new bytes do not come.
+          known = new Target(object, ByteBuffer.wrap(bytes(object, scope)));
+          targets.put(link, known);
         }
-        return ByteBuffer.wrap(target);
+        return known.bytes.duplicate();
       } catch (ErrnoException e) {
+        if (e.errno() == Errno.EIO && known != null) {
+          return known.bytes.duplicate();
+        }
         if (e.errno() == Errno.ENOENT) { // The kernel looks again, and may find a file.
           throw new ErrnoException(Errno.ESTALE, link.key() + " was deleted");
         }

@@ -310,6 +310,24 @@ class RequestsFuzzTest {
   }
 
   @Test
+  void a_link_that_was_read_still_resolves_without_the_nodes(@TempDir Path folder)
+      throws Exception {
+    try (var directory = new StagingDirectory(folder)) {
+      Kernel kernel = new Kernel(new Fuzzer(new Random(0)), directory);
+      List.of("old", "current.rclonelink").forEach(key -> kernel.nodes.put(key, "bytes"));
+      kernel.lookUp(InodeTable.ROOT, "current");
+      for (boolean isCutOff : List.of(false, true)) {
+        kernel.nodes.isCutOff = isCutOff;
+        kernel.send(new FuseRequest.ReadLink(byRoot(kernel.inodes.getLast())));
+      }
+      kernel.nodes.isCutOff = false;
+
+      kernel.send(new FuseRequest.Unlink(byRoot(InodeTable.ROOT), "old"));
+      assertThat(kernel.nodes.keys()).as("an EIO holds deletions back").doesNotContain("old");
+    }
+  }
+
+  @Test
   void the_rename_of_a_link_that_succeeds_at_last_ends_its_hold(@TempDir Path folder)
       throws Exception {
     try (var directory = new StagingDirectory(folder)) {
