@@ -6,36 +6,23 @@ import io.blockring.origin.remote.OriginCalls.Question;
 import io.blockring.origin.remote.ResponseHead;
 import io.blockring.origin.remote.StoreRefusal;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** A refusal whose meaning depends on S3's error code, and on who may have sent it. */
 final class S3Refusal extends StoreRefusal {
   private static final long serialVersionUID = 1L;
   private static final Set<String> NO_KEY = Set.of("", "NoSuchKey", "NoSuchVersion", "NotFound");
-  private static final Set<String> THROTTLING =
-      Set.of(
-          "SlowDown",
-          "SlowDownRead",
-          "ServiceUnavailable",
-          "Throttling",
-          "ThrottlingException",
-          "RequestLimitExceeded",
-          "BandwidthLimitExceeded",
-          "TooManyRequests");
-  private static final Set<String> DENIALS =
-      Set.of(
-          "AccessDenied",
-          "AllAccessDisabled",
-          "AuthorizationHeaderMalformed",
-          "RequestTimeTooSkewed");
-  static final Set<String> BAD_CREDENTIALS =
-      Set.of(
-          "ExpiredToken",
-          "InvalidAccessKeyId",
-          "InvalidSecurity",
-          "InvalidToken",
-          "InvalidTokenId",
-          "SignatureDoesNotMatch",
-          "TokenRefreshRequired");
+  private static final Pattern THROTTLING =
+      Pattern.compile(
+          "SlowDown|SlowDownRead|ServiceUnavailable|Throttling|ThrottlingException"
+              + "|RequestLimitExceeded|BandwidthLimitExceeded|TooManyRequests");
+  private static final Pattern DENIALS =
+      Pattern.compile(
+          "AccessDenied|AllAccessDisabled|AuthorizationHeaderMalformed|RequestTimeTooSkewed");
+  static final Pattern BAD_CREDENTIALS =
+      Pattern.compile(
+          "ExpiredToken|InvalidAccessKeyId|InvalidSecurity|InvalidToken|InvalidTokenId"
+              + "|SignatureDoesNotMatch|TokenRefreshRequired");
 
   /** The code in the error document; empty if there is no such document. */
   final String code;
@@ -45,7 +32,7 @@ final class S3Refusal extends StoreRefusal {
     String code = error.text("Code");
     String message = error.text("Message").isBlank() ? "" : ": " + error.text("Message");
     String text = (code.isEmpty() ? "without an S3 error code" : code) + message;
-    boolean isOfKeys = head.status() == 401 || BAD_CREDENTIALS.contains(code);
+    boolean isOfKeys = head.status() == 401 || BAD_CREDENTIALS.matcher(code).matches();
     super(head, text, usualKind(head), isOfKeys && !isDoubtful(head, code));
     this.code = code;
   }
@@ -67,10 +54,10 @@ final class S3Refusal extends StoreRefusal {
 
   @Override
   protected Kind meaning(Question question) {
-    if (THROTTLING.contains(code) || isDamaged()) {
+    if (THROTTLING.matcher(code).matches() || isDamaged()) {
       return Kind.THROTTLED;
     }
-    if (DENIALS.contains(code)) {
+    if (DENIALS.matcher(code).matches()) {
       return Kind.DENIED;
     }
     return switch (code) {

@@ -76,7 +76,7 @@ public record S3Relay(S3Connection connection) {
 
   /** Whether an error code says that the bucket refuses the key with which this node has signed. */
   public static boolean isOfCredentials(String code) {
-    return S3Refusal.BAD_CREDENTIALS.contains(code);
+    return S3Refusal.BAD_CREDENTIALS.matcher(code).matches();
   }
 
   /**

@@ -207,14 +207,8 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
 
   /** A key with paths learns where it can read, but no operator's notes and no inner address. */
   private static NodeStatus shownTo(ApiKey asker, NodeStatus node) {
-    return asker.isLimited()
-        ? node.toBuilder()
-            .clearIsolatedBecause()
-            .clearAskedLast()
-            .clearAdminAddress()
-            .clearBlockAddress()
-            .build()
-        : node;
+    NodeStatus.Builder withoutNotes = node.toBuilder().clearIsolatedBecause().clearAskedLast();
+    return asker.isLimited() ? withoutNotes.clearAdminAddress().clearBlockAddress().build() : node;
   }
 
   private List<NodeStatus> nodesFor(Call call) throws InterruptedException {

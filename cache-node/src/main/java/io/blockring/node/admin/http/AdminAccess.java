@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,20 +34,10 @@ public final class AdminAccess {
   private static final Set<String> PUBLIC = Set.of("/readyz", "/", "/ui");
 
   /** The routes for a key with paths. Their answers show only what the paths allow. */
-  private static final Set<String> FOR_LIMITED =
-      Set.of(
-          "/api/v1/status",
-          "/api/v1/nodes",
-          "/api/v1/volumes",
-          "/api/v1/list",
-          "/api/v1/usage",
-          "/api/v1/stat",
-          "/api/v1/residency",
-          "/api/v1/gate",
-          "/api/v1/warmups",
-          "/api/v1/warmups/{id}",
-          "/api/v1/warmups/{id}/history",
-          "/api/v1/object");
+  private static final Pattern FOR_LIMITED =
+      Pattern.compile(
+          "/api/v1/(status|nodes|volumes|list|usage|stat|residency|gate|object"
+              + "|warmups|warmups/\\{id}|warmups/\\{id}/history)");
 
   /**
    * The one change for which a reader's key suffices. Many users share a key and its warm-ups, so
@@ -170,7 +161,7 @@ public final class AdminAccess {
           "key %s is a monitor and gets no bytes; use a key with the role reader"
               .formatted(asker.name()));
     }
-    if (asker.isLimited() && !FOR_LIMITED.contains(route.template())) {
+    if (asker.isLimited() && !FOR_LIMITED.matcher(route.template()).matches()) {
       throw OperationException.forbidden(
           "key %s reads %s only; this request needs a key without paths"
               .formatted(asker.name(), String.join(", ", asker.paths())));
