@@ -284,7 +284,7 @@ final class NodeParts {
   /** Makes the receiving end of other members' handoffs. */
   Takeover takeover() {
     return new Takeover(
-        cluster::view,
+        cluster,
         store,
         volumes::volumes,
         (owner, key, length, sink, scope) ->

@@ -187,8 +187,9 @@ public final class Handoff implements AutoCloseable {
 
   private void step() throws InterruptedException {
     Situation now = Situation.of(view(), volumes);
-    if (!now.equals(known)
-        || (progress().getPhase() == Phase.WAITING && !asked.equals(view().asked()))) {
+    boolean waitsForOwner =
+        progress().getPhase() == Phase.WAITING || !cluster.heldSlots().isEmpty();
+    if (!now.equals(known) || (waitsForOwner && !asked.equals(view().asked()))) {
       retries = 0;
     } else if (retryAtNanos != null && System.nanoTime() - retryAtNanos >= 0) {
       retries++;

@@ -131,13 +131,12 @@ final class HandoffWalk {
     } else if (!targets.isEmpty()) {
       unconfirmed.put(block.key(), targets.size());
     }
+    OfferedBlock offered = offered(block, block.isPinned() && !isKept);
     for (Member target : targets) {
-      // One pin in the cluster is enough.
-      boolean isPinned = block.isPinned() && !isKept && target.equals(targets.getFirst());
       if (failing.contains(target.id())) {
-        left(offered(block, isPinned), true, "");
+        left(offered, true, "");
       } else {
-        add(offered(block, isPinned), target);
+        add(offered, target);
       }
     }
   }
@@ -232,12 +231,12 @@ final class HandoffWalk {
 
   private void confirmed(OfferedBlock block, Outcome outcome) {
     account.addDone(block.getLength(), outcome == Outcome.MOVED);
-    VolumeInfo volume = handoff.volumes.of(block.getVolume());
-    if (block.getPinned() && volume != null) { // The pin has moved with the block.
-      handoff.store.keep(BlockStore.KeepAction.UNPIN, key(block), volume.id());
-    }
     unconfirmed.computeIfPresent(key(block), (_, owners) -> owners - 1);
     if (unconfirmed.remove(key(block), 0)) {
+      VolumeInfo volume = handoff.volumes.of(block.getVolume());
+      if (block.getPinned() && volume != null) { // All owners have the pin now.
+        handoff.store.keep(BlockStore.KeepAction.UNPIN, key(block), volume.id());
+      }
       // A later ring may have an owner that lacks the block, so it then stays for the next walk.
       ClusterView view = handoff.view();
       int replicas = handoff.volumes.replicasOf(block.getVolume());

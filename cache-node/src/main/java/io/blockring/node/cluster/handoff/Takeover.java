@@ -12,6 +12,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.handoff.Targets.Volumes;
+import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.ClusterView;
 import io.blockring.node.cluster.membership.Member;
 import io.blockring.store.BlockStore;
@@ -28,6 +29,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import org.roaringbitmap.RoaringBitmap;
 
 /**
  * The receiving end of a handoff. It reads each offered block that this node should have and lacks
@@ -55,7 +57,7 @@ public final class Takeover {
         throws IOException;
   }
 
-  private final Supplier<ClusterView> view;
+  private final Cluster cluster;
   private final BlockStore store;
   private final Volumes volumes;
   private final HeldReads previousOwners;
@@ -72,14 +74,14 @@ public final class Takeover {
    * @param timeout the time for one offer, which must be shorter than its sender waits
    */
   public Takeover(
-      Supplier<ClusterView> view,
+      Cluster cluster,
       BlockStore store,
       Supplier<List<VolumeInfo>> volumes,
       HeldReads previousOwners,
       ByteBudget budget,
       LongAdder takenBytes,
       Duration timeout) {
-    this.view = view;
+    this.cluster = cluster;
     this.store = store;
     this.volumes = new Volumes(volumes);
     this.previousOwners = previousOwners;
@@ -104,7 +106,7 @@ public final class Takeover {
             "block " + block.getIndex() + " with " + block.getLength() + " bytes");
       }
     }
-    Member giver = view.get().member(fromMember).filter(Member::isAsked).orElse(null);
+    Member giver = cluster.view().member(fromMember).filter(Member::isAsked).orElse(null);
     if (giver == null) {
       throw new IllegalArgumentException("no member '" + fromMember + "' to take from");
     }
@@ -125,6 +127,7 @@ public final class Takeover {
     private final Routes.Member previousOwner;
     private final ReadScope scope = ReadScope.of(TrafficClass.REPAIR, timeout);
     private final BlockOfferReply.Builder reply = BlockOfferReply.newBuilder();
+    private final RoaringBitmap forOthers = new RoaringBitmap(); // The slots of absent owners.
 
     Offer(Routes.Member previousOwner) {
       this.previousOwner = previousOwner;
@@ -142,6 +145,9 @@ public final class Takeover {
         }
       } finally {
         permits.release();
+        if (!forOthers.isEmpty()) {
+          cluster.hold(forOthers);
+        }
       }
     }
 
@@ -150,14 +156,18 @@ public final class Takeover {
       if (volume == null) {
         return no(Outcome.REFUSED, "block " + key(block) + " is of a volume that is not here");
       }
-      if (!Targets.isOwn(view.get(), block.getPlacementHash(), volume.replicas())) {
+      ClusterView view = cluster.view();
+      if (!Targets.isOwn(view, block.getPlacementHash(), volume.replicas())) {
         return no(
             Outcome.NOT_MINE, "block " + key(block) + ": by this node's ring it has another owner");
       }
       Outcome outcome = bringIn(block, volume.id());
-      return HandoffWalk.isThere(outcome) && block.getPinned()
-          ? pin(block, volume.id(), outcome)
-          : outcome;
+      int slot = view.ring().slotOf(block.getPlacementHash());
+      if (!Targets.ownsSlot(view, slot, volume.replicas())) {
+        forOthers.add(slot);
+      }
+      boolean takesPin = HandoffWalk.isThere(outcome) && block.getPinned();
+      return takesPin ? pin(block, volume.id(), outcome) : outcome;
     }
 
     private Outcome bringIn(OfferedBlock block, VolumeId volume) throws InterruptedException {

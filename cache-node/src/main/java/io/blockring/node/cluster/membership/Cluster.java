@@ -335,6 +335,13 @@ public final class Cluster implements AutoCloseable {
     return held.of(nodeId);
   }
 
+  /** Records that this node keeps blocks of these slots for owners that are away. */
+  public void hold(RoaringBitmap slots) {
+    synchronized (updateLock) {
+      held.edit(own -> RoaringBitmap.or(own, slots));
+    }
+  }
+
   /**
    * Records that the owners of these slots have all their blocks from this node, so others need not
    * ask here any more.
@@ -345,7 +352,7 @@ public final class Cluster implements AutoCloseable {
   public void handedOver(RoaringBitmap slots, long epoch) {
     synchronized (updateLock) {
       if (epoch == rings.epoch()) {
-        held.handedOver(slots);
+        held.edit(own -> RoaringBitmap.andNot(own, slots));
       }
     }
     update();

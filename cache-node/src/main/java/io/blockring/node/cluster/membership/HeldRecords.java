@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.roaringbitmap.RoaringBitmap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,9 +86,9 @@ final class HeldRecords {
     write(RoaringBitmap.andNot(slots, after.slotsOf(nodeId)));
   }
 
-  void handedOver(RoaringBitmap given) {
+  void edit(UnaryOperator<RoaringBitmap> change) {
     all();
-    write(RoaringBitmap.andNot(of(nodeId), given));
+    write(change.apply(of(nodeId)));
   }
 
   /**

@@ -134,7 +134,7 @@ final class HandoffNode implements AutoCloseable {
                 plan.bytesPerSecond(), Duration.ofMillis(50), Duration.ofMillis(200)));
     Takeover takeover =
         new Takeover(
-            cluster::view,
+            cluster,
             withRoom(store, plan.room()),
             () -> volumes,
             (previousOwner, key, length, sink, scope) ->

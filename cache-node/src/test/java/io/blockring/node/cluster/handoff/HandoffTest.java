@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -269,9 +270,7 @@ class HandoffTest {
     List<Block> blocks = fillOwners(24);
     List<Block> its = blocks.stream().filter(block -> owner(block) == leaving).toList();
     List<Block> pinned = its.subList(0, 4);
-    for (Block block : pinned) {
-      leaving.store.keep(KeepAction.PIN, block.version().block(0), block.version().name().volume());
-    }
+    pinned.forEach(block -> pin(block, leaving));
     nodes.get(1).cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving));
     awaitAllAtTheirOwners(blocks);
@@ -279,7 +278,7 @@ class HandoffTest {
         .isPositive();
     BlockWalk kept = leaving.store.walk((_, _, _) -> true);
     for (KeptBlock one = kept.next(); one != null; one = kept.next()) {
-      assertThat(one.isPinned()).as("one pin in the cluster is enough").isFalse();
+      assertThat(one.isPinned()).as("the pin has moved").isFalse();
     }
     HandoffProgress progress = leaving.handoff.progress();
     long bytes = its.stream().mapToLong(block -> block.version().size()).sum();
@@ -328,6 +327,62 @@ class HandoffTest {
     for (Block block : its) {
       block.assertRightAt(other);
     }
+  }
+
+  @Test
+  void what_a_stand_in_took_goes_on_to_its_owner_with_its_pin() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode away = start(HandoffNode.Plan.of("b", 10));
+    HandoffNode standIn = start(HandoffNode.Plan.of("c", 10));
+    awaitNothingHeld();
+    List<Block> blocks = fillOwners(48);
+    List<Block> its = blocks.stream().filter(block -> owner(block) == leaving).toList();
+    its.forEach(block -> pin(block, leaving));
+    leaving.cluster.edit("b", one -> one.setIsolated(true));
+    eventually(() -> nodes.stream().allMatch(node -> !node.cluster.view().asked().contains("b")));
+    leaving.cluster.edit("a", one -> one.setDraining(true));
+    eventually(() -> isSafeToStop(leaving) && isOneRing());
+    assertThat(its).allMatch(block -> block.isAt(standIn));
+
+    standIn.cluster.edit("b", one -> one.setIsolated(false));
+
+    eventually(() -> its.stream().anyMatch(block -> owner(block) == away));
+    eventually(
+        () -> its.stream().allMatch(block -> pinHolders(block).equals(Set.of(owner(block)))));
+    awaitNothingHeld();
+  }
+
+  @Test
+  void a_drain_pins_a_block_at_each_of_its_owners() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    start(HandoffNode.Plan.of("b", 10));
+    start(HandoffNode.Plan.of("c", 10));
+    Map<Block, List<HandoffNode>> kept = fillReplicas(16);
+    kept.forEach((block, owners) -> owners.forEach(owner -> pin(block, owner)));
+
+    leaving.cluster.edit("a", one -> one.setDraining(true));
+    eventually(() -> isSafeToStop(leaving) && isOneRing());
+
+    for (Block block : kept.keySet()) {
+      assertThat(pinHolders(block)).containsExactlyInAnyOrderElementsOf(owners(block));
+    }
+  }
+
+  private static void pin(Block block, HandoffNode node) {
+    node.store.keep(KeepAction.PIN, block.version().block(0), block.version().name().volume());
+  }
+
+  private Set<HandoffNode> pinHolders(Block block) {
+    Set<HandoffNode> holders = new HashSet<>();
+    for (HandoffNode node : nodes) {
+      BlockWalk walk = node.store.walk((_, _, _) -> true);
+      for (KeptBlock one = walk.next(); one != null; one = walk.next()) {
+        if (one.isPinned() && one.key().equals(block.version().block(0))) {
+          holders.add(node);
+        }
+      }
+    }
+    return holders;
   }
 
   @Test

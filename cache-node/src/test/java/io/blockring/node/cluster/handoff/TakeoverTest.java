@@ -135,7 +135,7 @@ class TakeoverTest {
   /** Its previous owner has every block, and gives them after the gate. */
   private Takeover takeover(Duration timeout) {
     return new Takeover(
-        receiver.cluster::view,
+        receiver.cluster,
         store,
         HandoffNode::volumes,
         (from, key, length, sink, scope) -> {

@@ -57,9 +57,9 @@ class HeldRecordsTest {
     Ring alone = Ring.of(SMALL, List.of(member("a", 1)));
     Ring drained = Ring.of(SMALL, List.of(member("a", 0), member("b", 1)));
     held.ringChanged(alone, drained);
-    held.handedOver(RoaringBitmap.bitmapOfRange(0, 4000));
+    held.edit(slots -> RoaringBitmap.andNot(slots, RoaringBitmap.bitmapOfRange(0, 4000)));
     assertThat(own()).isEqualTo(RoaringBitmap.bitmapOfRange(4000, 4096));
-    held.handedOver(own());
+    held.edit(_ -> new RoaringBitmap());
     assertThat(held.all()).isEmpty();
     assertThat(clusterState.living(HeldRecords.HELD)).isEmpty();
     assertThat(clusterState.size()).isEqualTo(1);
