@@ -285,9 +285,9 @@ public record Listings(
         BoundedThreads.forEach(
             MAX_FOLDERS_AHEAD,
             folders,
-            one -> {
-              Optional.ofNullable(list(one, startOf(one))).ifPresent(part -> ahead.put(one, part));
-            });
+            one ->
+                Optional.ofNullable(list(one, startOf(one)))
+                    .ifPresent(part -> ahead.put(one, part)));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new ReadException(ReadException.Kind.UNAVAILABLE, "interrupted while listing");

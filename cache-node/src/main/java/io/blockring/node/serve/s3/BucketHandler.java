@@ -84,11 +84,9 @@ record BucketHandler(Namespace namespace, Details details, String region) {
           details.ask(
               volume,
               query.prefix,
-              bucket -> {
-                long deadline = scope.deadlineNanos();
-                return bucket.versions(
-                    query.prefix, query.delimiter, after, query.maxKeys, deadline);
-              });
+              bucket ->
+                  bucket.versions(
+                      query.prefix, query.delimiter, after, query.maxKeys, scope.deadlineNanos()));
     } else {
       ListPage files = page(volume, query, after.key(), scope);
       var versions =
