@@ -197,6 +197,7 @@ public final class Handoff implements AutoCloseable {
       return;
     }
     retryAtNanos = System.nanoTime() + limits.retry().toNanos(); // This holds if the step fails.
+    asked = view().asked(); // An owner that returns during the walk causes another.
     if (!now.equals(known)) {
       account = new Account(0); // An earlier "safe to stop" must not stand during the walk.
       ownCopies();
@@ -206,7 +207,6 @@ public final class Handoff implements AutoCloseable {
     if (isWork(now) && progress().getPhase() != Phase.SAFE_TO_STOP) {
       account.enter(handOver(now));
     }
-    asked = view().asked();
     switch (progress().getPhase()) {
       case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> retryAtNanos = null;
       case MOVING -> task.wake(); // The situation has changed during the walk.
