@@ -2,6 +2,7 @@ package io.blockring.node.serve.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.blockring.client.CacheClient;
@@ -1123,6 +1124,7 @@ class S3WritesTest {
     assertRefused("ServiceUnavailable", () -> put(one, "data", "late/", content(0)));
 
     mend();
+    awaitTrue(() -> catchThrowable(() -> put(one, "data", "late/", content(0))) == null);
     awaitNoOutage();
   }
 
