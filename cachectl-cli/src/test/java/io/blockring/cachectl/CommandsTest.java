@@ -315,7 +315,7 @@ class CommandsTest {
     assertThat(done.err())
         .isEqualTo(
             """
-            starting 0 %, 0 B of 0 B, 0 B/s
+            starting
             moving 40 %, 160.0 MiB of 400.0 MiB, 40.0 MiB/s, 5 s left
             """);
     assertThat(done.out())
@@ -340,6 +340,14 @@ class CommandsTest {
         .isEqualTo("gpu-01 is not drained any more\n");
     cli.run("node", "drain", "gpu-01", "--dry-run");
     assertThat(lastRequest()).isEqualTo("GET /api/v1/ring/plan?drain=gpu-01");
+  }
+
+  @Test
+  void a_drain_does_not_show_the_figures_of_the_handoff_before_it() {
+    node.script("POST /api/v1/nodes/gpu-01/drain", Reply.json(handoff("idle", 0)));
+    cli.isTerminal = true;
+    assertThat(drain(handoff("safe_to_stop", 0)).err())
+        .startsWith("\r[....................] starting");
   }
 
   @Test

@@ -140,6 +140,27 @@ class DeclareTest {
   }
 
   @Test
+  void a_volume_of_two_owners_in_one_file_is_refused_before_any_change() throws Exception {
+    Cli.Run run = run(MODELS + "---\n" + MODELS.replace("platform", "team-b"), "apply");
+    assertThat(run.code()).isEqualTo(64);
+    assertThat(run.err()).contains(":10: models is declared by platform and by team-b");
+    assertThat(run(MODELS + "---\n" + MODELS, "apply").err()).contains("has two documents");
+    assertThat(node.requests).isEmpty();
+  }
+
+  @Test
+  void empty_documents_are_left_out() throws Exception {
+    assertThat(run("---\n# no volume\n---\n" + MODELS + "---\n", "apply").code()).isZero();
+    assertThat(node.requests).hasSize(2);
+  }
+
+  @Test
+  void what_was_made_by_hand_gets_no_owner_from_its_export() throws Exception {
+    assertThat(run(MODELS.replace("platform", "by-hand"), "apply").code()).isZero();
+    assertThat(node.requests.getLast()).startsWith("PUT /api/v1/volumes/models {\"owner\":\"\",");
+  }
+
+  @Test
   void a_file_that_says_something_else_is_refused_with_what_there_is() throws Exception {
     assertThat(run("owner: a\nvolume: {}", "apply").err())
         .contains(

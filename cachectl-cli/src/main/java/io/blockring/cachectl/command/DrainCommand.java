@@ -131,20 +131,23 @@ final class DrainCommand extends Subcommand {
 
   private static double fraction(Json handoff) throws CommandFailure {
     long expected = handoff.number("expectedBytes");
-    return expected == 0 ? 0 : (double) handoff.number("doneBytes") / expected;
+    return expected == 0 || isIdle(handoff) ? 0 : (double) handoff.number("doneBytes") / expected;
+  }
+
+  /** The figures of an idle handoff are those of the one before. */
+  private static boolean isIdle(Json handoff) throws CommandFailure {
+    return handoff.text("phase").equals("idle");
   }
 
   private static String line(Json handoff) throws CommandFailure {
-    String phase = handoff.text("phase");
-    return "%s %d %%, %s of %s, %s/s%s"
-        .formatted(
-            phase.equals("idle") ? "starting" : phase,
-            (int) (fraction(handoff) * 100),
-            Human.bytes(handoff.number("doneBytes")),
-            Human.bytes(handoff.number("expectedBytes")),
-            Human.bytes(handoff.number("bytesPerSecond")),
-            handoff.has("etaMillis")
-                ? ", " + Human.millis(handoff.number("etaMillis")) + " left"
-                : "");
+    String done = Human.bytes(handoff.number("doneBytes"));
+    String all = Human.bytes(handoff.number("expectedBytes"));
+    String rate = Human.bytes(handoff.number("bytesPerSecond"));
+    String share = "%s %d %%".formatted(handoff.text("phase"), (int) (fraction(handoff) * 100));
+    String eta =
+        handoff.has("etaMillis") ? ", " + Human.millis(handoff.number("etaMillis")) + " left" : "";
+    return isIdle(handoff)
+        ? "starting"
+        : "%s, %s of %s, %s/s%s".formatted(share, done, all, rate, eta);
   }
 }

@@ -8,12 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -39,7 +36,6 @@ record Document(String file, String owner, List<Declared> things) {
   static List<Document> read(String file) throws CommandFailure {
     String shown = file.equals("-") ? "standard input" : file;
     List<Document> documents = new ArrayList<>();
-    Set<String> owners = new HashSet<>();
     try {
       String text =
           file.equals("-")
@@ -47,12 +43,9 @@ record Document(String file, String owner, List<Declared> things) {
               : Files.readString(Path.of(file));
       Yaml yaml = new Yaml(new SafeConstructor(new LoaderOptions()));
       for (Node node : yaml.composeAll(new StringReader(text))) {
-        Document document = new Reader(shown).document(node);
-        if (!owners.add(document.owner)) {
-          throw CommandFailure.usage(
-              shown + ": owner " + document.owner + " has two documents: make them one");
+        if (!node.getTag().equals(Tag.NULL)) { // Templates often end with a separator.
+          documents.add(new Reader(shown).document(node).apartFrom(documents));
         }
-        documents.add(document);
       }
     } catch (IOException e) {
       throw CommandFailure.usage(shown + " cannot be read: " + e);
@@ -66,6 +59,23 @@ record Document(String file, String owner, List<Declared> things) {
       throw CommandFailure.usage(shown + " is empty: it must have an owner");
     }
     return documents;
+  }
+
+  /** Returns this document if no earlier one has its owner, or any of its declarations. */
+  private Document apartFrom(List<Document> earlier) throws CommandFailure {
+    for (Document other : earlier) {
+      if (other.owner.equals(owner)) {
+        throw CommandFailure.usage(file + ": owner " + owner + " has two documents: make them one");
+      }
+      for (Declared thing : things) {
+        if (other.has(thing.kind(), thing.name())) {
+          String twice = "%s is declared by %s and by %s: take it out of one document";
+          throw CommandFailure.usage(
+              thing.located(file, twice.formatted(thing.name(), other.owner, owner)));
+        }
+      }
+    }
+    return this;
   }
 
   boolean has(Kind kind, String name) {
@@ -127,20 +137,20 @@ record Document(String file, String owner, List<Declared> things) {
     }
 
     private Map<String, Node> entries(Node node, String what) throws CommandFailure {
+      Map<String, Node> entries = new LinkedHashMap<>();
       if (node.getTag().equals(Tag.NULL)) {
-        return Map.of();
+        return entries;
       }
       if (!(node instanceof MappingNode mapping)) {
         throw wrong(node, what + " takes keys and values");
       }
-      Map<String, Node> entries = new LinkedHashMap<>();
       for (NodeTuple tuple : mapping.getValue()) {
         String key = text(tuple.getKeyNode(), "a key");
         if (entries.put(key, tuple.getValueNode()) != null) {
           throw wrong(tuple.getKeyNode(), key + " is given twice");
         }
       }
-      return Collections.unmodifiableMap(entries);
+      return entries;
     }
 
     /** Returns a value as text. A list becomes one line for each element. */
