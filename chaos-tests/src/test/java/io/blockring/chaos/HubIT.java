@@ -189,6 +189,18 @@ class HubIT {
 
   @Test
   @Order(4)
+  void a_ticket_follows_no_branch() throws Exception {
+    String commit = hub.commit("acme/ticket", Visibility.GATED, Map.of("secret", SECRET));
+    String api = "/api/models/acme/ticket/";
+    String terms = text(api + "xet/" + commit + "/v1/reconstructions/" + SECRET.hash(), WITH_TOKEN);
+    String xorb = terms.replaceFirst(".*(" + api + "xorb/[^\"]+).*", "$1");
+
+    await("the ticket is noted", () -> outcome(xorb).equals("200 "));
+    assertThat(outcome(xorb.replace(commit, "main"))).isEqualTo("401 GatedRepo");
+  }
+
+  @Test
+  @Order(4)
   void odd_names_of_repositories_and_files_hide_nothing_else() throws Exception {
     hub.commit("acme/xet", Visibility.PUBLIC, Map.of("config.json", CONFIG, "Icon\r", CONFIG));
 
@@ -363,6 +375,7 @@ class HubIT {
       CachectlRun run = cachectl(command, "hf://acme/model");
       assertThat(run.out()).as(command + ": " + run.err()).contains(folder);
     }
+    assertThat(cachectl("cat", "hf://acme/model@refs%2fpr%2F1/config.json").out()).isEqualTo("{}");
     assertThat(cachectl("why", file).code()).isZero();
     assertThat(cachectl("ls", "hf://acme/gated").err()).contains("shareGated");
   }

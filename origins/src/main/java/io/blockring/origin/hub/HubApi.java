@@ -70,8 +70,7 @@ record HubApi(HubClient client, AllowList allowed) {
     }
     Description info = reply.as(Description.class);
     if (info.isPrivate() == null && !token.isEmpty()) {
-      return visibility(
-          repository, "", latest, deadlineNanos); // The answer may be due to the token.
+      return visibility(repository, "", latest, deadlineNanos); // The token may have let it in.
     }
     if (Boolean.TRUE.equals(info.isPrivate())) {
       return Access.NOT_FOUND;
@@ -116,7 +115,7 @@ record HubApi(HubClient client, AllowList allowed) {
       long deadlineNanos)
       throws OriginException {
     URI uri = client.uri(repository.api() + "/revision/" + Http.encode(ref));
-    Reply reply = found(client.get(uri, token, deadlineNanos));
+    Reply reply = find(uri, token, deadlineNanos);
     if (reply == null) {
       return null;
     }
@@ -180,7 +179,7 @@ record HubApi(HubClient client, AllowList allowed) {
       if (!asked.add(query)) {
         throw new OriginException(Kind.BROKEN, "the pages of " + page + " form a circle");
       }
-      Reply reply = found(client.get(page, token, deadlineNanos));
+      Reply reply = find(page, token, deadlineNanos);
       if (reply == null) {
         return null;
       }
@@ -220,19 +219,21 @@ record HubApi(HubClient client, AllowList allowed) {
         snapshot + path, entry.size(), new Identity(Identity.Kind.CONTENT, hash + scope));
   }
 
-  private static @Nullable Reply found(Reply reply) throws OriginException {
-    if (reply.head().status() == 200) {
+  /** Returns null for what the Hub does not have. It may still have what it hides from a reader. */
+  private @Nullable Reply find(URI uri, String token, long deadlineNanos) throws OriginException {
+    Reply reply = client.get(uri, token, deadlineNanos);
+    HubClient.Head head = reply.head();
+    if (head.status() == 200) {
       return reply;
     }
     // Without a token, the Hub answers 401 for a repository that it does not have.
-    boolean isHidden =
-        reply.head().status() == 401
-            && reply.head().isAnonymous()
-            && refusal(reply) != Access.GATED;
-    if (reply.head().status() == 404 || isHidden) {
+    boolean isHidden = head.status() == 401 && head.isAnonymous() && refusal(reply) != Access.GATED;
+    boolean isOfReader = !head.isAnonymous() && !token.equals(client.serviceToken.get());
+    boolean isShutOut = isOfReader && head.header("x-error-code").equals("RepoNotFound");
+    if ((head.status() == 404 && !isShutOut) || isHidden) {
       return null;
     }
-    throw new OriginException(Kind.DENIED, HubClient.refusal("GET", reply.head()));
+    throw new OriginException(Kind.DENIED, HubClient.refusal("GET", head));
   }
 
   /**

@@ -128,7 +128,7 @@ final class HubClient implements AutoCloseable {
 
   private final URI hub;
   private final Fence fence;
-  private final Supplier<String> serviceToken;
+  final Supplier<String> serviceToken;
   private final OncePerMinute warnings = new OncePerMinute(System::nanoTime);
   private final Http http;
   private final OriginCalls api;

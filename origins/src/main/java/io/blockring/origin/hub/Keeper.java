@@ -9,7 +9,6 @@ import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.names.ListPage.Entry;
-import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.OriginContext;
@@ -91,6 +90,9 @@ final class Keeper {
 
   /** The last seen commit of {@code main}. It never answers for that ref. */
   private final Cache<Repository, String> latest = table(YES_FOR);
+
+  /** The commit that the Hub named when it last said whether everybody may read. */
+  private final Cache<Repository, String> judged = table(YES_FOR);
 
   /** The restricted view fetches with the tokens of the last readers that the Hub let in. */
   private final Cache<Repository, List<String>> readerTokens = table(Duration.ofHours(6));
@@ -187,11 +189,12 @@ final class Keeper {
 
   private Access verdict(Repository repository, String token, long deadlineNanos)
       throws OriginException {
+    var named =
+        described(repository, "main", "").andThen((head, _) -> judged.put(repository, head));
     Load<Access> check =
         until ->
             token.isEmpty()
-                ? hub.visibility(
-                    repository, serviceToken.get(), described(repository, "main", ""), until)
+                ? hub.visibility(repository, serviceToken.get(), named, until)
                 : hub.check(repository, token, until);
     return cached(verdicts, new Reader(repository, token), check, deadlineNanos);
   }
@@ -380,9 +383,22 @@ final class Keeper {
           token == null
               ? null
               : hub.tree(repository, commit, scope(commit, before, token, until), token, until);
+      if (tree != null && readerToken.isEmpty() && !serviceToken.get().isEmpty()) {
+        requireStillOpen(commit, until);
+      }
       tree = tree != null ? tree : archive.tree(repository.snapshot(commit), until);
       members.keep(shelf, tree.files());
       return tree;
+    }
+
+    /** The volume's token may also read what was pushed after a public repository has closed. */
+    private void requireStillOpen(String commit, long until) throws OriginException {
+      if (!commit.equals(judged.getIfPresent(repository))) {
+        verdicts.asMap().remove(new Reader(repository, ""), Access.PUBLIC);
+      }
+      if (new Visit(repository, "", until).token == null) {
+        throw new OriginException(Kind.DENIED, repository + " is no longer public");
+      }
     }
 
     /**
@@ -459,13 +475,10 @@ final class Keeper {
     }
   }
 
-  /**
-   * Whether the Hub is asked for this name. Loaders also look for commits, and mounts for links.
-   */
+  /** Whether the Hub is asked for this name. Loaders also look for the refs of commits. */
   static boolean isRef(String ref) {
     return Repository.isPath(ref)
         && !Repository.isCommit(ref)
-        && !ref.endsWith(ObjectName.LINK_SUFFIX)
         && !FOLDERS_OF_REFS.contains(ref + "/");
   }
 

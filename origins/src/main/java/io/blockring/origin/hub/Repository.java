@@ -1,5 +1,6 @@
 package io.blockring.origin.hub;
 
+import io.blockring.client.names.ObjectName;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -44,9 +45,13 @@ public record Repository(boolean isDataSet, String id) {
     return COMMIT.matcher(revision).matches();
   }
 
-  /** Whether a path, or the name of a ref, has only parts that a file system can hold. */
+  /**
+   * Whether a path, or the name of a ref, has only parts that a file system can hold. A mount must
+   * not take it for a symbolic link either: a stranger could point that at the reader's own files.
+   */
   public static boolean isPath(String path) {
     return Stream.of(path.split("/", -1)).noneMatch(Set.of("", ".", "..")::contains)
+        && !path.endsWith(ObjectName.LINK_SUFFIX)
         && path.chars().noneMatch(Character::isISOControl);
   }
 

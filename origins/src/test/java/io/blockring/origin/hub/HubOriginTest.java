@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.blockring.client.names.Digest;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ListPage;
+import io.blockring.client.names.ObjectName;
 import io.blockring.client.read.OriginException;
 import io.blockring.client.read.OriginException.Kind;
 import io.blockring.origin.IdentityMode;
@@ -16,11 +17,16 @@ import io.blockring.origin.Origin;
 import io.blockring.origin.OriginContext;
 import io.blockring.origin.OriginContract;
 import io.blockring.origin.OriginCounters;
+import io.blockring.origin.OriginOptions;
 import io.blockring.origin.OriginSettings;
 import io.blockring.origin.Origins;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The contract in one commit of a Hub, behind a proxy with a path that leaves links unchanged. */
 class HubOriginTest extends OriginContract {
@@ -49,6 +56,8 @@ class HubOriginTest extends OriginContract {
   private final HttpServer hub = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 64);
   private final CompletableFuture<Boolean> refsAnswer = new CompletableFuture<>();
   private volatile String storeHost = "127.0.0.1";
+  private volatile boolean isPrivate;
+  private volatile String removedToken = "";
 
   HubOriginTest() throws IOException {
     hub.setExecutor(Thread::startVirtualThread);
@@ -234,6 +243,50 @@ class HubOriginTest extends OriginContract {
         .isEmpty();
   }
 
+  @Test
+  void no_file_has_the_name_of_a_symbolic_link() throws Exception {
+    String link = "README.md" + ObjectName.LINK_SUFFIX;
+    put(link, "/home/ann/.cache/huggingface/token".getBytes(StandardCharsets.UTF_8));
+
+    assertFails(Kind.NOT_FOUND, () -> origin.head(key(link), in(60_000)), link);
+    assertThat(origin.list(new ListPage.Query(key("README"), "", "", 9), in(60_000)).entries())
+        .isEmpty();
+  }
+
+  @Test
+  void the_volumes_token_fetches_no_new_commit_of_a_repository_that_has_closed(@TempDir Path folder)
+      throws Exception {
+    Path token = Files.writeString(folder.resolve("token"), "hf_volume");
+    Files.setPosixFilePermissions(token, PosixFilePermissions.fromString("rw-------"));
+    var credentials = new OriginOptions(Map.of("tokenFile", token.toString()));
+    String file = "model.safetensors";
+    try (Origin open = Origins.open(settings().withCredentials(credentials), counters)) {
+      open.head(key(file), in(60_000));
+      assertThat(requests).containsOnlyOnce(BASE + MODEL.api());
+      open.head(MODEL.snapshot(EARLIER) + file, in(60_000));
+
+      isPrivate = true;
+
+      String secret = MODEL.snapshot("c".repeat(40)) + file;
+      assertFails(Kind.DENIED, () -> open.head(secret, in(60_000)), "no longer public");
+      assertFails(Kind.NOT_FOUND, () -> open.head(secret, in(60_000)), secret);
+    }
+  }
+
+  @Test
+  void a_removed_reader_hides_no_branch_of_a_private_repository_from_the_others() throws Exception {
+    isPrivate = true;
+    HubOrigin open = requireNonNull(origin.unwrap(HubOrigin.class));
+    for (String token : List.of("hf_bob", "hf_alice")) {
+      assertThat(open.access(MODEL, token, in(60_000))).isEqualTo(Access.GRANTED);
+    }
+
+    removedToken = "hf_alice";
+
+    assertThat(open.restricted().head(MODEL.refs() + "main", in(60_000)).etag()).contains(MAIN);
+    assertThat(open.access(MODEL, "hf_alice", in(60_000))).isEqualTo(Access.NOT_FOUND);
+  }
+
   private Identity weights(Repository repository, String commit) throws Exception {
     return identity(origin.head(repository.snapshot(commit) + "model.safetensors", in(60_000)));
   }
@@ -251,7 +304,11 @@ class HubOriginTest extends OriginContract {
     // On a kept connection, each answer of this server would wait for a delayed ACK.
     exchange.getResponseHeaders().set("Connection", "close");
     try (exchange) {
-      if (path.contains("/resolve/")) {
+      if (("Bearer " + removedToken)
+          .equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
+        exchange.getResponseHeaders().set("X-Error-Code", "RepoNotFound");
+        exchange.sendResponseHeaders(404, -1);
+      } else if (path.contains("/resolve/")) {
         String hash = requireNonNull(files.get(path.split(MAIN + "/", 2)[1])).hash();
         String name = exchange.getRequestURI().getRawPath().split(MAIN, 2)[1];
         exchange
@@ -276,7 +333,7 @@ class HubOriginTest extends OriginContract {
       return List.of(Map.of("id", MAIN), Map.of("id", EARLIER));
     }
     if (!path.contains("/tree/")) {
-      return Map.of("sha", MAIN, "private", false);
+      return Map.of("sha", MAIN, "private", isPrivate);
     }
     if (!exchange.getRequestURI().getQuery().equals("cursor=2")) {
       exchange.getResponseHeaders().set("Link", "<http://127.0.0.1:1/x?cursor=2>; rel=\"next\"");

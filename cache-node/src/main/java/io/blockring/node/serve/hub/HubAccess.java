@@ -39,8 +39,8 @@ final class HubAccess {
   /** A server may run for weeks before it loads again. A token may have been revoked meanwhile. */
   private static final Duration MAX_GRANT_AGE = Duration.ofDays(30);
 
-  /** An address of bytes works for this long after the last yes for its reader. */
-  private static final Duration TICKET_FOR = Duration.ofHours(1);
+  /** The last yes stands this long for an address of bytes, and for a token that is throttled. */
+  private static final Duration GRACE = Duration.ofHours(1);
 
   /**
    * @param isStale whether an earlier yes stands in for the Hub's answer
@@ -107,7 +107,7 @@ final class HubAccess {
   boolean isValid(Volume volume, Repository repository, String ticket, ReadScope scope) {
     Notes.Note note = notes.get(subject(volume, repository, ticket), scope);
     boolean isOutage = volume.health().outage() != null && volume.health().isStaleAllowed();
-    return isYes(note, isOutage ? MAX_GRANT_AGE : TICKET_FOR);
+    return isYes(note, isOutage ? MAX_GRANT_AGE : GRACE);
   }
 
   /**
@@ -128,14 +128,15 @@ final class HubAccess {
   }
 
   private @Nullable LastKnown<Verdict> earlier(Digest anybody, Digest reader, ReadScope scope) {
-    Notes.Note note = notes.get(anybody, scope);
-    Access access = Access.PUBLIC;
-    if (!isYes(note) && !reader.equals(anybody)) {
-      note = notes.get(reader, scope);
-      access = Access.GRANTED;
+    Notes.Note open = notes.get(anybody, scope);
+    if (open != null && isYes(open)) {
+      return new LastKnown<>(new Verdict(Access.PUBLIC, true), open.epochMillis());
     }
-    return note != null && (access == Access.PUBLIC ? isYes(note) : isYes(note, MAX_GRANT_AGE))
-        ? new LastKnown<>(new Verdict(access, true), note.epochMillis())
+    Notes.Note own = reader.equals(anybody) ? null : notes.get(reader, scope);
+    // A reader can have its own token throttled, so an old yes needs an outage.
+    long asOf = own != null && isYes(own, GRACE) ? own.epochMillis() : 0;
+    return isYes(own, MAX_GRANT_AGE)
+        ? new LastKnown<>(new Verdict(Access.GRANTED, true), asOf)
         : null;
   }
 

@@ -113,8 +113,9 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
     }
     HubRequest request = HubRequest.parse(line, head);
     Repository repository = request.repository();
+    // A ticket follows no branch, because it outlasts its token.
     View view =
-        request.verb().equals("xorb")
+        request.verb().equals("xorb") && Repository.isCommit(request.revision())
             ? repositories.openWithTicket(repository, request.parameter("ticket"), scope)
             : repositories.open(repository, request.token(), scope);
     if (request.verb().equals("auth-check")) {

@@ -89,7 +89,7 @@ record HubRequest(
   }
 
   /** A key has room for the repository and the commit beside such a name. */
-  private static String name(String encoded) throws HubException {
+  static String name(String encoded) throws HubException {
     String name = decode(encoded.replace("+", "%2B"));
     if (name.getBytes(UTF_8).length > MAX_PATH_BYTES) {
       throw new HubException(400, "a path or a revision has at most " + MAX_PATH_BYTES + " bytes");

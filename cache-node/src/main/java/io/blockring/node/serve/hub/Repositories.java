@@ -211,7 +211,7 @@ public final class Repositories {
     try {
       View view = openWithoutToken(repository, scope);
       String revision = Objects.requireNonNullElse(url.group("revision"), "main");
-      Snapshot snapshot = view.snapshot(revision.replace("%2F", "/"), scope);
+      Snapshot snapshot = view.snapshot(HubRequest.name(revision), scope);
       remember(snapshot);
       String path = Objects.requireNonNullElse(url.group("path"), "");
       return "/" + view.volume().name() + "/" + snapshot.folder() + path;

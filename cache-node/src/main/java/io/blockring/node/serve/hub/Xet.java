@@ -76,7 +76,7 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
   void reconstruction(Snapshot snapshot, HubRequest request, HubReply reply)
       throws HubException, ReadException, IOException {
     Matcher asked = RECONSTRUCTION.matcher(request.path());
-    Map<String, ListPage.Entry> files = new TreeMap<>();
+    TreeMap<String, ListPage.Entry> files = new TreeMap<>();
     if (asked.matches()) {
       snapshot.list(
           "",
@@ -88,10 +88,10 @@ record Xet(ServedObjects objects, boolean isEncrypted) {
             }
           });
     }
-    Map.Entry<String, ListPage.Entry> found =
-        files.entrySet().stream()
-            .findFirst()
-            .orElseThrow(() -> HubException.noEntry(snapshot, request.path()));
+    Map.Entry<String, ListPage.Entry> found = files.firstEntry();
+    if (found == null) {
+      throw HubException.noEntry(snapshot, request.path());
+    }
     OpenObject file = snapshot.open(found.getValue());
     ObjectResponse range =
         ObjectResponse.of(file, ByteRange.of(request.headers().joined("range"), file.size()));

@@ -32,9 +32,12 @@ import org.junit.jupiter.api.io.TempDir;
 class HubAccessTest {
   private static final Repository MODEL = new Repository(false, "org/model");
   private static final Duration MONTH = Duration.ofDays(31);
+  private static final String THROTTLED =
+      "{\"failure\": {\"kind\": \"THROTTLED\", \"message\": \"429\", \"retryAfterMillis\": 0}}";
 
   private final List<Repository> closed = new CopyOnWriteArrayList<>();
   private volatile Access said = Access.GRANTED;
+  private volatile boolean isThrottled;
   private LoneCache node;
   private Volume volume;
   private HubOrigin hub;
@@ -44,7 +47,9 @@ class HubAccessTest {
     node = new LoneCache(folder, MONTH);
     volume = requireNonNull(node.volumes.byName("data"));
     OriginContext.Members keeper =
-        (_, _, _) -> "{\"access\": \"%s\"}".formatted(said).getBytes(StandardCharsets.UTF_8);
+        (_, _, _) ->
+            (isThrottled ? THROTTLED : "{\"access\": \"%s\"}".formatted(said))
+                .getBytes(StandardCharsets.UTF_8);
     OriginSettings settings = OriginSettings.at("hf://", "http://127.0.0.1:1", Map.of());
     hub =
         (HubOrigin)
@@ -107,6 +112,19 @@ class HubAccessTest {
       assertThat(hasTicket(token)).isFalse();
       assertThatThrownBy(() -> check(fresh(), token)).isInstanceOf(ReadException.class);
     }
+  }
+
+  @Test
+  void a_token_that_is_throttled_keeps_its_grant_for_only_an_hour() throws Exception {
+    node.pass(MONTH.minusHours(2));
+    check(fresh(), "eve");
+    node.pass(Duration.ofHours(2));
+    check(fresh(), "alice");
+
+    isThrottled = true;
+
+    assertThat(check(fresh(), "alice")).isEqualTo(new Verdict(Access.GRANTED, true));
+    assertThatThrownBy(() -> check(fresh(), "eve")).isInstanceOf(ReadException.class);
   }
 
   @Test
