@@ -1,6 +1,7 @@
 package io.blockring.node;
 
 import io.blockring.client.metadata.OwnerCalls;
+import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.Blocks;
 import io.blockring.client.peer.PeerClient;
 import io.blockring.client.peer.PeerSettings;
@@ -173,7 +174,7 @@ final class NodeParts {
     ReplicaCopies.Asking asking =
         (node, block, scope) ->
             control.fill(node, block.version(), List.of(block.blockIndex()), false, scope, _ -> {});
-    replicas = closing(new ReplicaCopies(volumes, routes, asking));
+    replicas = closing(new ReplicaCopies(volumes, routes, this::isHere, asking));
     fills = fills();
     metadata = closing(metadata());
     handoff = handoff();
@@ -255,10 +256,14 @@ final class NodeParts {
     return new Fills(buffers, store, tiers, limits, fillCounters, List.of(replicas::filled));
   }
 
+  /** A fill runs until its block is stored, so the order of the questions misses none. */
+  private boolean isHere(BlockKey key) {
+    return fills.isRunning(key) || store.contains(key);
+  }
+
   private MetadataCache metadata() {
     EvidenceClock clock = new EvidenceClock(System::nanoTime, System::currentTimeMillis);
-    FirstBlocks.Blocks blocks =
-        new FirstBlocks.Blocks(key -> store.contains(key) || fills.isRunning(key), fills::adopt);
+    FirstBlocks.Blocks blocks = new FirstBlocks.Blocks(this::isHere, fills::adopt);
     return new MetadataCache(
         new MetadataCache.Limits(
             state.path().resolve("metadata"), settings.limits().metadata().bytes()),

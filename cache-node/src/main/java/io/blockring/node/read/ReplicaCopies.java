@@ -3,6 +3,7 @@ package io.blockring.node.read;
 import io.blockring.client.cluster.ControlAddress;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.client.flow.WorkerPool;
+import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.Routes;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,13 +43,16 @@ public final class ReplicaCopies implements AutoCloseable {
   private final VolumeTable volumes;
   private final Routes routes;
   private final Asking asking;
+  private final Predicate<BlockKey> isHere;
 
   /** Each member has its own queue, so one that hangs delays no other. */
   private final Map<String, WorkerPool> queues = new ConcurrentHashMap<>();
 
   private volatile boolean isClosed;
 
-  public ReplicaCopies(VolumeTable volumes, Routes routes, Asking asking) {
+  public ReplicaCopies(
+      VolumeTable volumes, Routes routes, Predicate<BlockKey> isHere, Asking asking) {
+    this.isHere = isHere;
     this.volumes = volumes;
     this.routes = routes;
     this.asking = asking;
@@ -78,7 +83,8 @@ public final class ReplicaCopies implements AutoCloseable {
 
   private void ask(Routes.Member owner, BlockRange block) {
     // While the block waited, the member may have gone away or the ring may have changed.
-    if (isClosed || !owners(block).contains(owner)) {
+    // The copy of an evicted block would fetch it again, and that fill would queue another copy.
+    if (isClosed || !owners(block).contains(owner) || !isHere.test(block.key())) {
       return;
     }
     ReadScope scope = ReadScope.of(TrafficClass.REPAIR, TIMEOUT);

@@ -3,6 +3,7 @@ package io.blockring.node.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.blockring.client.cluster.ControlException;
+import io.blockring.client.names.BlockKey;
 import io.blockring.client.names.BlockRange;
 import io.blockring.client.names.Identity;
 import io.blockring.client.names.ObjectName;
@@ -18,8 +19,11 @@ import io.blockring.node.volumes.VolumeTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReplicaCopiesTest {
@@ -44,6 +48,7 @@ class ReplicaCopiesTest {
   private final AtomicInteger begun = new AtomicInteger();
   private final CountDownLatch hang = new CountDownLatch(1);
   private final AtomicInteger lookUps = new AtomicInteger();
+  private final Set<BlockKey> evicted = ConcurrentHashMap.newKeySet();
   private volatile Routes.Member second = HUNG;
 
   @Test
@@ -69,6 +74,18 @@ class ReplicaCopiesTest {
     }
   }
 
+  @Test
+  void a_block_that_was_evicted_while_it_waited_is_not_copied() throws Exception {
+    try (ReplicaCopies copies = copies()) {
+      fill(copies);
+      eventually(begun, 4);
+      IntStream.range(0, BLOCKS - 1).forEach(block -> evicted.add(VERSION.block(block)));
+      hang.countDown();
+      eventually(lookUps, 2 * BLOCKS);
+      eventually(begun, 4 + 1);
+    }
+  }
+
   private static void fill(ReplicaCopies copies) {
     for (int block = 0; block < BLOCKS; block++) {
       copies.filled(BlockRange.whole(VERSION, block));
@@ -83,6 +100,7 @@ class ReplicaCopiesTest {
     return new ReplicaCopies(
         volumes,
         new TwoOwners(),
+        key -> !evicted.contains(key),
         (node, block, scope) -> {
           begun.incrementAndGet();
           if (node.port() == HUNG.controlPort()) {
@@ -119,7 +137,10 @@ class ReplicaCopiesTest {
   void a_fill_that_outlives_its_volume_asks_nobody() {
     try (var copies =
         new ReplicaCopies(
-            new VolumeTable(List.of()), new TwoOwners(), (_, _, _) -> begun.incrementAndGet())) {
+            new VolumeTable(List.of()),
+            new TwoOwners(),
+            _ -> true,
+            (_, _, _) -> begun.incrementAndGet())) {
       fill(copies);
       assertThat(begun).hasValue(0);
     }
@@ -135,7 +156,7 @@ class ReplicaCopiesTest {
             throw new ControlException(ControlException.Kind.SILENT, "gone", new IOException());
           }
         };
-    try (var copies = new ReplicaCopies(volumes, new TwoOwners(), failing)) {
+    try (var copies = new ReplicaCopies(volumes, new TwoOwners(), _ -> true, failing)) {
       for (int i = 0; i < 2_000; i++) {
         copies.filled(BlockRange.whole(VERSION, Math.min(i, 1)));
       }
