@@ -204,16 +204,20 @@ public final class Handoff implements AutoCloseable {
       known = now;
       account = new Account(expectedBytes());
     }
-    if (isWork(now) && progress().getPhase() != Phase.SAFE_TO_STOP) {
+    if (isWork(now) && (progress().getPhase() != Phase.SAFE_TO_STOP || hasLeftBlocks())) {
       account.enter(handOver(now));
     }
-    switch (progress().getPhase()) {
-      case IDLE, SAFE_TO_STOP, UNKNOWN, UNRECOGNIZED -> retryAtNanos = null;
-      case MOVING -> task.wake(); // The situation has changed during the walk.
-      case WAITING ->
-          retryAtNanos =
-              System.nanoTime() + (limits.retry().toNanos() << Math.min(retries, MAX_DOUBLINGS));
+    if (progress().getPhase() == Phase.MOVING) {
+      task.wake(); // The situation has changed during the walk.
+    } else {
+      long pause = limits.retry().toNanos() << Math.min(retries, MAX_DOUBLINGS);
+      boolean isOpen = progress().getPhase() == Phase.WAITING || hasLeftBlocks();
+      retryAtNanos = isOpen ? System.nanoTime() + pause : null;
     }
+  }
+
+  private boolean hasLeftBlocks() {
+    return progress().getLeftBlocks() > 0;
   }
 
   /** Runs before the handoff, which offers these blocks to their other owners. */
@@ -282,7 +286,7 @@ public final class Handoff implements AutoCloseable {
       // repeats are bounded, because full receivers evict one block for the next.
       isLast = progress().getMovedBytes() == moved || ++walks == MAX_WALKS;
       if (isLast && walk.isWhole()) {
-        settled = progress().getLeftBlocks() == 0 ? begun : settled;
+        settled = hasLeftBlocks() ? settled : begun;
         cluster.handedOver(walk.handedOver(), now.epoch());
       }
     } while (!isLast);
@@ -294,7 +298,7 @@ public final class Handoff implements AutoCloseable {
         progress.getElapsedMillis(),
         progress.getLeftBlocks(),
         progress.getTrouble());
-    if (walk.isWorthRetrying() || (progress.getLeftBlocks() > 0 && !now.isDraining())) {
+    if (walk.isWorthRetrying() || (hasLeftBlocks() && !now.isDraining())) {
       return Phase.WAITING;
     }
     return now.isDraining() ? Phase.SAFE_TO_STOP : Phase.IDLE;

@@ -123,15 +123,14 @@ final class HandoffWalk {
       return;
     }
     List<String> owners = Targets.owners(view.ring(), slot, replicas);
-    boolean isKept = owners.contains(view.selfId());
     List<Member> targets = Targets.of(view, hash, replicas);
-    int others = owners.size() - (isKept ? 1 : 0);
+    int others = owners.size() - (owners.contains(view.selfId()) ? 1 : 0);
+    OfferedBlock offered = offered(block);
     if (targets.isEmpty() ? others > 0 : targets.size() < others && !Targets.isLeaving(view)) {
-      left(offered(block, false), true, "an owner of block " + block.key() + " is away");
+      left(offered, true, "an owner of block " + block.key() + " is away");
     } else if (!targets.isEmpty()) {
       unconfirmed.put(block.key(), targets.size());
     }
-    OfferedBlock offered = offered(block, block.isPinned() && !isKept);
     for (Member target : targets) {
       if (failing.contains(target.id())) {
         left(offered, true, "");
@@ -154,12 +153,11 @@ final class HandoffWalk {
         || Targets.isLeaving(view);
   }
 
-  private static OfferedBlock offered(BlockWalk.KeptBlock block, boolean isPinned) {
+  private static OfferedBlock offered(BlockWalk.KeptBlock block) {
     return ControlWire.offered(block.key())
         .setLength(block.length())
         .setPlacementHash(block.home().placementHash())
         .setVolume(block.home().volume())
-        .setPinned(isPinned)
         .build();
   }
 
@@ -193,6 +191,9 @@ final class HandoffWalk {
 
   /** Returns the bytes that moved. */
   private long settle(Batch batch) throws ControlException {
+    // A warm-up may have been removed while the batch waited.
+    batch.blocks.replaceAll(
+        one -> one.toBuilder().setPinned(handoff.store.isPinned(key(one))).build());
     BlockOfferReply answer = handoff.offers.offer(batch.target, batch.blocks);
     long moved = 0;
     boolean isAnySettled = false;
@@ -234,13 +235,12 @@ final class HandoffWalk {
     unconfirmed.computeIfPresent(key(block), (_, owners) -> owners - 1);
     if (unconfirmed.remove(key(block), 0)) {
       VolumeInfo volume = handoff.volumes.of(block.getVolume());
-      if (block.getPinned() && volume != null) { // All owners have the pin now.
-        handoff.store.keep(BlockStore.KeepAction.UNPIN, key(block), volume.id());
-      }
-      // A later ring may have an owner that lacks the block, so it then stays for the next walk.
       ClusterView view = handoff.view();
-      int replicas = handoff.volumes.replicasOf(block.getVolume());
-      if (view.epoch() == epoch && !Targets.isOwn(view, block.getPlacementHash(), replicas)) {
+      // A later ring may have an owner that lacks the block, so it then stays for the next walk.
+      if (volume != null
+          && view.epoch() == epoch
+          && !Targets.isOwn(view, block.getPlacementHash(), volume.replicas())) {
+        handoff.store.keep(BlockStore.KeepAction.UNPIN, key(block), volume.id());
         handoff.store.setCopy(key(block), true);
       }
     }

@@ -37,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -368,6 +369,70 @@ class HandoffTest {
     }
   }
 
+  @Test
+  void an_undrained_node_gets_its_pins_back_from_the_owner_that_keeps_its_own() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode staying = start(HandoffNode.Plan.of("b", 10));
+    Set<Block> blocks = fillReplicas(8).keySet();
+    blocks.forEach(block -> nodes.forEach(node -> pin(block, node)));
+    leaving.cluster.edit("a", one -> one.setDraining(true));
+    eventually(() -> isSafeToStop(leaving) && isOneRing());
+    assertThat(blocks).allMatch(block -> pinHolders(block).equals(Set.of(staying)));
+
+    leaving.cluster.edit("a", one -> one.setDraining(false));
+
+    eventually(() -> blocks.stream().allMatch(block -> pinHolders(block).size() == 2));
+  }
+
+  @Test
+  void a_pin_that_ends_while_its_block_waits_for_its_turn_does_not_move() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode staying = start(HandoffNode.Plan.of("b", 10));
+    awaitNothingHeld();
+    List<Block> its = fillOwners(80).stream().filter(block -> owner(block) == leaving).toList();
+    its.forEach(block -> pin(block, leaving));
+    leaving.cluster.edit("a", one -> one.setDraining(true).setDrainRateBytes(1));
+    eventually(() -> leaving.handoff.progress().getMovedBytes() > 0);
+
+    for (Block block : its) {
+      VolumeId volume = block.version().name().volume();
+      nodes.forEach(node -> node.store.keep(KeepAction.UNPIN, block.version().block(0), volume));
+    }
+    leaving.cluster.edit("a", one -> one.setDrainRateBytes(0));
+
+    eventually(() -> isSafeToStop(leaving));
+    assertThat(its).allMatch(block -> block.isAt(staying) && pinHolders(block).isEmpty());
+  }
+
+  @Test
+  void a_drain_offers_again_what_it_has_left_behind() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode full = start(HandoffNode.Plan.of("b", 10));
+    List<Block> blocks = fillOwners(8);
+    var taking = full.service.taking;
+    full.service.taking =
+        (_, offered) ->
+            BlockOfferReply.newBuilder()
+                .addAllOutcomes(
+                    Collections.nCopies(offered.size(), BlockOfferReply.Outcome.REFUSED))
+                .build();
+    leaving.cluster.edit("a", one -> one.setDraining(true));
+    assertThat(awaitSafeToStop(leaving).getLeftBlocks()).isPositive();
+
+    full.service.taking = taking;
+
+    awaitAllAtTheirOwners(blocks);
+    assertThat(awaitSafeToStop(leaving).getLeftBlocks()).isZero();
+  }
+
+  /** Returns the progress of that moment, because a drain with blocks left walks again. */
+  private HandoffProgress awaitSafeToStop(HandoffNode node) throws InterruptedException {
+    AtomicReference<HandoffProgress> last = new AtomicReference<>();
+    eventually(
+        () -> last.updateAndGet(_ -> node.handoff.progress()).getPhase() == Phase.SAFE_TO_STOP);
+    return Objects.requireNonNull(last.get());
+  }
+
   private static void pin(Block block, HandoffNode node) {
     node.store.keep(KeepAction.PIN, block.version().block(0), block.version().name().volume());
   }
@@ -391,8 +456,7 @@ class HandoffTest {
     List<Block> blocks = fillOwners(12);
     HandoffNode full = start(new HandoffNode.Plan("b", 10, 1L << 32, 1));
     leaving.cluster.edit("a", one -> one.setDraining(true));
-    eventually(() -> isSafeToStop(leaving));
-    HandoffProgress progress = leaving.handoff.progress();
+    HandoffProgress progress = awaitSafeToStop(leaving);
     assertThat(progress.getLeftBlocks()).isPositive();
     assertThat(progress.getTrouble()).contains("the store takes none now");
     assertThat(progress.getDoneBytes() + progress.getLeftBytes())
