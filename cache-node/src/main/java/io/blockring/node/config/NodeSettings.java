@@ -167,13 +167,11 @@ public record NodeSettings(
     long requests =
         (origins - 1) * OriginLimits.DEFAULT.maxConcurrentRequests()
             + HostShare.requests(MemoryPlan.of(this).inFlightBytes());
-    long disks = store.disksOr(node).size();
-    long segments =
-        store.disksOr(node).stream()
-            .mapToLong(disk -> StoreSettings.segmentFiles(disk.path(), disk.budgetBytes()))
-            .sum();
-    long connections = limits.portDescriptors();
-    return OWN_FILES + connections + requests + FILES_PER_DISK * disks + 2 * segments;
+    long ofDisks = 0;
+    for (BlockStoreSettings.Disk disk : store.disksOr(node)) {
+      ofDisks += FILES_PER_DISK + 2L * StoreSettings.segmentFiles(disk.path(), disk.budgetBytes());
+    }
+    return OWN_FILES + limits.portDescriptors() + requests + ofDisks;
   }
 
   /** Refuses to start when this process may open fewer files than it may need. */

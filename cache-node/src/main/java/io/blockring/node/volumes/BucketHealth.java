@@ -1,5 +1,6 @@
 package io.blockring.node.volumes;
 
+import com.google.common.collect.Comparators;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockring.client.names.ListPage;
 import io.blockring.client.read.OriginException;
@@ -8,8 +9,6 @@ import io.blockring.client.units.Durations;
 import io.blockring.origin.Origin;
 import io.blockring.origin.OwnCluster;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -172,7 +171,7 @@ public final class BucketHealth {
     Outage now = outage;
     Duration limit =
         probes++ == 0 || (now != null && !now.isTotal())
-            ? Collections.max(List.of(timeout, LONG_PROBE_TIMEOUT))
+            ? Comparators.max(timeout, LONG_PROBE_TIMEOUT)
             : timeout;
     probeStartNanos = nanoTime.getAsLong();
     lastProbe =
@@ -312,14 +311,14 @@ public final class BucketHealth {
     }
     Future<?> verdict = nextVerdict();
     LastKnown<T> old = isStaleAllowed() ? lastKnown.get() : null;
-    if (!isDenied && old == null) {
-      throw failure;
-    }
-    // A bucket can throttle one prefix and still answer the probe.
-    if (!isDenied
-        && old != null
-        && System.currentTimeMillis() - old.asOfEpochMillis() < staleIfError.toMillis()) {
-      return use(old);
+    if (!isDenied) {
+      if (old == null) {
+        throw failure;
+      }
+      // A bucket can throttle one prefix and still answer the probe.
+      if (System.currentTimeMillis() - old.asOfEpochMillis() < staleIfError.toMillis()) {
+        return use(old);
+      }
     }
     Outage now = await(verdict, deadlineNanos - System.nanoTime());
     if (now == null || (isDenied && now.cause() != Cause.CREDENTIALS)) {

@@ -167,7 +167,7 @@ public final class VolumeTable {
 
   /** The volume of a version. */
   public Volume of(Version version) {
-    Volume volume = contents.byId().get(version.name().volume());
+    Volume volume = byId(version.name().volume());
     if (volume == null) {
       throw new IllegalArgumentException("no volume " + version.name().volume() + " on this node");
     }

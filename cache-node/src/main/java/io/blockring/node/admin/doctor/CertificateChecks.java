@@ -1,5 +1,6 @@
 package io.blockring.node.admin.doctor;
 
+import com.google.common.collect.Comparators;
 import io.blockring.client.credentials.PeerTls;
 import io.blockring.client.credentials.TlsIdentity;
 import io.blockring.client.peer.TlsEngines;
@@ -13,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -80,8 +80,7 @@ public final class CertificateChecks {
       Instant until = certificate.getNotAfter().toInstant();
       String name = setting + " (" + certificate.getSubjectX500Principal() + ")";
       // Tools such as cert-manager renew a certificate when a third of its time is left.
-      Duration notice =
-          Collections.min(List.of(NOTICE, Duration.between(from, until).dividedBy(4)));
+      Duration notice = Comparators.min(NOTICE, Duration.between(from, until).dividedBy(4));
       if (now.isBefore(from)) {
         findings.add(
             Diagnosis.CERTIFICATE_INVALID.of(setting, name + " is not valid before " + from));

@@ -1,5 +1,6 @@
 package io.blockring.node.admin.doctor;
 
+import com.google.common.collect.Comparators;
 import io.blockring.client.cluster.ControlException;
 import io.blockring.node.admin.http.Call;
 import io.blockring.node.admin.http.Route;
@@ -11,7 +12,6 @@ import io.blockring.wire.v1.Examination;
 import io.blockring.wire.v1.Finding;
 import io.blockring.wire.v1.Unanswered;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
@@ -77,7 +77,7 @@ public final class DoctorHandler {
   private ClockOffset examine(Member node, Duration left, MergedFindings merged)
       throws ControlException {
     long askedMillis = System.currentTimeMillis();
-    Examination answer = examine.ask(node, Collections.min(List.of(left, NODE_DEADLINE)));
+    Examination answer = examine.ask(node, Comparators.min(left, NODE_DEADLINE));
     long answeredMillis = System.currentTimeMillis();
     answer.getFindingsList().forEach(finding -> merged.add(node.id(), finding));
     return new ClockOffset(

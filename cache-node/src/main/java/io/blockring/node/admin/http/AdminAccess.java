@@ -123,8 +123,7 @@ public final class AdminAccess {
   }
 
   private ApiKey login(HttpServerRequest request) throws OperationException {
-    String authorization = request.getHeader("authorization");
-    if (authorization == null) {
+    if (request.getHeader("authorization") == null) {
       throw OperationException.unauthorized(
           "this node has keys: send the token of one as Authorization: Bearer TOKEN");
     }

@@ -60,7 +60,7 @@ final class AdminExchange {
       HttpServers.reset(request.connection());
       return;
     }
-    if (request.path() != null && request.path().equals("/healthz")) {
+    if ("/healthz".equals(request.path())) {
       String problem = health.problem();
       String text = Objects.requireNonNullElse(problem, "ok") + "\n";
       send(Reply.text(problem == null ? 200 : 503, "text/plain", text));
