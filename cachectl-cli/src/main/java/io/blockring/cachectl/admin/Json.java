@@ -130,7 +130,7 @@ public record Json(Map<String, @Nullable Object> fields, String source) {
 
   /** Returns a decimal number; null when the field is null or missing. */
   public @Nullable Double decimal(String name) throws CommandFailure {
-    return fields.get(name) == null ? null : (Double) required(name, Number.class).doubleValue();
+    return has(name) ? (Double) required(name, Number.class).doubleValue() : null;
   }
 
   public Json object(String name) throws CommandFailure {

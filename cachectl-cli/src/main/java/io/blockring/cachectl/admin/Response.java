@@ -54,7 +54,7 @@ public final class Response implements AutoCloseable {
             line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip());
       }
     }
-    this.length = contentLength(headers);
+    this.length = contentLength(header("content-length"));
   }
 
   /**
@@ -111,8 +111,7 @@ public final class Response implements AutoCloseable {
     return line.toString();
   }
 
-  private static long contentLength(Map<String, String> headers) throws IOException {
-    String given = headers.getOrDefault("content-length", "");
+  private static long contentLength(String given) throws IOException {
     try {
       return Long.parseLong(given);
     } catch (NumberFormatException e) {

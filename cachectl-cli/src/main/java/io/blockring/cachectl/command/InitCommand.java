@@ -264,14 +264,9 @@ final class InitCommand extends Subcommand {
       directory.write(
           server, expiry, namespace.isEmpty() ? new SystemdFiles() : new ChartFiles(namespace));
     }
-    if (invocation.isJson()) {
-      String json =
-          Json.object(
-              "directory", root.toString(), "servers", servers, "expires", expiry.toString());
-      invocation.out().println(json);
-    } else {
-      printNextSteps(directory, servers, expiry);
-    }
+    String json =
+        Json.object("directory", root.toString(), "servers", servers, "expires", expiry.toString());
+    invocation.print(Json.parse(json), _ -> printNextSteps(directory, servers, expiry));
   }
 
   private void printNextSteps(InitDirectory directory, List<String> servers, Instant expiry) {

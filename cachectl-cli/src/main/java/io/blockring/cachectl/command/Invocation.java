@@ -239,7 +239,7 @@ public final class Invocation {
     if (areNamed) {
       return "";
     }
-    String named = context.isEmpty() ? environment.variable("CACHECTL_CONTEXT") : context;
+    String named = or(context, environment.variable("CACHECTL_CONTEXT"));
     // Without a file of contexts, the YAML parser is not even loaded.
     return named.isEmpty() && contextPath().toFile().exists() ? contexts().current() : named;
   }
