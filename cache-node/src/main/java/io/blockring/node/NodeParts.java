@@ -106,7 +106,7 @@ final class NodeParts {
   final ClusterRoutes routes;
   final PeerClient peers;
   final Budgets budgets;
-  final VolumeTable volumes = new VolumeTable(List.of());
+  final VolumeTable volumes = new VolumeTable();
 
   final BlockTiers tiers;
   final ReplicaCopies replicas;

@@ -124,6 +124,7 @@ class ReachingNodesTest {
         new String[] {
           "SSH-2.0-OpenSSH_9.2\r\n",
           "HTTP/1.1 200 OK\r\n\r\n{}",
+          "HTTP/1.1 200 OK\r\ncontent-length: -2\r\n\r\n{}",
           "HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nhello",
           "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}",
           "HTTP/1.1 502 Bad\r\ncontent-length: 6\r\n\r\n<html>"

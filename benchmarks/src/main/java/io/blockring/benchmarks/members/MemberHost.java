@@ -145,7 +145,7 @@ public final class MemberHost {
     ControlService service =
         new ControlService(
             cluster,
-            new VolumeTable(List.of()),
+            new VolumeTable(),
             _ -> Stats.getDefaultInstance(),
             _ -> Warmup.getDefaultInstance());
     ControlServer server =

@@ -20,7 +20,6 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Objects;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -116,12 +115,8 @@ public final class CsiPlugin implements AutoCloseable {
     @Override
     public void getPluginInfo(Empty request, StreamObserver<GetPluginInfoResponse> reply) {
       String version = CsiPlugin.class.getPackage().getImplementationVersion();
-      send(
-          reply,
-          GetPluginInfoResponse.newBuilder()
-              .setName(NAME)
-              .setVendorVersion(Objects.requireNonNullElse(version, "development"))
-              .build());
+      var info = GetPluginInfoResponse.newBuilder().setName(NAME);
+      send(reply, info.setVendorVersion(version == null ? "development" : version).build());
     }
 
     @Override

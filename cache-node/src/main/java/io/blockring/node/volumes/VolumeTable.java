@@ -53,13 +53,7 @@ public final class VolumeTable {
   @GuardedBy("this")
   private final Deque<Retired> left = new ArrayDeque<>();
 
-  private volatile Contents contents;
-
-  public VolumeTable(List<Volume> volumes) {
-    SortedMap<String, Volume> byName = new TreeMap<>();
-    volumes.forEach(volume -> byName.put(volume.name(), volume));
-    this.contents = contents(byName, List.of());
-  }
+  private volatile Contents contents = contents(new TreeMap<>(), List.of());
 
   private static Contents contents(SortedMap<String, Volume> byName, Iterable<Retired> left) {
     Map<VolumeId, Volume> byId = new LinkedHashMap<>();

@@ -33,6 +33,7 @@ import io.blockring.node.serve.control.ControlServer;
 import io.blockring.node.serve.control.ControlService;
 import io.blockring.node.serve.control.NamesService;
 import io.blockring.node.volumes.BucketHealth;
+import io.blockring.node.volumes.TestVolumes;
 import io.blockring.node.volumes.Volume;
 import io.blockring.node.volumes.VolumeTable;
 import io.blockring.warmup.ParallelListing;
@@ -294,7 +295,8 @@ final class TestedCaches implements AutoCloseable {
               settings.staleIfError(),
               nanos::get);
       volumes =
-          new VolumeTable(List.of(new Volume(volume, settings, bucket, null, localBucket, health)));
+          TestVolumes.table(
+              List.of(new Volume(volume, settings, bucket, null, localBucket, health)));
       control.answerSelf(blocks);
       cache = newCache();
       server = newServer(0);

@@ -69,7 +69,7 @@ class BlockTiersTest {
 
   private BlockTiers tiers(int replicas, Routes.Member... order) {
     VolumeTable volumes =
-        new VolumeTable(
+        TestVolumes.table(
             List.of(TestVolumes.of(volume(replicas), new FakeOrigin(), Freshness.FOREVER)));
     volumes.bypass(bypassed);
     return new BlockTiers(new FixedRoutes(order), peers, volumes, store, new ByteBudget(4, 1));

@@ -70,7 +70,7 @@ class LocalCopiesTest {
   @TempDir Path folder;
   private final FakeOrigin bucket = new FakeOrigin();
   private final VolumeTable volumes =
-      new VolumeTable(List.of(TestVolumes.of(VOLUME, bucket, Freshness.FOREVER)));
+      TestVolumes.table(List.of(TestVolumes.of(VOLUME, bucket, Freshness.FOREVER)));
   private final PeerClient peers =
       new PeerClient(PeerSettings.of(Duration.ofMinutes(1)), PeerCredentials.none(), (_, _) -> {});
   private final ByteBudget budget = new ByteBudget(8L * BLOCK, BLOCK);

@@ -74,7 +74,7 @@ class NodeReadsTest {
   private final FakeStore store = new FakeStore();
   private final ByteBudget budget = new ByteBudget(16 * BLOCK, BLOCK);
   private final VolumeTable volumes =
-      new VolumeTable(List.of(TestVolumes.of(VOLUME, bucket, MINUTE)));
+      TestVolumes.table(List.of(TestVolumes.of(VOLUME, bucket, MINUTE)));
 
   @AutoClose
   private final PeerClient peers =

@@ -43,7 +43,7 @@ class ReplicaCopiesTest {
   private static final Routes.Member HUNG = new Routes.Member("hung", "h", 1, 3, false, true);
 
   private final VolumeTable volumes =
-      new VolumeTable(List.of(TestVolumes.of(VOLUME, new FakeOrigin(), Freshness.FOREVER)));
+      TestVolumes.table(List.of(TestVolumes.of(VOLUME, new FakeOrigin(), Freshness.FOREVER)));
   private final AtomicInteger copied = new AtomicInteger();
   private final AtomicInteger begun = new AtomicInteger();
   private final CountDownLatch hang = new CountDownLatch(1);
@@ -137,10 +137,7 @@ class ReplicaCopiesTest {
   void a_fill_that_outlives_its_volume_asks_nobody() {
     try (var copies =
         new ReplicaCopies(
-            new VolumeTable(List.of()),
-            new TwoOwners(),
-            _ -> true,
-            (_, _, _) -> begun.incrementAndGet())) {
+            new VolumeTable(), new TwoOwners(), _ -> true, (_, _, _) -> begun.incrementAndGet())) {
       fill(copies);
       assertThat(begun).hasValue(0);
     }

@@ -35,7 +35,7 @@ class LiveVolumesTest {
       Path place = Files.createDirectory(directory.resolve(name));
       declared.put(name, Map.of("origin.url", "file://" + place));
     }
-    VolumeTable table = new VolumeTable(List.of());
+    VolumeTable table = new VolumeTable();
     try (Budgets budgets = new Budgets(directory.resolve("budgets"), () -> 1);
         MemberClient control = new MemberClient(PeerCredentials.none(), ControlClient.SILENCE);
         Cluster cluster = cluster(clusterState, control);

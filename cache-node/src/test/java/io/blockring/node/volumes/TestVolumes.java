@@ -12,6 +12,7 @@ import io.blockring.node.config.VolumeSettings;
 import io.blockring.origin.Origin;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -81,5 +82,12 @@ public final class TestVolumes {
   private static BucketHealth unwatched() {
     return new BucketHealth(
         "", _ -> {}, () -> 0, BucketHealth.PROBE_TIMEOUT, Duration.ZERO, System::nanoTime);
+  }
+
+  /** Returns a table that has these volumes. */
+  public static VolumeTable table(List<Volume> volumes) {
+    VolumeTable table = new VolumeTable();
+    volumes.forEach(volume -> table.put(volume.name(), volume));
+    return table;
   }
 }

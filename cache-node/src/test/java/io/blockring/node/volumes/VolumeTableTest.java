@@ -19,7 +19,7 @@ class VolumeTableTest {
   @Test
   void a_bucket_names_the_volume_that_shows_it_whole_unless_two_stores_have_it() throws Exception {
     VolumeTable table =
-        new VolumeTable(List.of(volume("part", Map.of("origin.url", "s3://acme/a"))));
+        TestVolumes.table(List.of(volume("part", Map.of("origin.url", "s3://acme/a"))));
     assertThat(table.nameOf("acme", ApiKey.ANYONE)).isEqualTo("acme");
 
     table.put("read", volume("read", Map.of("origin.url", "s3://acme")));
@@ -37,7 +37,7 @@ class VolumeTableTest {
   void a_removed_volume_keeps_its_id_until_32_others_have_followed() throws Exception {
     Volume old = volume("old", Map.of("origin.url", "s3://old"));
     Volume busy = volume("busy", Map.of("origin.url", "s3://busy"));
-    VolumeTable table = new VolumeTable(List.of(old, busy));
+    VolumeTable table = TestVolumes.table(List.of(old, busy));
     table.put("old", null);
 
     for (int i = 0; i < 32; i++) {

@@ -60,7 +60,7 @@ class ChecksumComparisonTest {
                       default -> throw new AssertionError(method);
                     });
     VolumeTable volumes =
-        new VolumeTable(List.of(TestVolumes.of(MODELS, origin, Duration.ofSeconds(30))));
+        TestVolumes.table(List.of(TestVolumes.of(MODELS, origin, Duration.ofSeconds(30))));
     return new ChecksumComparison(namespace, volumes).of(object(), "test");
   }
 

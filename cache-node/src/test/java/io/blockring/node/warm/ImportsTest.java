@@ -102,7 +102,7 @@ class ImportsTest {
   }
 
   private void openParts() {
-    VolumeTable volumes = new VolumeTable(List.of(volume));
+    VolumeTable volumes = TestVolumes.table(List.of(volume));
     metadata =
         new TestMetadata(cluster, clusterState, client)
             .open(directory.resolve("metadata"), volumes);

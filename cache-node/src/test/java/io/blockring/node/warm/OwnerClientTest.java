@@ -107,7 +107,7 @@ class OwnerClientTest {
     members.control.answerSelf(new HasAll().blocks());
 
     VolumeTable volumes =
-        new VolumeTable(List.of(TestVolumes.of(MODELS, new FakeOrigin(), Duration.ZERO)));
+        TestVolumes.table(List.of(TestVolumes.of(MODELS, new FakeOrigin(), Duration.ZERO)));
     ClusterState state = ClusterState.open(folder.resolve("splits"), "a");
     metadata =
         new TestMetadata(members.a, state, members.control)

@@ -60,7 +60,7 @@ class PendingBlocksTest {
     store = SsdBlockStore.open(StoreSettings.of(List.of(disk), 4, 2, 0.25, 512L << 20));
     ByteBudget budget = new ByteBudget(8L * BLOCK, BLOCK);
     Routes alone = new FixedRoutes(new Routes.Member("self", "127.0.0.1", 1, 1, true, true));
-    VolumeTable volumes = new VolumeTable(List.of(TestVolumes.of(VOLUME, bucket, MINUTE)));
+    VolumeTable volumes = TestVolumes.table(List.of(TestVolumes.of(VOLUME, bucket, MINUTE)));
     BlockTiers tiers = new BlockTiers(alone, peers, volumes, store, budget);
     Fills.Limits limits = new Fills.Limits(MINUTE, MINUTE, MINUTE);
     Fills fills = new Fills(budget, store, tiers, limits, new FillCounters(), List.of());

@@ -54,7 +54,11 @@ public final class Response implements AutoCloseable {
             line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip());
       }
     }
-    this.length = contentLength(header("content-length"));
+    String given = header("content-length");
+    if (!given.matches("\\d{1,18}")) {
+      throw new NotHttpException("the answer's content-length is '" + given + "'");
+    }
+    this.length = Long.parseLong(given);
   }
 
   /**
@@ -109,14 +113,6 @@ public final class Response implements AutoCloseable {
       }
     }
     return line.toString();
-  }
-
-  private static long contentLength(String given) throws IOException {
-    try {
-      return Long.parseLong(given);
-    } catch (NumberFormatException e) {
-      throw new NotHttpException("the answer's content-length is '" + given + "'");
-    }
   }
 
   public int status() {

@@ -16,8 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Lists a bucket into the metadata cache, from which ls, du and stat answer."
-          + " Reads no object.",
+      "Lists a bucket into the metadata cache, from which ls, du and stat answer. Reads no object.",
       "Exits with status 0: every name is known; 3: the import was cancelled;",
       "69: the bucket could not be listed to the end. Ctrl-C leaves the import running."
     },

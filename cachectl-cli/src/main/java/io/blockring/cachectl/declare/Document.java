@@ -155,20 +155,15 @@ record Document(String file, String owner, List<Declared> things) {
 
     /** Returns a value as text. A list becomes one line for each element. */
     private String text(Node node, String what) throws CommandFailure {
-      if (node instanceof SequenceNode list) {
-        List<String> texts = new ArrayList<>();
-        for (Node one : list.getValue()) {
-          if (!(one instanceof ScalarNode scalar)) {
-            throw wrong(one, what + " takes a list of values");
-          }
-          texts.add(scalar.getValue());
+      List<String> texts = new ArrayList<>();
+      for (Node one : node instanceof SequenceNode list ? list.getValue() : List.of(node)) {
+        if (!(one instanceof ScalarNode scalar)) {
+          throw wrong(
+              one, what + (one.equals(node) ? " takes one value" : " takes a list of values"));
         }
-        return String.join("\n", texts);
+        texts.add(scalar.getValue());
       }
-      if (node instanceof ScalarNode scalar) {
-        return scalar.getValue();
-      }
-      throw wrong(node, what + " takes one value");
+      return String.join("\n", texts);
     }
 
     private static int line(Node node) {

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.roaringbitmap.RoaringBitmap;
@@ -27,9 +28,8 @@ import org.roaringbitmap.RoaringBitmap;
 final class Forecast {
 
   static final String NO_OWNER =
-      "no member would have weight: every read would go to the bucket. Check the"
-          + " weights with cachectl nodes. First add a node, undrain one, or give one a"
-          + " weight";
+      "no member would have weight: every read would go to the bucket. Check the weights with"
+          + " cachectl nodes. First add a node, undrain one, or give one a weight";
 
   private static final String PINS_ADVICE =
       ". The pins without room would be lost, and their readers would wait for the"
@@ -121,18 +121,15 @@ final class Forecast {
     TreeSet<String> ids = new TreeSet<>(weightsBefore.keySet());
     ids.addAll(weightsAfter.keySet());
     List<PlannedShare> members = ids.stream().map(this::share).toList();
-    String slowest =
-        ids.stream()
-            .max(Comparator.comparingDouble(id -> (double) bytes(out, id) / rates.applyAsLong(id)))
-            .orElse("");
-    long rateBytes = rates.applyAsLong(slowest);
+    ToDoubleFunction<String> seconds = id -> (double) bytes(out, id) / rates.applyAsLong(id);
+    String slowest = ids.stream().max(Comparator.comparingDouble(seconds)).orElse("");
     return RingPlan.newBuilder()
         .setSlots(before.parameters().slotCount())
         .setMovedSlots(movedSlots)
         .setBytesToMove(Math.round(toMove))
         .setBytesToFetch(Math.round(toFetch))
-        .setRateBytesPerSecond(rateBytes)
-        .setMillis(Math.round(1000.0 * bytes(out, slowest) / rateBytes))
+        .setRateBytesPerSecond(rates.applyAsLong(slowest))
+        .setMillis(Math.round(1000 * seconds.applyAsDouble(slowest)))
         .setBytesToEvict(members.stream().mapToLong(this::evictedBytes).sum())
         .setRefusal(refusal(members))
         .addAllMembers(members)
@@ -152,10 +149,8 @@ final class Forecast {
             .setBytesIn(bytes(in, id))
             .setBytesOut(bytes(out, id));
     if (store != null) {
-      share
-          .setStats(store)
-          .setFillPercentAfter(
-              Math.min(100, Percent.of(bytesAfter(id, store), store.getStoreCapacityBytes())));
+      var percent = Percent.of(bytesAfter(id, store), store.getStoreCapacityBytes());
+      share.setStats(store).setFillPercentAfter(Math.min(100, percent));
     }
     return share.build();
   }

@@ -77,8 +77,7 @@ enum Diagnosis {
           + " below 3 KB need a larger budget in store.disks instead."),
   DISK_NOT_LOCAL(
       Severity.WARNING,
-      "Use a directory on a local SSD with ext4 or XFS; in a container, a volume of the"
-          + " host."),
+      "Use a directory on a local SSD with ext4 or XFS; in a container, a volume of the host."),
   STATE_UNWRITABLE(
       Severity.FAILURE, "Free space in node.stateDir, and make it writable for the node's user."),
   OPEN_FILES_LOW(
@@ -94,8 +93,7 @@ enum Diagnosis {
       "Upgrade hosts that run cachectl mount to Linux 6.9 or later. Nodes do not need that."),
   KERNEL_BACKLOG_LOW(
       Severity.WARNING,
-      "Run sysctl -w net.core.somaxconn=4096, keep it in /etc/sysctl.d, and restart the"
-          + " node."),
+      "Run sysctl -w net.core.somaxconn=4096, keep it in /etc/sysctl.d, and restart the node."),
   CERTIFICATE_INVALID(
       Severity.FAILURE,
       "Check the node's clock. Then renew it and the readers' certificates, as docs/install.md says."),
@@ -105,8 +103,7 @@ enum Diagnosis {
           + " authority, see Rotate credentials in docs/operate/security.md."),
   CERTIFICATE_LACKS_HOST(
       Severity.NOTE,
-      "Clients must use one of the certificate's names. Otherwise issue it again with"
-          + " --host."),
+      "Clients must use one of the certificate's names. Otherwise issue it again with --host."),
   TLS_SLOW(
       Severity.WARNING,
       "If /tmp is mounted noexec, put -Dio.netty.native.workdir=DIR into BLOCKRING_JAVA_OPTIONS. If"

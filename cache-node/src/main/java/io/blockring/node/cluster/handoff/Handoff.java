@@ -253,12 +253,9 @@ public final class Handoff implements AutoCloseable {
   }
 
   private boolean isWork(Situation now) {
+    boolean mayLackCopies = settled != view().ring() && !now.replicas().isEmpty();
     return !now.isIsolated()
-        && (now.isDraining() || !cluster.heldSlots().isEmpty() || mayLackCopies());
-  }
-
-  private boolean mayLackCopies() {
-    return settled != view().ring() && !volumes.replicated().isEmpty();
+        && (now.isDraining() || !cluster.heldSlots().isEmpty() || mayLackCopies);
   }
 
   /** An isolated member offers nothing, because nobody may read from it. */

@@ -145,8 +145,7 @@ final class HubAccess {
   }
 
   private static boolean isYes(Notes.@Nullable Note note, Duration maxAge) {
-    return note != null
-        && isYes(note)
-        && System.currentTimeMillis() - note.epochMillis() < maxAge.toMillis();
+    long since = System.currentTimeMillis() - maxAge.toMillis();
+    return note != null && isYes(note) && note.epochMillis() > since;
   }
 }

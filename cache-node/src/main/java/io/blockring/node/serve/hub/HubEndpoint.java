@@ -35,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -311,11 +310,9 @@ public final class HubEndpoint extends ObjectPort<HubReply> {
     Paths asked = paths(request, reply);
     if (asked.isExpanded()) {
       String target = "/paths-info/" + snapshot.commit();
-      String form =
-          asked.names().stream()
-              .map(path -> "&paths=" + Http.encode(path))
-              .collect(Collectors.joining());
-      Document details = details(snapshot, target, "expand=true" + form, request);
+      StringBuilder form = new StringBuilder("expand=true");
+      asked.names().forEach(path -> form.append("&paths=").append(Http.encode(path)));
+      Document details = details(snapshot, target, form.toString(), request);
       if (details != null) {
         pass(details, target, request, reply);
         return;

@@ -57,12 +57,8 @@ record HubRequest(
           414, "an address has at most " + MAX_TARGET_CHARACTERS + " characters");
     }
     String[] target = line.target().split("\\?", 2);
-    Matcher form =
-        FORMS.stream()
-            .map(one -> one.matcher(target[0]))
-            .filter(Matcher::matches)
-            .findFirst()
-            .orElse(null);
+    Stream<Matcher> forms = FORMS.stream().map(one -> one.matcher(target[0]));
+    Matcher form = forms.filter(Matcher::matches).findFirst().orElse(null);
     String verb = form == null ? "" : group(form, "verb", group(form, "bare", "revision"));
     if (!Set.of("GET", "HEAD").contains(line.method()) && !verb.equals("paths-info")) {
       throw new HubException(

@@ -55,10 +55,11 @@ public final class Repositories {
     this.volumes = volumes;
     this.metadata = metadata;
     this.access =
-        new HubAccess(
-            metadata.notes,
-            (volume, repository) ->
-                Thread.ofVirtual().name("hub-names").start(() -> askAgain(volume, repository)));
+        new HubAccess(metadata.notes, (hub, closed) -> start(() -> askAgain(hub, closed)));
+  }
+
+  private static void start(Runnable task) {
+    Thread.ofVirtual().name("hub-names").start(task);
   }
 
   /** Whether a node with these settings has a volume of a Hub, or may be given one. */
@@ -140,17 +141,15 @@ public final class Repositories {
       return;
     }
     Supplier<ReadScope> scopes = () -> ReadScope.of(TrafficClass.READ_AHEAD, TIMEOUT);
-    Runnable list =
-        () -> {
-          try {
-            listAbove(snapshot.view(), scopes.get());
-            snapshot.list("", true, scopes, (_, _) -> {});
-          } catch (ReadException | IOException e) {
-            remembered.invalidate(name);
-            log.debug("{} was not listed: {}", name.key(), e.getMessage());
-          }
-        };
-    Thread.ofVirtual().name("hub-names").start(list);
+    start(() -> {
+      try {
+        listAbove(snapshot.view(), scopes.get());
+        snapshot.list("", true, scopes, (_, _) -> {});
+      } catch (ReadException | IOException e) {
+        remembered.invalidate(name);
+        log.debug("{} was not listed: {}", name.key(), e.getMessage());
+      }
+    });
   }
 
   /** Asks about all known files of a repository, so that an outage cannot bring them back. */

@@ -129,7 +129,7 @@ final class LoneNode implements AutoCloseable {
                 "file://" + Files.createDirectories(folder.resolve("bucket")), "", Map.of()),
             new OriginCounters());
     VolumeTable volumes =
-        new VolumeTable(
+        TestVolumes.table(
             List.of(
                 TestVolumes.of(
                     namespace.volumes().getFirst(),

@@ -116,7 +116,7 @@ class ControlPortTest {
   private final BucketHealth health =
       new BucketHealth("m", _ -> {}, () -> 0, DEADLINE, Duration.ofHours(1), () -> 0);
   private final VolumeTable volumes =
-      new VolumeTable(
+      TestVolumes.table(
           List.of(
               TestVolumes.of(VOLUME, origin, Freshness.FOREVER, TierName.ORIGIN, null, health),
               TestVolumes.of(ALIAS, origin, Freshness.FOREVER, TierName.ORIGIN, null, health)));
