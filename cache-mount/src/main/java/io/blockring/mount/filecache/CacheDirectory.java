@@ -107,6 +107,10 @@ public final class CacheDirectory implements AutoCloseable {
       throw new IOException(
           folder + " must be a directory of user " + ThisProcess.userId() + ", and no link");
     }
+    int above = (int) Files.getAttribute(folder.resolve(".."), "unix:uid");
+    if (above != owner && above != 0) {
+      throw new IOException("it belongs to user " + above + ", who could replace " + folder);
+    }
     // Other users must not read here what the mount would refuse them.
     Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwx------"));
     FileChannel lock = DirectoryLock.take(folder, wait);
@@ -190,7 +194,7 @@ public final class CacheDirectory implements AutoCloseable {
       scanOnce();
       delete(digest);
       long bytes = ChecksummedFile.bytesWithSums(version.size());
-      makeRoom(bytes, Math.min(limitBytes - usedBytes, spareBytes.getAsLong()), isOpen);
+      makeRoom(bytes, room(), isOpen);
       add(digest, bytes);
       unfinished.add(digest);
       try (RandomAccessFile sparse = new RandomAccessFile(part.toFile(), "rw")) {
@@ -263,26 +267,28 @@ public final class CacheDirectory implements AutoCloseable {
     reservedBytes.addAndGet(-bytes);
   }
 
-  /** Evicts files when others, such as staged files, have filled the disk beyond the floor. */
-  void giveWay(Predicate<Digest> isOpen) throws IOException {
-    if (spareBytes.getAsLong() < 0 && isClaimed()) {
-      synchronized (this) {
-        scanOnce();
-        long closedBytes =
-            sizes.entrySet().stream()
-                .filter(file -> !isOpen.test(file.getKey()))
-                .mapToLong(Map.Entry::getValue)
-                .sum();
-        makeRoom(Math.min(closedBytes, -spareBytes.getAsLong()), 0, isOpen);
-      }
+  /** Evicts files when others have filled the disk beyond the floor, or the limit was lowered. */
+  synchronized void giveWay(Predicate<Digest> isOpen) throws IOException {
+    if (room() < 0 && isClaimed()) {
+      scanOnce();
+      var closed = sizes.entrySet().stream().filter(file -> !isOpen.test(file.getKey()));
+      makeRoom(Math.min(closed.mapToLong(Map.Entry::getValue).sum(), -room()), 0, isOpen);
     }
   }
 
-  /** Returns the least recently used files, as far as they are {@link #isUnused unused}. */
+  @GuardedBy("this")
+  private long room() {
+    return Math.min(limitBytes - usedBytes, spareBytes.getAsLong());
+  }
+
+  /** Returns the files that got only a look, and the oldest ones that are {@link #isUnused}. */
   synchronized Set<Digest> unused() throws IOException {
     reclaim();
     scanOnce();
-    return Set.copyOf(sizes.keySet().stream().limit(MAX_UNUSED).filter(this::isUnused).toList());
+    Set<Digest> unused = new HashSet<>(unfinished);
+    unused.removeIf(CacheDirectory::isPack);
+    sizes.keySet().stream().limit(MAX_UNUSED).filter(this::isUnused).forEach(unused::add);
+    return unused;
   }
 
   /** Whether a file is gone, or nobody has used it for an hour. */

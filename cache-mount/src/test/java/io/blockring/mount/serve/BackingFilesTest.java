@@ -3,6 +3,7 @@ package io.blockring.mount.serve;
 import static io.blockring.mount.serve.FakeCluster.BLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.client.names.Digest;
 import io.blockring.client.read.Namespace;
@@ -16,6 +17,7 @@ import io.blockring.mount.filecache.FileScrub;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.ErrnoException;
 import io.blockring.mount.kernel.Passthrough;
+import io.blockring.mount.kernel.ThisProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -511,6 +513,39 @@ class BackingFilesTest {
     assertThat(keepSmall("second", 1, 10)).allMatch(this::readSmall);
     assertThat(path(model, "data")).doesNotExist();
     assertThat(readSmall(first.getFirst())).isTrue();
+  }
+
+  @Test
+  void small_files_evict_a_closed_file_that_got_only_a_look() throws Exception {
+    limitBytes = 41L * BLOCK;
+    restart();
+    OpenObject scanned = put("scanned", 40 * BLOCK);
+    readFirst(scanned, BLOCK);
+    assertThat(path(scanned, "part")).exists();
+
+    assertThat(keepSmall("f", 6, BLOCK / 2)).allMatch(this::readSmall);
+    assertThat(path(scanned, "part")).doesNotExist();
+  }
+
+  @Test
+  void a_lower_size_takes_effect_with_the_next_small_file() throws Exception {
+    OpenObject model = copy(put("model", 4 * BLOCK));
+    limitBytes = 3L * BLOCK;
+    restart();
+
+    keepSmall(put("small", 10));
+
+    await(() -> Files.notExists(path(model, "data")));
+  }
+
+  @Test
+  void a_directory_of_another_user_is_refused() throws Exception {
+    assumeTrue(ThisProcess.userId() == 0, "only root can give a directory away");
+    Path prepared = Files.createDirectory(home.resolve("prepared"));
+    Files.setAttribute(prepared, "unix:uid", 65_534);
+
+    assertThatThrownBy(() -> new CacheDirectory(prepared, limitBytes))
+        .hasMessageContaining("it belongs to user 65534");
   }
 
   @Test
