@@ -62,7 +62,7 @@ record Archive(@Nullable Copies copies) implements AutoCloseable {
       ListPage page = copies.list(after, Math.min(PAGE, max), deadlineNanos);
       page.entries().stream()
           .map(ListPage.Entry::name)
-          .filter(key -> key.startsWith(folder))
+          .filter(key -> key.startsWith(folder) && Repository.isPath(key))
           .forEach(keys::add);
       after = page.nextStartAfter();
     }

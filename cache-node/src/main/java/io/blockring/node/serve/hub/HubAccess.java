@@ -80,12 +80,15 @@ final class HubAccess {
     if (known != null) {
       return known;
     }
+    long deadline = scope.deadlineNanos();
     Callable<Verdict> ask =
         () -> {
-          Access access = hub.access(repository, token, scope.deadlineNanos());
-          if (note(anybody, access == Access.PUBLIC, scope)) {
+          // A repository must close even if the question about the token fails.
+          Access open = hub.access(repository, "", deadline);
+          if (note(anybody, open == Access.PUBLIC, scope)) {
             onClosed.accept(volume, repository);
           }
+          Access access = token.isEmpty() ? open : hub.access(repository, token, deadline);
           if (access != Access.PUBLIC && !token.isEmpty()) {
             note(reader, access.isYes(), scope);
           }
@@ -94,9 +97,11 @@ final class HubAccess {
     Supplier<Future<Verdict>> start =
         () -> Futures.submit(ask, Thread.ofVirtual().name("hub-access")::start);
     try {
-      Verdict verdict =
-          volume.health().ask(start, () -> earlier(anybody, reader, scope), scope.deadlineNanos());
-      recent.put(reader, verdict);
+      Verdict verdict = volume.health().ask(start, () -> earlier(anybody, reader, scope), deadline);
+      // A grant is asked again each time, because a new keeper lacks its token.
+      if (verdict.isStale() || verdict.access() != Access.GRANTED) {
+        recent.put(reader, verdict);
+      }
       return verdict;
     } catch (OriginException e) {
       throw MetadataClient.refusal(volume.info(), repository.folder(), e);

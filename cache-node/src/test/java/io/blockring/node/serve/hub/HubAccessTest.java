@@ -1,5 +1,6 @@
 package io.blockring.node.serve.hub;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,7 +16,6 @@ import io.blockring.origin.OriginSettings;
 import io.blockring.origin.hub.Access;
 import io.blockring.origin.hub.HubOrigin;
 import io.blockring.origin.hub.Repository;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -36,6 +36,7 @@ class HubAccessTest {
       "{\"failure\": {\"kind\": \"THROTTLED\", \"message\": \"429\", \"retryAfterMillis\": 0}}";
 
   private final List<Repository> closed = new CopyOnWriteArrayList<>();
+  private final List<String> questions = new CopyOnWriteArrayList<>();
   private volatile Access said = Access.GRANTED;
   private volatile boolean isThrottled;
   private LoneCache node;
@@ -47,9 +48,7 @@ class HubAccessTest {
     node = new LoneCache(folder, MONTH);
     volume = requireNonNull(node.volumes.byName("data"));
     OriginContext.Members keeper =
-        (_, _, _) ->
-            (isThrottled ? THROTTLED : "{\"access\": \"%s\"}".formatted(said))
-                .getBytes(StandardCharsets.UTF_8);
+        (_, question, _) -> answer(new String(question, UTF_8)).getBytes(UTF_8);
     OriginSettings settings = OriginSettings.at("hf://", "http://127.0.0.1:1", Map.of());
     hub =
         (HubOrigin)
@@ -63,6 +62,13 @@ class HubAccessTest {
   void stop() {
     hub.close();
     node.close();
+  }
+
+  /** Only the readers' own tokens are ever throttled. */
+  private String answer(String question) {
+    questions.add(question);
+    boolean hasToken = !question.contains("\"token\":\"\"");
+    return isThrottled && hasToken ? THROTTLED : "{\"access\": \"%s\"}".formatted(said);
   }
 
   /** Returns the access of a node that knows only the cluster's notes. */
@@ -125,6 +131,28 @@ class HubAccessTest {
 
     assertThat(check(fresh(), "alice")).isEqualTo(new Verdict(Access.GRANTED, true));
     assertThatThrownBy(() -> check(fresh(), "eve")).isInstanceOf(ReadException.class);
+  }
+
+  @Test
+  void a_repository_closes_for_a_stranger_whose_token_is_throttled() throws Exception {
+    node.pass(MONTH);
+    said = Access.PUBLIC;
+    check(fresh(), "");
+
+    said = Access.NOT_FOUND;
+    isThrottled = true;
+
+    assertThatThrownBy(() -> check(fresh(), "mallory")).isInstanceOf(ReadException.class);
+    assertThat(closed).containsExactly(MODEL);
+  }
+
+  @Test
+  void each_request_for_a_private_repository_gives_the_keeper_its_token() throws Exception {
+    HubAccess access = fresh();
+    check(access, "alice");
+    check(access, "alice");
+
+    assertThat(questions).filteredOn(question -> question.contains("alice")).hasSize(2);
   }
 
   @Test
