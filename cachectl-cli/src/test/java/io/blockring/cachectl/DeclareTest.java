@@ -155,12 +155,6 @@ class DeclareTest {
   }
 
   @Test
-  void what_was_made_by_hand_gets_no_owner_from_its_export() throws Exception {
-    assertThat(run(MODELS.replace("platform", "by-hand"), "apply").code()).isZero();
-    assertThat(node.requests.getLast()).startsWith("PUT /api/v1/volumes/models {\"owner\":\"\",");
-  }
-
-  @Test
   void a_file_that_says_something_else_is_refused_with_what_there_is() throws Exception {
     assertThat(run("owner: a\nvolume: {}", "apply").err())
         .contains(

@@ -13,8 +13,6 @@ import java.util.stream.Stream;
  *     declaration
  */
 record Declared(Kind kind, String name, Map<String, String> settings, Map<String, Integer> lines) {
-  /** The owner of everything that was not declared by a document. */
-  static final String NOBODY = "by-hand";
 
   /** What can be declared. */
   enum Kind {
@@ -42,9 +40,8 @@ record Declared(Kind kind, String name, Map<String, String> settings, Map<String
   }
 
   Request put(String owner, boolean isDryRun) {
-    // What was made by hand stays free for a document to take.
-    String body = Json.object("owner", owner.equals(NOBODY) ? "" : owner, "settings", settings);
-    Request request = Request.put(body, kind.path(name));
+    Request request =
+        Request.put(Json.object("owner", owner, "settings", settings), kind.path(name));
     return isDryRun ? request.with("dry-run", "true") : request;
   }
 

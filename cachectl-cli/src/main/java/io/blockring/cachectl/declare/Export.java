@@ -11,11 +11,14 @@ import org.yaml.snakeyaml.Yaml;
 
 /** Writes what a cluster has as documents that would change nothing. */
 public final class Export {
+  /** The owner of everything that was not declared by a document. */
+  private static final String NOBODY = "by-hand";
+
   private Export() {}
 
   /** Returns the owner of an object in the answer of {@code GET /api/v1/declared}. */
   public static String ownerOf(Json object) throws CommandFailure {
-    return object.text("owner").isEmpty() ? Declared.NOBODY : object.text("owner");
+    return object.text("owner").isEmpty() ? NOBODY : object.text("owner");
   }
 
   /** Returns one document for each owner of such objects, sorted by owner. */
