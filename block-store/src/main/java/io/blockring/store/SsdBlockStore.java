@@ -287,6 +287,7 @@ public final class SsdBlockStore implements BlockStore {
     return disks.stream()
         .filter(disk -> disk.health.isWritable())
         .mapToLong(disk -> disk.table.roomFor(volumes, isPinned))
+        .filter(room -> !isPinned || room >= ExtentFiles.FULL_ROOM) // Such rests fit no block.
         .sum();
   }
 

@@ -115,10 +115,8 @@ final class HandoffWalk {
   private void offer(BlockWalk.KeptBlock block) throws InterruptedException {
     ClusterView view = handoff.view();
     long hash = block.home().placementHash();
-
     int slot = view.ring().slotOf(hash);
-    long volume = block.home().volume();
-    int replicas = handoff.volumes.replicasOf(volume);
+    int replicas = handoff.volumes.replicasOf(block.home().volume());
     if (!isDue(view, slot, replicas)) {
       return;
     }
@@ -202,7 +200,7 @@ final class HandoffWalk {
       Outcome outcome = answer.getOutcomesList().get(i);
       settle(block, outcome, answer.getReason());
       moved += outcome == Outcome.MOVED ? block.getLength() : 0;
-      isAnySettled |= isThere(outcome) || isOfRemovedVolume(block, outcome);
+      isAnySettled |= isThere(outcome) || outcome == Outcome.REFUSED;
     }
     if (!isAnySettled) {
       // The receiver lacks time or buffers, or has another ring. The next walk tries again.
@@ -215,15 +213,12 @@ final class HandoffWalk {
     return outcome == Outcome.HAD || outcome == Outcome.MOVED;
   }
 
-  /** This node no longer has the block's volume, and the owner does not want the block. */
-  private boolean isOfRemovedVolume(OfferedBlock block, Outcome outcome) {
-    return outcome == Outcome.REFUSED && handoff.volumes.of(block.getVolume()) == null;
-  }
-
   private void settle(OfferedBlock block, Outcome outcome, String reason) {
+    boolean isOfRemovedVolume =
+        outcome == Outcome.REFUSED && handoff.volumes.of(block.getVolume()) == null;
     if (isThere(outcome)) {
       confirmed(block, outcome);
-    } else if (handoff.store.contains(key(block)) && !isOfRemovedVolume(block, outcome)) {
+    } else if (handoff.store.contains(key(block)) && !isOfRemovedVolume) {
       left(block, outcome != Outcome.REFUSED, reason);
     } else {
       unconfirmed.remove(key(block)); // The block has left the store, or nobody wants it.

@@ -425,6 +425,27 @@ class HandoffTest {
     assertThat(awaitSafeToStop(leaving).getLeftBlocks()).isZero();
   }
 
+  @Test
+  void a_pinned_block_without_room_does_not_move_and_holds_up_no_other() throws Exception {
+    HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
+    HandoffNode full = start(HandoffNode.Plan.of("b", 10));
+    awaitNothingHeld();
+    List<Block> its = fillOwners(120).stream().filter(block -> owner(block) == leaving).toList();
+    List<Block> pinned = its.subList(4, its.size());
+    pinned.forEach(block -> pin(block, leaving));
+    for (int i = 1_000; full.store.roomFor(Set.of(HandoffNode.VOLUME), true) > 0; i += 4) {
+      Block.of(i).putInto(full);
+      pin(Block.of(i), full);
+    }
+
+    leaving.cluster.edit("a", one -> one.setDraining(true));
+
+    HandoffProgress progress = awaitSafeToStop(leaving);
+    assertThat(progress.getLeftBlocks()).isEqualTo(pinned.size());
+    assertThat(progress.getTrouble()).contains("no room for pins");
+    assertThat(its).allMatch(block -> block.isAt(full) != pinned.contains(block));
+  }
+
   /** Returns the progress of that moment, because a drain with blocks left walks again. */
   private HandoffProgress awaitSafeToStop(HandoffNode node) throws InterruptedException {
     AtomicReference<HandoffProgress> last = new AtomicReference<>();
