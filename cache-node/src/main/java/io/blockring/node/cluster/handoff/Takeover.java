@@ -195,7 +195,7 @@ public final class Takeover {
     private Outcome move(OfferedBlock block, VolumeId volume) throws InterruptedException {
       BlockKey key = key(block);
       if (block.getPinned() && store.roomFor(Set.of(volume), true) == 0) {
-        return no(Outcome.REFUSED, "its owner has no room for pins"); // It would only evict others.
+        return no(Outcome.REFUSED, "an owner has no room for pins"); // It would only evict others.
       }
       var wanted = new BlockCopier.Block(key, volume, block.getPlacementHash(), block.getLength());
       BlockCopier.Result copy =
