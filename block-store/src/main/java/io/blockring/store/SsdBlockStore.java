@@ -287,7 +287,7 @@ public final class SsdBlockStore implements BlockStore {
     return disks.stream()
         .filter(disk -> disk.health.isWritable())
         .mapToLong(disk -> disk.table.roomFor(volumes, isPinned))
-        .filter(room -> !isPinned || room >= ExtentFiles.FULL_ROOM) // Such rests fit no block.
+        .filter(room -> !isPinned || room >= ExtentFiles.FULL_ROOM) // Less holds no full block.
         .sum();
   }
 
