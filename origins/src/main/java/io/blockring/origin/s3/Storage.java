@@ -14,8 +14,9 @@ record Storage(String encryption, String kmsKey, String storageClass) {
   /** These headers of an object are set by its writer, and so belong to a copy too. */
   private static final Pattern KEPT =
       Pattern.compile(
-          ""
-              + "cache-control|content-(disposition|encoding|language|type)|expires|x-amz-meta-.*|x-amz-(storage-class|website-redirect-location)|x-amz-server-side-encryption(-aws-kms-key-id|-bucket-key-enabled)?");
+          "cache-control|content-(disposition|encoding|language|type)|expires|x-amz-meta-.*"
+              + "|x-amz-(storage-class|website-redirect-location)"
+              + "|x-amz-server-side-encryption(-aws-kms-key-id|-bucket-key-enabled)?");
 
   /** Reads a volume's settings, and refuses wrong ones. */
   static Storage of(OriginOptions options) {
