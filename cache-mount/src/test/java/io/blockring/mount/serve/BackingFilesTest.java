@@ -521,6 +521,7 @@ class BackingFilesTest {
     restart();
     OpenObject scanned = put("scanned", 40 * BLOCK);
     readFirst(scanned, BLOCK);
+    restart(); // The fetch may hold the file a little longer than its reader.
     assertThat(path(scanned, "part")).exists();
 
     assertThat(keepSmall("f", 6, BLOCK / 2)).allMatch(this::readSmall);

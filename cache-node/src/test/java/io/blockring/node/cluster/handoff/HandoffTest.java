@@ -375,9 +375,12 @@ class HandoffTest {
     HandoffNode staying = start(HandoffNode.Plan.of("b", 10));
     Set<Block> blocks = fillReplicas(8).keySet();
     blocks.forEach(block -> nodes.forEach(node -> pin(block, node)));
+    Ring withBoth = staying.cluster.view().ring();
     leaving.cluster.edit("a", one -> one.setDraining(true));
     eventually(() -> isSafeToStop(leaving) && isOneRing());
     assertThat(blocks).allMatch(block -> pinHolders(block).equals(Set.of(staying)));
+    // The other owner offers its blocks only if it has noticed that it was alone.
+    eventually(() -> staying.handoff.hasNewOwner(withBoth, 0, 2));
 
     leaving.cluster.edit("a", one -> one.setDraining(false));
 
@@ -388,8 +391,7 @@ class HandoffTest {
   void a_pin_that_ends_while_its_block_waits_for_its_turn_does_not_move() throws Exception {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     HandoffNode staying = start(HandoffNode.Plan.of("b", 10));
-    awaitNothingHeld();
-    List<Block> its = fillOwners(80).stream().filter(block -> owner(block) == leaving).toList();
+    List<Block> its = fillWhenIdle(80, leaving);
     its.forEach(block -> pin(block, leaving));
     leaving.cluster.edit("a", one -> one.setDraining(true).setDrainRateBytes(1));
     eventually(() -> leaving.handoff.progress().getMovedBytes() > 0);
@@ -429,8 +431,7 @@ class HandoffTest {
   void a_pinned_block_without_room_does_not_move_and_holds_up_no_other() throws Exception {
     HandoffNode leaving = start(HandoffNode.Plan.of("a", 10));
     HandoffNode full = start(HandoffNode.Plan.of("b", 10));
-    awaitNothingHeld();
-    List<Block> its = fillOwners(120).stream().filter(block -> owner(block) == leaving).toList();
+    List<Block> its = fillWhenIdle(120, leaving);
     List<Block> pinned = its.subList(4, its.size());
     pinned.forEach(block -> pin(block, leaving));
     for (int i = 1_000; full.store.roomFor(Set.of(HandoffNode.VOLUME), true) > 0; i += 4) {
@@ -606,8 +607,7 @@ class HandoffTest {
 
   /** Puts each block where it belongs, and says where that is. */
   private Map<Block, List<HandoffNode>> fillReplicas(int count) throws Exception {
-    awaitNothingHeld();
-    eventually(() -> nodes.stream().allMatch(HandoffTest::isIdle));
+    awaitIdle();
     Map<Block, List<HandoffNode>> kept = new HashMap<>();
     for (int i = 0; i < count; i++) {
       Block block = Block.of(HandoffNode.TWICE, i);
@@ -617,6 +617,17 @@ class HandoffTest {
       }
     }
     return kept;
+  }
+
+  /** Fills all owners, and returns the blocks of one. */
+  private List<Block> fillWhenIdle(int count, HandoffNode node) throws Exception {
+    awaitIdle();
+    return fillOwners(count).stream().filter(block -> owner(block) == node).toList();
+  }
+
+  private void awaitIdle() throws InterruptedException {
+    awaitNothingHeld();
+    eventually(() -> nodes.stream().allMatch(HandoffTest::isIdle));
   }
 
   private static boolean isIdle(HandoffNode node) {
