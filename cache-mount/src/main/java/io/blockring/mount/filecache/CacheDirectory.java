@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CacheDirectory implements AutoCloseable {
   private static final Pattern NAME = Pattern.compile("([0-9a-f]{32})\\.(part|data)");
-  private static final long MAX_FLOOR_BYTES = 10L << 30;
   private static final int MAX_UNUSED = 256;
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
 
@@ -81,9 +80,9 @@ public final class CacheDirectory implements AutoCloseable {
     this(directory, limitBytes, () -> spareBytes(directory.toFile()));
   }
 
-  /** The floor is 5% of the disk, and at most 10 GiB. */
-  private static long spareBytes(File disk) {
-    return disk.getUsableSpace() - Math.min(MAX_FLOOR_BYTES, disk.getTotalSpace() / 20);
+  /** The floor is 5% of the disk. A user may stage nine times as much, so it has no fixed limit. */
+  static long spareBytes(File disk) {
+    return disk.getUsableSpace() - disk.getTotalSpace() / 20;
   }
 
   /**
