@@ -39,6 +39,12 @@ spec:
             exec:
               command: [test, -S, {{ $kubelet }}/plugins_registry/csi.blockring.io.sock]
             timeoutSeconds: 5
+          # An earlier plugin that ends late removes the socket of this one.
+          livenessProbe:
+            exec:
+              command: [test, -S, {{ $kubelet }}/plugins_registry/csi.blockring.io.sock]
+            timeoutSeconds: 5
+            initialDelaySeconds: 60
           securityContext: {privileged: true, runAsUser: 0, runAsGroup: 0}
           resources: {{ toJson .Values.csi.resources }}
           volumeMounts:

@@ -6,7 +6,6 @@ import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.MountPoint;
 import io.blockring.mount.kernel.SystemCallException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -83,15 +82,15 @@ public final class Mount {
     }
   }
 
-  /** Resolves links only above the directory, unless it is one, because it may be a dead mount. */
+  /** Returns the directory that a user has named, who may also name a link to it. */
   static MountPoint pointAt(Path written) throws MountFailure {
     Path absolute = written.toAbsolutePath().normalize();
     if (absolute.getNameCount() == 0) {
       throw MountFailure.wrong("nothing can be mounted on /");
     }
     try {
-      Path real = absolute.resolveSibling(".").toRealPath().resolve(absolute.getFileName());
-      return new MountPoint(Files.isSymbolicLink(real) ? real.toRealPath() : real);
+      MountPoint point = MountPoint.at(absolute);
+      return point.isLink() ? new MountPoint(absolute.toRealPath()) : point;
     } catch (IOException e) {
       throw new MountFailure(MountFailure.NOT_FOUND, absolute + ": no such directory", e);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockring.chaos.MountedDirectory.Ended;
+import io.blockring.client.flow.BoundedThreads;
 import io.blockring.demo.Await;
 import io.blockring.demo.LocalNode;
 import io.blockring.demo.OriginFault;
@@ -26,6 +27,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -220,6 +222,44 @@ class MountIT {
       kubelet.unpublish("a");
       assertThat(kubelet.volume("a")).doesNotExist();
       assertThat(Files.readString(Path.of("/proc/self/mounts"))).doesNotContain(home + "/k1/pods/");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_csi_volume_is_repaired_after_a_look_at_its_parent_through_the_dead_mount()
+      throws Exception {
+    try (Kubelet kubelet = new Kubelet(directory("k3"))) {
+      try (var _ = MountedDirectory.mount("/", kubelet.host(), stage.node(1), "--freshness=0s")) {
+        kubelet.publish("above", "/");
+        kubelet.publish("a", "/models/sd");
+      }
+      Await.until(
+          "the kernel has dropped the parent",
+          WITHIN,
+          () -> Files.exists(kubelet.volume("above").resolve("models")) ? "it knows it" : null);
+
+      try (var _ = MountedDirectory.mount("/", kubelet.host(), stage.node(1))) {
+        Path weights = kubelet.volume("a").resolve("weights.bin");
+        Await.until("the volume is repaired", WITHIN, () -> Files.exists(weights) ? null : "dead");
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void the_plugin_starts_while_the_mount_hangs_and_a_crowd_of_pods_waits_for_it() throws Exception {
+    try (Kubelet kubelet = new Kubelet(directory("k4"));
+        var host = MountedDirectory.mount("/", kubelet.host(), stage.node(1), "--freshness=0s")) {
+      kubelet.publish("old", "/models/sd");
+      long daemon = host.daemon().pid();
+      kubelet.shell("kill -STOP " + daemon);
+      kubelet.killAndRestartPlugin();
+      kubelet.unpublish("old");
+      kubelet.shell("kill -CONT " + daemon);
+
+      List<String> pods = IntStream.range(0, 110).mapToObj(pod -> "pod-" + pod).toList();
+      BoundedThreads.forEach(pods.size(), pods, pod -> kubelet.publish(pod, "/models/sd"));
     }
   }
 

@@ -39,11 +39,6 @@ public record Mounted(
     return isOurs() && path().equals(path);
   }
 
-  /** Whether the kernel has dropped the bound folder. Nothing can be mounted over it then. */
-  public boolean isDeleted() {
-    return root.endsWith(DELETED);
-  }
-
   /** Reads a file in the form of {@link #TABLE}. A later mount covers an earlier one. */
   public static List<Mounted> read(Path table) throws IOException {
     // Not readAllLines, which fails when anybody has mounted at a name that is not UTF-8.

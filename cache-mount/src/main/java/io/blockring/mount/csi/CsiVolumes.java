@@ -1,5 +1,6 @@
 package io.blockring.mount.csi;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.blockring.client.host.Mounted;
 import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.MountPoint;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,9 +44,7 @@ final class CsiVolumes {
   private final List<Host> hosts = new ArrayList<>();
   private final Set<MountPoint> changing = ConcurrentHashMap.newKeySet();
 
-  /**
-   * CSI volumes whose failed repair is in the log. Only the thread of {@link #repair} uses the set.
-   */
+  /** CSI volumes whose failed repair is in the log. Only {@link #repair} uses the set. */
   private final Set<Mounted> reported = new HashSet<>();
 
   CsiVolumes(MountPoint readOnly, @Nullable MountPoint writable) {
@@ -80,10 +80,7 @@ final class CsiVolumes {
         });
   }
 
-  /**
-   * Removes a CSI volume and its directory, also when the host's mount is dead. A second call is
-   * harmless.
-   */
+  /** Removes a CSI volume and its directory, if they exist, also when the host's mount is dead. */
   void unpublish(Path directory) throws IOException, StatusException {
     if (Files.notExists(directory.resolveSibling("."))) {
       return;
@@ -98,10 +95,7 @@ final class CsiVolumes {
         });
   }
 
-  /**
-   * Binds the host's mount over the CSI volumes that an earlier mount has left. Only one thread may
-   * call it.
-   */
+  /** Binds the host's mount over the CSI volumes of an earlier one. Only one thread may call it. */
   void repair() throws IOException {
     Map<String, Mounted> table = MountPoint.table();
     reported.retainAll(table.values());
@@ -158,7 +152,7 @@ final class CsiVolumes {
     if (!path.startsWith(mounted.path())) {
       throw failure(Status.NOT_FOUND, "this host mounts only " + mounted.path() + ", not " + path);
     }
-    if (!host.lookups().tryAcquire()) {
+    if (!Uninterruptibles.tryAcquireUninterruptibly(host.lookups(), 20, TimeUnit.SECONDS)) {
       throw unavailable(host, "has not answered " + MAX_LOOKUPS + " look-ups yet");
     }
     try {
@@ -166,11 +160,7 @@ final class CsiVolumes {
         throw unavailable(host, "is dead");
       }
       if (mounted.isWritable() != host.isWritable()) {
-        throw unavailable(
-            host,
-            host.isWritable()
-                ? "is read-only, but must be writable"
-                : "is writable, but must be read-only");
+        throw unavailable(host, host.isWritable() ? "must be writable" : "must be read-only");
       }
       Path folder = host.point().target();
       for (Path part : mounted.path().relativize(path)) {
@@ -190,17 +180,14 @@ final class CsiVolumes {
     }
   }
 
-  /**
-   * Leaves an old mount below the new one, because the new one propagates into containers through
-   * it.
-   */
+  /** Leaves an old mount below the new one, which propagates into containers through it. */
   private static void bind(Host host, Path path, Path folder, MountPoint volume)
       throws IOException, StatusException {
     try {
       volume.bind(folder);
     } catch (SystemCallException e) {
-      Mounted old = volume.mounted();
-      if (e.errno() != Errno.ENOENT || old == null || !old.isDeleted()) {
+      // Nothing can be mounted over a folder that the kernel has dropped, or whose parent it has.
+      if (e.errno() != Errno.ENOENT || volume.mounted() == null || !Files.isDirectory(folder)) {
         throw e;
       }
       log.warn("the kernel has dropped the folder of {}: restart its containers", volume.target());
@@ -222,11 +209,9 @@ final class CsiVolumes {
     }
   }
 
-  /** Resolves links only above the directory, which may be a dead mount. */
   private static MountPoint pointAt(Path directory) throws IOException, StatusException {
-    Path real = directory.resolveSibling(".").toRealPath().resolve(directory.getFileName());
-    MountPoint point = new MountPoint(real);
-    if (point.mounted() == null && Files.isSymbolicLink(real)) {
+    MountPoint point = MountPoint.at(directory);
+    if (point.isLink()) {
       throw failure(Status.INVALID_ARGUMENT, "target_path " + directory + " is a link");
     }
     return point;

@@ -32,6 +32,17 @@ public record MountPoint(Path target) {
     SILENT
   }
 
+  /** Resolves links only above an absolute directory, because it may be a dead or hung mount. */
+  public static MountPoint at(Path directory) throws IOException {
+    return new MountPoint(
+        directory.resolveSibling(".").toRealPath().resolve(directory.getFileName()));
+  }
+
+  /** Whether a symbolic link stands in the directory's place. Never waits for a mount. */
+  public boolean isLink() throws IOException {
+    return mounted() == null && Files.isSymbolicLink(target);
+  }
+
   /** Checks whether the mount at this directory answers. Takes at most 5 s. */
   public State probe() throws IOException, InterruptedException {
     Mounted mounted = mounted();
@@ -80,10 +91,7 @@ public record MountPoint(Path target) {
     Libc.call("umount2 " + target, target.toString(), 0);
   }
 
-  /**
-   * Unmounts lazily: the directory is free now, and the mount ends when the last open file is
-   * closed.
-   */
+  /** Unmounts lazily: the directory is free now, and the mount ends with its last open file. */
   public void detach() throws SystemCallException {
     Libc.call("umount2 " + target, target.toString(), Libc.MNT_DETACH);
   }
