@@ -25,7 +25,13 @@ zone() {
 # Prints why the server leaves. Fails when the server stays, or when the API server does not answer.
 reason_to_leave() {
   local facts taint label
-  facts=$(cachectl kubernetes-node "$SERVER") || return
+  for _ in 1 2 3; do
+    facts=$(cachectl kubernetes-node "$SERVER") && break
+    # The status 66 says that the server's Node object is gone already.
+    (($? != 66)) || { facts=deleted && break; }
+    sleep 2
+  done
+  [ -n "$facts" ] || return
   grep -x deleted <<<"$facts" && return
   for taint in $DRAIN_TAINTS; do
     grep -xF "taint $taint" <<<"$facts" && return

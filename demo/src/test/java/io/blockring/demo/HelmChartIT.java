@@ -37,6 +37,9 @@ class HelmChartIT {
   @TempDir Path work;
   private String hostGroup = "0";
 
+  /** A shell command that may end a call to the API server. */
+  private String failure = "true";
+
   @Test
   void the_chart_and_its_examples_have_the_version_of_the_programs() throws Exception {
     String version =
@@ -200,6 +203,24 @@ class HelmChartIT {
   }
 
   @Test
+  void a_node_drains_after_a_failed_call_and_when_its_server_is_gone_already() throws Exception {
+    failure = "rm $WORK/once 2>/dev/null && exit 69";
+    Files.createFile(work.resolve("once"));
+    assertThat(lifecycle("stop", "a", "taint leaving")).contains("node drain a ");
+
+    failure = "exit 66";
+    assertThat(lifecycle("stop", "a", "")).contains("leaves (deleted)", "node drain a ");
+  }
+
+  @Test
+  void a_plugin_without_its_socket_is_restarted() throws Exception {
+    assumeInstalled("helm");
+    assertThat(run(0, TEMPLATE + " --set csi.enabled=true --show-only templates/csi.yaml"))
+        .containsPattern(
+            "livenessProbe:\\s+exec:\\s+command: .test, -S, \\S+csi.blockring.io.sock");
+  }
+
+  @Test
   void a_start_ends_only_the_drain_of_an_earlier_pod() throws Exception {
     assertThat(lifecycle("serve", "a", "label zone=z")).doesNotContain("undrain");
     lifecycle("stop", "a", "deleted");
@@ -245,13 +266,13 @@ class HelmChartIT {
         export SERVER=%s FACTS='%s' STATE_DIR="$WORK" TMPDIR="$WORK" PATH="$WORK:$PATH"
         export ZONE_LABEL=zone SELECTOR=gpu=true DRAIN_TAINTS='other leaving' DRAIN_SECONDS=9
         export HOST_GROUP=%s
-        echo 'if [ $1 = kubernetes-node ]; then echo "${FACTS:?}"; else echo "$@"; fi' >"$WORK/cachectl"
+        echo 'if [ $1 = kubernetes-node ]; then %s; echo "${FACTS:?}"; else echo "$@"; fi' >"$WORK/cachectl"
         touch "$WORK/sleep"
         chmod +x "$WORK"/{cachectl,sleep}
         set -o pipefail
         bash lifecycle.sh %s | cat  # cat also waits for the script's background job
         """
-            .formatted(server, facts, hostGroup, verb));
+            .formatted(server, facts, hostGroup, failure, verb));
   }
 
   private void init(String options) throws Exception {

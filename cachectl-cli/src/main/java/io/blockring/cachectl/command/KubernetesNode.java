@@ -12,12 +12,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** One Node object at the Kubernetes API. Each call has 10 s. */
 record KubernetesNode(HttpClient http, URI url, Path tokenFile) {
   private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /** Uses the service account of the pod that this process runs in. */
   static KubernetesNode inCluster(Environment environment, String name) throws CommandFailure {
@@ -50,13 +51,19 @@ record KubernetesNode(HttpClient http, URI url, Path tokenFile) {
   Json send(String method, String patch) throws IOException, CommandFailure, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(url)
-            .timeout(TIMEOUT)
             // The kubelet rotates the token.
             .header("authorization", "Bearer " + Files.readString(tokenFile).strip())
             .header("content-type", "application/merge-patch+json")
             .method(method, HttpRequest.BodyPublishers.ofString(patch))
             .build();
-    HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
+    var sent = http.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+    HttpResponse<String> response;
+    try {
+      response = sent.get(10, TimeUnit.SECONDS); // A request's own timeout would miss the body.
+    } catch (ExecutionException | TimeoutException e) {
+      sent.cancel(true);
+      throw new IOException(e instanceof TimeoutException ? "10 s have passed" : "" + e.getCause());
+    }
     ExitCode code =
         switch (response.statusCode()) {
           case 200 -> ExitCode.OK;

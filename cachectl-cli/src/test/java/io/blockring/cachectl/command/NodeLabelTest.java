@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,6 +55,28 @@ class NodeLabelTest {
       label.close();
       label.update(true);
       assertThat(patches).containsExactly(REMOVE, REMOVE, SET, REMOVE);
+    } finally {
+      api.stop(0);
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_call_ends_when_the_body_of_its_answer_stalls(@TempDir Path home) throws Exception {
+    var address = new InetSocketAddress("127.0.0.1", 0);
+    HttpHandler stalls =
+        exchange -> {
+          exchange.sendResponseHeaders(200, 100);
+          exchange.getResponseBody().write('{');
+          exchange.getResponseBody().flush();
+        };
+    HttpServer api = HttpServer.create(address, 0, "/", stalls);
+    api.start();
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      URI url = URI.create("http://127.0.0.1:" + api.getAddress().getPort() + "/");
+      var node = new KubernetesNode(http, url, Files.writeString(home.resolve("t"), "t"));
+
+      assertThatThrownBy(() -> node.send("GET", "")).hasMessage("10 s have passed");
     } finally {
       api.stop(0);
     }
