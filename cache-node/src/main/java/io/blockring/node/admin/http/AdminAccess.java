@@ -65,7 +65,10 @@ public final class AdminAccess {
       return ApiKey.ANYONE;
     }
     if (keys.get().isEmpty()) {
-      requireKnownHost(request);
+      String refusal = hostNames.refusal(request::getHeader);
+      if (refusal != null) {
+        throw new OperationException(OperationException.Kind.BAD_HOST, refusal);
+      }
       return ApiKey.ANYONE;
     }
     ApiKey asker = login(request);
@@ -179,13 +182,6 @@ public final class AdminAccess {
     boolean isOfHost = scheme >= 0 && origin.substring(scheme + 3).equalsIgnoreCase(host);
     if (request.authority() == null || !isOfHost) {
       throw OperationException.forbidden("pages of " + origin + " may not change anything here");
-    }
-  }
-
-  private void requireKnownHost(HttpServerRequest request) throws OperationException {
-    String refusal = hostNames.refusal(request.getHeader("host"));
-    if (refusal != null) {
-      throw new OperationException(OperationException.Kind.BAD_HOST, refusal);
     }
   }
 }
