@@ -240,12 +240,12 @@ paths:
                 nodes:
                   - {id: gpu-01, zone: a, state: alive, weight: 1024, weightIsPinned: false, ownedPercent: 66.66, unseenMillis: 0,
                      maintenanceUntilEpochMillis: 0, draining: false, isolated: false, isolatedBecause: '', askedLast: '',
-                     adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0',
+                     adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', uptimeMillis: 86400000,
                      stats: *stats}
                   - {id: gpu-03, zone: b, state: away, weight: 512, weightIsPinned: true, ownedPercent: 33.33, unseenMillis: 42000,
                      maintenanceUntilEpochMillis: 0, draining: false, isolated: false, isolatedBecause: '',
                      askedLast: 'gpu-01: no keep-alive for 1500 ms; for 3 s', adminAddress: '10.0.0.3:7073', s3Address: '10.0.0.3:7070',
-                     blockAddress: '10.0.0.3:7071', version: '', stats: null}
+                     blockAddress: '10.0.0.3:7071', version: '', uptimeMillis: 0, stats: null}
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -284,7 +284,7 @@ paths:
               example:
                 {id: gpu-01, zone: a, state: alive, weight: 0, weightIsPinned: true, ownedPercent: 0.0, unseenMillis: 0,
                  maintenanceUntilEpochMillis: 0, draining: false, isolated: false, isolatedBecause: '', askedLast: '',
-                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', stats: *stats}
+                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', uptimeMillis: 86400000, stats: *stats}
         '409':
           $ref: '#/components/responses/Refusal'
           description: Pinned blocks have no room where they go, or no member would have weight.
@@ -324,7 +324,7 @@ paths:
               example:
                 {id: gpu-01, zone: a, state: alive, weight: 1024, weightIsPinned: false, ownedPercent: 66.66, unseenMillis: 0,
                  maintenanceUntilEpochMillis: 1795001800000, draining: false, isolated: false, isolatedBecause: '', askedLast: '',
-                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', stats: *stats}
+                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', uptimeMillis: 86400000, stats: *stats}
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -472,7 +472,7 @@ paths:
               example:
                 {id: gpu-01, zone: a, state: alive, weight: 1024, weightIsPinned: false, ownedPercent: 66.66, unseenMillis: 0,
                  maintenanceUntilEpochMillis: 0, draining: false, isolated: true, isolatedBecause: its disk lies, askedLast: '',
-                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', stats: *stats}
+                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', uptimeMillis: 86400000, stats: *stats}
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -496,7 +496,7 @@ paths:
               example:
                 {id: gpu-01, zone: a, state: alive, weight: 1024, weightIsPinned: false, ownedPercent: 66.66, unseenMillis: 0,
                  maintenanceUntilEpochMillis: 0, draining: false, isolated: false, isolatedBecause: '', askedLast: '',
-                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', stats: *stats}
+                 adminAddress: '10.0.0.1:7073', s3Address: '10.0.0.1:7070', blockAddress: '10.0.0.1:7071', version: '0.2.0', uptimeMillis: 86400000, stats: *stats}
         4XX: {$ref: '#/components/responses/Refusal'}
         5XX: {$ref: '#/components/responses/Failure'}
 
@@ -2215,7 +2215,7 @@ components:
       type: object
       required:
         [id, zone, state, weight, weightIsPinned, ownedPercent, unseenMillis, maintenanceUntilEpochMillis, draining, isolated,
-         isolatedBecause, askedLast, adminAddress, s3Address, blockAddress, stats, version]
+         isolatedBecause, askedLast, adminAddress, s3Address, blockAddress, stats, version, uptimeMillis]
       properties:
         id: {type: string}
         zone: {type: string}
@@ -2239,6 +2239,7 @@ components:
         blockAddress: {type: string}
         stats: {anyOf: [{$ref: '#/components/schemas/StatsSample'}, {type: 'null'}], description: Null when the node does not answer.}
         version: {type: string, description: 'The release of Blockring that the node runs; empty when the node does not answer.'}
+        uptimeMillis: {type: integer, format: int64, description: 'Its counters began this long ago; 0 when the node does not say.'}
     NodeTraffic:
       type: object
       required: [node, readers, bytes, memoryBytes, ssdBytes, peerBytes, bucketBytes]

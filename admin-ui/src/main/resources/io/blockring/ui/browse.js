@@ -1,7 +1,7 @@
 // Volumes, directories and files; how much of each is resident; starting warm-ups.
 
 import { h, keyed, meter, pill, table, text } from './dom.js';
-import { ago, bytes, counted, exact, names, percent } from './format.js';
+import { ago, bytes, clusterTime, counted, exact, names, percent } from './format.js';
 import { get, query } from './api.js';
 import { card, isRunning, startWarmup } from './warmups.js';
 
@@ -174,7 +174,7 @@ export function browse() {
     for (const volume of volumes) {
       addRow(list, { path: '/' + volume.name + '/', isPrefix: true }, [
         h('span', { class: 'mono', text: volume.location + ' ' }),
-        volume.bypassUntilEpochMillis > Date.now() ? pill('bypassed', 'warn') : null,
+        volume.bypassUntilEpochMillis > clusterTime() ? pill('bypassed', 'warn') : null,
         h('span', { class: 'sub', text: [volume.endpoint, volume.freshness, 'blocks of ' + bytes(volume.blockBytes)].filter(Boolean).join(' · ') }),
       ]);
     }
@@ -184,7 +184,12 @@ export function browse() {
   async function showDirectory(path, after, isCurrent) {
     const parameters = { path, delimiter: '/', limit: PAGE };
     if (after) parameters['start-after'] = after;
-    const listing = await get('list?' + query(parameters));
+    let outage = null;
+    const listing = await get('list?' + query(parameters)).catch(problem => {
+      if (problem.status < 500) throw problem;
+      outage = h('p', { class: 'card problem', text: 'These are the names that the cluster knows, because ' + problem.message });
+      return get('list?' + query({ ...parameters, from: 'index' }));
+    });
     if (!isCurrent()) return;
     const rows = listing.entries.filter(entry => entry.path !== path);
     if (!rows.length) {
@@ -203,6 +208,7 @@ export function browse() {
     actions.replaceChildren(h('button', { type: 'button', class: 'primary', text: 'Warm up this directory…', onclick: () => warm(path) }));
     content.replaceChildren(
       h('section', { class: 'card', id: 'directory' }, h('h2', {}, 'Resident part of this directory · ', whole.size), whole.element), list.element, pages);
+    if (outage) content.prepend(outage);
   }
 
   async function show(path, after) {

@@ -81,6 +81,7 @@ export function ask({ title, body, consequence, action, tone, submit, cancel = '
       event.preventDefault();
       if (cancel) close(false);
     });
+    dialog.addEventListener('close', () => close(false)); // A browser obeys a repeated Escape in any case.
     document.body.append(dialog);
     dialog.showModal();
     dialog.querySelector('[autofocus]')?.focus();
@@ -92,6 +93,7 @@ export function ask({ title, body, consequence, action, tone, submit, cancel = '
 export function askForToken(wasRefused, keep) {
   const token = h('input', {
     type: 'password', name: 'token', autocomplete: 'off', spellcheck: 'false', required: true, autofocus: true, id: 'token',
+    pattern: ' *[!-~]+ *', title: 'A token has only visible ASCII characters.',
   });
   return ask({
     title: 'This cluster asks for a token',

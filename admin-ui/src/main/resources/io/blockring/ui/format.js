@@ -43,7 +43,16 @@ export function duration(millis) {
   return Math.floor(hours / 24) + ' d ' + (hours % 24) + ' h';
 }
 
-export function ago(epochMillis, now = Date.now()) {
+let clockOffset = 0;
+
+// The times in the nodes' answers are those of their clocks, and the browser's clock may be wrong.
+export const clusterTime = () => Date.now() + clockOffset;
+
+export function setClusterTime(epochMillis) {
+  clockOffset = epochMillis - Date.now();
+}
+
+export function ago(epochMillis, now = clusterTime()) {
   if (!epochMillis) return '–';
   const past = now - epochMillis;
   if (past < 5000) return 'just now';

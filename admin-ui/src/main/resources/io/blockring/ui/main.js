@@ -3,6 +3,7 @@
 import { get, hasToken, listen, onUnauthorized, setToken } from './api.js';
 import { askForToken } from './dialog.js';
 import { showPill, text } from './dom.js';
+import { setClusterTime } from './format.js';
 import { browse } from './browse.js';
 import { diagnose } from './diagnose.js';
 import { mirrors } from './mirrors.js';
@@ -29,7 +30,7 @@ function keepPoints(history) {
   state.points = [...byTime.values()].sort((a, b) => a.epochMillis - b.epochMillis);
 }
 
-// The whole hour, asked for once on each connection: the stream carries the last seconds only.
+// The whole hour, asked for once on each connection: each poll brings the last seconds only.
 async function readHistory() {
   try {
     const history = await get('history');
@@ -37,12 +38,13 @@ async function readHistory() {
     keepPoints(history);
     draw();
   } catch {
-    // The stream's own state shows a node that cannot be reached.
+    // The next poll shows a node that cannot be reached.
   }
 }
 
 function onDocuments(documents) {
   state.status = documents.status;
+  setClusterTime(documents.status.stats.epochMillis);
   state.nodes = assessed(documents.nodes.nodes, documents.status.problems);
   state.warmups = merged(documents.warmups.warmups);
   keepPoints(documents.history);
@@ -110,7 +112,9 @@ function onState(now, { reason, retryAt }) {
   element('banner').hidden = lineState !== 'lost';
   draw();
   clearInterval(countdown);
-  if (now === 'lost') {
+  if (now === 'lost' && !retryAt) {
+    text(element('banner-text'), 'No stats from this node: ' + reason + '.');
+  } else if (now === 'lost') {
     const show = () => text(element('banner-text'),
       'No stats from this node: ' + reason + '. Next try in ' + Math.max(0, Math.ceil((retryAt - Date.now()) / 1000)) + ' s.');
     show();
@@ -120,7 +124,10 @@ function onState(now, { reason, retryAt }) {
   }
 }
 
-onUnauthorized(wasRefused => askForToken(wasRefused, setToken));
+onUnauthorized(wasRefused => {
+  if (state.status) onState('lost', { reason: 'it asks for a token' });
+  return askForToken(wasRefused, setToken);
+});
 const focusView = () => element('view').focus({ preventScroll: true });
 window.addEventListener('hashchange', () => {
   route();

@@ -1,7 +1,7 @@
 // The list of members: which need attention, what they own and hold, which versions they run.
 
 import { h, keyed, meter, pill, table, text } from './dom.js';
-import { bytes, counted, duration, filled, share, words } from './format.js';
+import { bytes, clusterTime, counted, duration, filled, share, words } from './format.js';
 
 const URGENCY = ['bad', 'warn', 'info', 'ok'];
 const COLUMNS = [
@@ -16,7 +16,7 @@ export const nodeLink = id => h('a', { href: '#/node/' + encodeURIComponent(id),
 // The cluster counts a member as alive for some seconds after its last answer, so the console counts answers.
 export const answers = node => node.state === 'alive' && node.stats !== null;
 
-export const isInMaintenance = node => node.maintenanceUntilEpochMillis > Date.now();
+export const isInMaintenance = node => node.maintenanceUntilEpochMillis > clusterTime();
 
 // Everything that is special about a node, the most urgent first.
 function conditions(node, problems) {
@@ -32,7 +32,7 @@ function conditions(node, problems) {
   if (node.isolated) add('isolated', 'warn', node.isolatedBecause);
   if (node.askedLast && answers(node)) add('slow', 'warn', node.askedLast);
   if (node.draining) add('draining', 'info');
-  if (isInMaintenance(node)) add('maintenance', 'info', duration(node.maintenanceUntilEpochMillis - Date.now()) + ' left');
+  if (isInMaintenance(node)) add('maintenance', 'info', duration(node.maintenanceUntilEpochMillis - clusterTime()) + ' left');
   if (!all.length) add('alive', 'ok');
   return all;
 }

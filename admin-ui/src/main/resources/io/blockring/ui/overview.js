@@ -2,7 +2,7 @@
 
 import { repeated } from './api.js';
 import { h, keyed, meter, pill, showPill, text } from './dom.js';
-import { bytes, clock, count, counted, duration, filled, names, percent, rate, words } from './format.js';
+import { bytes, clock, clusterTime, count, counted, duration, filled, names, percent, rate, words } from './format.js';
 import { timeChart } from './chart.js';
 import { answers, nodeLink, showFill, versions } from './nodes.js';
 import { causeRow, causes } from './problems.js';
@@ -199,7 +199,11 @@ export function overview() {
     const silent = state.nodes.filter(node => !answers(node)).map(node => node.id);
     nodes.update(state.nodes.length - silent.length + ' of ' + state.nodes.length, versions(state.nodes), silent.length > 0);
     const missing = [...new Set([...silent, ...status.unanswered.map(one => one.node)])];
-    text(partial, missing.length ? 'Partial: without ' + names(missing) : '');
+    // A miss counts at the block's owner, and its bytes at the reader's node. A restart loses only one of the two.
+    const firstRead = shown.find(point => point.deliveredBytes || point.originBytesForReaders)?.epochMillis ?? Infinity;
+    const restarted = state.nodes.filter(node => node.uptimeMillis && clusterTime() - node.uptimeMillis > firstRead).map(node => node.id);
+    const gaps = [missing.length && 'without ' + names(missing), restarted.length && 'nothing from before the start of ' + names(restarted)].filter(Boolean);
+    text(partial, gaps.length ? 'Partial: ' + gaps.join('; ') : '');
     partial.title = status.unanswered.map(one => one.node + ': ' + one.reason).join('\n');
     const byTime = bins(points, newest);
     const whyEmpty = 'No read is on record ' + inTime + '. A node forgets its figures when it restarts.';

@@ -3,7 +3,7 @@
 import { get, post, query, remove } from './api.js';
 import { ask, checkbox, field, preview, toast } from './dialog.js';
 import { h, keyed, meter, pill, showFacts, showPill, text } from './dom.js';
-import { ago, bytes, count, counted, duration, exact, names, percent, rate, words } from './format.js';
+import { ago, bytes, clusterTime, count, counted, duration, exact, names, percent, rate, words } from './format.js';
 
 const RUNNING = new Set(['waiting', 'paused', 'listing', 'fetching', 'checking']);
 const TONES = { complete: 'ok', fits: 'ok', verified: 'ok', no_checksum: 'warn', partial: 'warn', different: 'bad', incomplete: 'bad', does_not_fit: 'bad' };
@@ -12,15 +12,15 @@ const RECENT = 3600e3;
 export const isRunning = warmup => RUNNING.has(warmup.state);
 
 const isLasting = ({ set }) => set.keep || set.pin || set.schedule !== '' || Boolean(set.freshness);
-const isRecent = warmup => Date.now() - warmup.startedEpochMillis - warmup.elapsedMillis < RECENT;
+const isRecent = warmup => clusterTime() - warmup.startedEpochMillis - warmup.elapsedMillis < RECENT;
 const isCurrent = warmup => isRunning(warmup) || (!warmup.set.dryRun && (isLasting(warmup) || isRecent(warmup)));
 const address = set => 'warmups/' + encodeURIComponent(set.name);
 
 // Equal for the repeats of a warm-up. A lasting one that somebody has named stands alone.
 function purpose(warmup) {
-  const { name, paths, include, exclude, keep, pin, schedule, freshness, dryRun, verify } = warmup.set;
+  const { name, paths, include, exclude, keep, pin, replicas, ttlSeconds, schedule, freshness, dryRun, verify } = warmup.set;
   if (isLasting(warmup) && !/^w-[0-9a-f]+$/.test(name)) return name;
-  return JSON.stringify([paths.map(path => path.replace(/\/$/, '')).sort(), include, exclude, keep, pin, schedule, freshness, dryRun, verify]);
+  return JSON.stringify([paths.map(path => path.replace(/\/$/, '')).sort(), include, exclude, keep, pin, replicas, ttlSeconds, schedule, freshness, dryRun, verify]);
 }
 
 // One entry for all repeats: the one that runs, or else the newest. A typo has left nothing that needs a card.
@@ -90,7 +90,8 @@ function cancelOrRemove(warmup) {
     submit,
   })];
   if (isRunning(warmup)) {
-    return asking('Cancel', 'The nodes fetch no more. The blocks that have arrived stay.', () => tell(warmup, 'cancel'));
+    const end = set.keep || set.schedule ? ' The cluster does not check these paths again until you run the warm-up again.' : '';
+    return asking('Cancel', 'The nodes fetch no more. The blocks that have arrived stay.' + end, () => tell(warmup, 'cancel'));
   }
   if (warmup.bytes.resident || isLasting(warmup)) {
     const consequence = 'The cluster stops checking these paths, and releases their pins. ' + bytes(warmup.bytes.resident) + ' stay until their room is needed.';
@@ -115,8 +116,10 @@ function summary(now) {
   return parts.filter(Boolean).join(' · ');
 }
 
-const origin = ({ set, node, startedEpochMillis, repeats }) => [
-  set.name, set.keep && 'kept', set.pin && 'pinned', set.freshness && 'freshness ' + set.freshness, set.schedule && 'at ' + set.schedule, set.dryRun && 'dry run', set.verify && 'verification',
+const origin = ({ set, state, node, startedEpochMillis, repeats }) => [
+  set.name, set.keep && state !== 'cancelled' && 'kept', set.pin && 'pinned',
+  set.replicas > 1 && set.replicas + ' replicas', set.ttlSeconds > 0 && 'for ' + duration(1000 * set.ttlSeconds),
+  set.freshness && 'freshness ' + set.freshness, set.schedule && state !== 'cancelled' && 'at ' + set.schedule, set.dryRun && 'dry run', set.verify && 'verification',
   node && 'on ' + node, 'started ' + ago(startedEpochMillis), repeats.length > 1 && repeats.length + ' runs',
 ].filter(Boolean).join(' · ');
 

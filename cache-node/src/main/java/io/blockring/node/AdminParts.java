@@ -103,7 +103,8 @@ final class AdminParts {
             problems(),
             node.handoff,
             node.warmups::runningHere,
-            reads::report);
+            reads::report,
+            System.nanoTime());
     DeclaredWarmSets warmSets = new DeclaredWarmSets(node.warmSets);
     declared =
         new DeclaredObjects(
@@ -251,7 +252,7 @@ final class AdminParts {
         List.of(node.mirrors::problems, node.warmups::problems, unsaved::problems);
     String name = settings.cluster().name();
     return Stream.of(
-            new StatusHandler(name, cluster, gatherer, history::now, problems, System.nanoTime())
+            new StatusHandler(name, cluster, gatherer, history::now, problems, stats.startedNanos())
                 .routes(),
             new NodesHandler(cluster, gatherer, ring).routes(),
             ring.routes(),

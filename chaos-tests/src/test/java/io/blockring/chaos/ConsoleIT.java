@@ -339,6 +339,62 @@ class ConsoleIT {
 
   @Test
   @Order(AFTER_READS)
+  void the_removal_of_a_pin_for_an_hour_leaves_the_permanent_one() throws Exception {
+    String path = "/models/sd/tokenizer";
+    CachectlRun.at(stage.node(1), "warmup", "--wait", "--pin", path);
+    CachectlRun.at(stage.node(1), "warmup", "--wait", "--pin", "--ttl=1h", path);
+    Page page = open(1, "warmups");
+    Locator cards = page.locator(".warmup:has-text('" + path + "')");
+    page.waitForCondition(() -> cards.count() == 2);
+
+    Locator brief = page.locator(".warmup:has-text('pinned · for 1 h')");
+    brief.locator("button:text-is('Remove…')").press("Enter");
+    confirm(page);
+    page.waitForCondition(() -> brief.count() == 0);
+    assertThat(cards.textContent()).contains("pinned");
+    page.context().close();
+  }
+
+  @Test
+  void a_directory_shows_its_known_names_while_the_bucket_does_not_answer() throws Exception {
+    Page page = browser.page(1000, 800, ColorScheme.LIGHT);
+    String error = "{\"error\": {\"message\": \"the bucket is unreachable\"}}";
+    page.route(
+        url -> url.contains("/api/v1/list?") && !url.contains("from=index"),
+        route -> route.fulfill(new Route.FulfillOptions().setStatus(503).setBody(error)));
+
+    show(page, 1, "browse/models/sd/");
+    page.locator("tr[data-path$='/vae/']").waitFor();
+    awaitText(page.locator("main .problem"), "the bucket is unreachable");
+    closeRouted(page);
+    assertThat(browser.takeComplaints()).allMatch(complaint -> complaint.contains("503"));
+  }
+
+  @Test
+  @Order(AFTER_READS)
+  void figures_are_partial_when_a_node_has_started_after_a_read_whatever_the_browsers_clock()
+      throws Exception {
+    Page page = browser.page(1000, 800, ColorScheme.LIGHT);
+    page.clock().setSystemTime(System.currentTimeMillis() - Duration.ofHours(1).toMillis());
+    ObjectNode nodes = (ObjectNode) new ObjectMapper().readTree(ask(page, "nodes"));
+    assertThat(nodes.at("/nodes/1/uptimeMillis").asLong()).isPositive();
+    ((ObjectNode) nodes.at("/nodes/1")).put("uptimeMillis", 1);
+    Route.FulfillOptions answer = new Route.FulfillOptions().setBody(nodes.toString());
+    page.route("**/api/v1/nodes", route -> route.fulfill(answer));
+    read(
+        stage.node(1),
+        SAMPLES.all().stream()
+            .filter(file -> file.path().endsWith("model_index.json"))
+            .findFirst()
+            .orElseThrow());
+
+    show(page, 1, "overview");
+    awaitText(page.locator(".partial"), "nothing from before the start of node-2");
+    closeRouted(page);
+  }
+
+  @Test
+  @Order(AFTER_READS)
   void shows_mirrors_and_the_diagnosis() throws Exception {
     Page page = open(1, "diagnose");
     press(page, "Run the doctor");
@@ -493,6 +549,14 @@ class ConsoleIT {
     awaitText(page.locator("#node-count"), "3 of 3");
     page.reload();
     awaitText(page.locator("#node-count"), "3 of 3");
+
+    page.evaluate("sessionStorage.setItem('blockring-token', 'revoked')");
+    awaitText(page.locator("#health"), "unknown");
+    String form = page.locator("dialog").getAttribute("aria-labelledby");
+    page.evaluate("document.querySelector('dialog').close()"); // As a repeated Escape does.
+    page.locator("dialog:not([aria-labelledby=" + form + "]) #token").fill("right");
+    page.keyboard().press("Enter");
+    page.locator("#live[data-state=live]").waitFor();
     closeRouted(page);
     assertThat(browser.takeComplaints()).allMatch(complaint -> complaint.contains("401"));
   }

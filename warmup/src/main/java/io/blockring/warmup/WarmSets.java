@@ -27,7 +27,7 @@ public final class WarmSets {
   /** A set must fit into one record of the cluster state. */
   private static final int MAX_BYTES = 60_000;
 
-  private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,100}");
+  private static final Pattern NAME = Pattern.compile("(?![.]{1,2}$)[A-Za-z0-9._-]{1,100}");
 
   /** The priorities, in the order in which sets run. */
   private static final List<String> PRIORITIES = List.of("high", "normal", "low");
@@ -47,8 +47,8 @@ public final class WarmSets {
     set.clearPaths();
     sent.getPathsList().forEach(path -> set.addPaths(path.indexOf('/', 1) < 0 ? path + "/" : path));
 
-    require(
-        NAME.matcher(set.getName()).matches(), "name", set.getName(), "1 to 100 of A-Za-z0-9._-");
+    String name = set.getName();
+    require(NAME.matcher(name).matches(), "name", name, "1 to 100 of A-Za-z0-9._-, not . or ..");
     requireAtMost("number of paths", set.getPathsCount(), MAX_PATHS);
     require(set.getPathsCount() > 0, "paths", "", "at least one path");
     for (String path : sent.getPathsList()) {

@@ -42,6 +42,8 @@ class WarmSetsTest {
   @Test
   void what_cannot_be_is_refused_with_its_field_value_and_limit() {
     assertRefused(set("/m").setName("a b"), "name is 'a b', but must be");
+    assertRefused(
+        set("/m").setName(".."), "name is '..', but must be"); // No address could name it.
     assertRefused(set(), "paths is ''");
     assertRefused(set("models"), "paths is 'models', but must be /VOLUME");
     assertRefused(set().addAllPaths(Collections.nCopies(1_001, "/m/a")), "1001");

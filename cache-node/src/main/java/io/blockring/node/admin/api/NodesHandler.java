@@ -243,6 +243,7 @@ public record NodesHandler(Cluster cluster, Gatherer gatherer, RingHandler ring)
     Stats stats = gathered.byNode().get(member.id());
     if (stats != null) {
       node.setStats(ClusterSeries.latest(stats)).setVersion(stats.getVersion());
+      node.setUptimeMillis(stats.getUptimeMillis());
     }
     return node.build();
   }

@@ -129,7 +129,7 @@ final class AdminExchange {
       }
       if (route.method().equals(request.method().name())) {
         checkBodyIsJson(route);
-        return new Found(route, variables, query(route));
+        return new Found(route, variables, AdminAccess.isPublic(route) ? Map.of() : query(route));
       }
       otherMethods.add(route.method());
     }

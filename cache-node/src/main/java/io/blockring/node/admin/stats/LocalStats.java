@@ -25,7 +25,8 @@ public record LocalStats(
     LocalProblems problems,
     Handoff handoff,
     Supplier<List<Warmup>> warmups,
-    Function<ReadsQuery, SampledReads> reads) {
+    Function<ReadsQuery, SampledReads> reads,
+    long startedNanos) {
 
   /** Returns the counters, problems and warm-ups, and the recent reads if the request asks. */
   public Stats stats(StatsRequest request) {
@@ -43,6 +44,7 @@ public record LocalStats(
         .setHandoffBytesPerSecond(handoff.usualRate())
         .addAllDisks(store.statistics().disks().stream().map(LocalStats::status).toList())
         .setVersion(version())
+        .setUptimeMillis((System.nanoTime() - startedNanos) / 1_000_000)
         .build();
   }
 

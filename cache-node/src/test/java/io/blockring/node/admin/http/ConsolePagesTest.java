@@ -66,7 +66,7 @@ class ConsolePagesTest {
   @Test
   void the_folder_and_the_root_lead_to_the_page() throws Exception {
     assertThat(send(request("/ui/")).body()).isEqualTo(ConsoleFiles.all().getFirst().bytes());
-    for (String path : List.of("/", "/ui")) {
+    for (String path : List.of("/", "/ui", "/?utm_source=wiki")) {
       HttpResponse<byte[]> response = send(request(path));
       assertThat(response.statusCode()).isEqualTo(302);
       assertThat(response.headers().firstValue("location")).contains("/ui/");
