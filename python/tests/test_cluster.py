@@ -4,6 +4,7 @@ import contextlib
 import io
 import json
 import os
+import pickle
 import random
 import re
 import secrets
@@ -221,6 +222,23 @@ class ClusterTest(unittest.TestCase):
         with ThreadPoolExecutor(len(files)) as ranks:
             ends = ranks.map(lambda file: cluster("reader").warm(f"{path}/{file}", progress=False), files)
             self.assertTrue(all(end.is_warm for end in ends))
+
+    def test_the_gate_says_how_a_warm_up_has_ended_whose_record_was_reused(self):
+        warm, cold = folder("reused"), folder("reused-cold")
+        cluster().warm(warm)
+        data = {"total": 2, "resident": 0, "fetched": 0}
+        run = {"set": {"name": "w-gone"}, "state": "waiting", "bytes": data, "objects": data, "etaMillis": 0}
+        with mock.patch.object(Cluster, "_start", return_value=run), mock.patch("blockring._cluster.GOSSIP_SECONDS", 0):
+            found = cluster().warm(f"{warm}/a.bin", f"{warm}/b.bin")
+            self.assertEqual(Residency(True, 2 * MIB, 2 * MIB, 2, 2), found)
+            self.assertRaisesRegex(NotWarm, "removed or replaced", cluster().warm, warm, cold)
+
+    def test_a_check_that_fails_can_be_tried_again(self):
+        with mock.patch("blockring._admin.Admin.ask", return_value={"state": "incomplete"}):
+            self.assertRaisesRegex(Unavailable, "could not be checked", cluster().residency, "/data/any")
+
+    def test_a_cluster_can_be_sent_to_a_worker_process(self):
+        self.assertEqual(2, pickle.loads(pickle.dumps(cluster())).residency(folder("pickled")).total_files)
 
     def test_a_server_knows_its_cluster_and_its_mounts(self):
         folder("my model")

@@ -24,6 +24,18 @@ class PrefetchTest(unittest.TestCase):
             self.assertEqual([list(range(count))] * 2, [list(sampler), list(sampler)])
             self.assertEqual(count, len(sampler))
 
+    def test_reads_the_entries_of_a_directory(self):
+        with tempfile.TemporaryDirectory() as folder:
+            pipe = Path(folder, "sample")
+            os.mkfifo(pipe)
+            items = iter(Prefetch(os.scandir(folder)))
+            next(items)
+            writer = threading.Thread(target=pipe.write_bytes, args=[b""], daemon=True)  # It waits for a reader.
+            writer.start()
+            writer.join(PATIENCE)
+            items.close()
+            self.assertFalse(writer.is_alive())
+
     def test_stays_a_bounded_number_ahead_of_an_endless_sampler(self):
         sampler, read = itertools.count(), queue.Queue()
         items = iter(Prefetch(sampler, lambda item: read.put(item) or os.devnull, ahead=5))

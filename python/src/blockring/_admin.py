@@ -45,11 +45,15 @@ class Admin:
         if not (token.isascii() and token.isprintable()):  # The error of http.client would show the token.
             raise BlockringError("the token must be one line of ASCII")
         self._addresses = [parse(one.strip()) for one in addresses.split(",")]
-        self._token = token
+        self._token, self._ca_file = token, ca_file
         try:
             self._tls = ssl.create_default_context(cafile=ca_file or None)
         except OSError as e:
             raise BlockringError(f"the CA file {ca_file} cannot be used: {e}") from None
+
+    def __reduce__(self) -> tuple[type[Admin], tuple[str, str, str]]:
+        """A DataLoader pickles its data set for each worker, and a TLS context cannot be pickled."""
+        return Admin, (",".join(one.text for one in self._addresses), self._token, self._ca_file)
 
     def ask(self, target: str, deadline: float, body: Json | None = None) -> Json:
         """Sends a GET, or a POST of the body. The deadline is a value of time.monotonic()."""

@@ -4,7 +4,7 @@ import random
 import time
 from collections.abc import Sequence
 from contextlib import closing
-from dataclasses import replace
+from dataclasses import astuple, replace
 from urllib.parse import quote, urlencode
 
 from ._admin import Admin, Busy, Json
@@ -59,7 +59,9 @@ class Cluster:
                 except NotFound:
                     if time.monotonic() < known_everywhere:
                         continue  # Behind a load balancer, this node may not have heard of the warm-up yet.
-                    raise NotWarm(f"the warm-up {name} was removed or replaced before its end was seen") from None
+                    # A node reuses the record of a warm-up that has ended, so the gate must say how that was.
+                    gone = NotWarm(f"the warm-up {name} was removed or replaced before its end was seen")
+                    return self._require_warm(names, include, exclude, deadline, gone)
                 bar.show(run["state"], run)
         if run["state"] == "not_found":
             raise NotFound(f"no bytes are at or below {', '.join(map(os.fspath, paths))}")
@@ -74,7 +76,7 @@ class Cluster:
         """Counts what the nodes have of a file or a folder now. Fetches nothing."""
         run = self._check(path, include, exclude, time.monotonic() + timeout)
         if run["state"] not in ("complete", "fits", "does_not_fit"):
-            raise BlockringError(f"{path} could not be checked{_reason(run)}")
+            raise Unavailable(f"{path} could not be checked{_reason(run)}")
         found = _result(run, path)
         # The gate counts the blocks of a node that is away, although nobody may have them.
         return replace(found, is_warm=False) if run.get("excusedNodes") else found
@@ -110,6 +112,14 @@ class Cluster:
             except Busy:
                 if not _pause(2, deadline):
                     raise
+
+    def _require_warm(
+        self, names: list[str], include: Sequence[str], exclude: Sequence[str], deadline: float, failure: NotWarm
+    ) -> Residency:
+        found = [_result(self._check(name, include, exclude, deadline), name) for name in names]
+        if not all(one.is_warm for one in found):
+            raise failure from None
+        return Residency(True, *map(sum, zip(*(astuple(one)[1:] for one in found), strict=True)))
 
     def _in_cluster(self, path: StrPath, deadline: float) -> str:
         return in_cluster(os.fspath(path), lambda: self._admin.ask("volumes", deadline)["volumes"])

@@ -3,7 +3,7 @@ import os
 import threading
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sized
-from typing import cast
+from typing import Any, cast
 
 LOG = logging.getLogger("blockring")
 
@@ -16,7 +16,7 @@ class Prefetch[T]:
     """
 
     def __init__(
-        self, sampler: Iterable[T], path: Callable[[T], str | os.PathLike[str]] = str,
+        self, sampler: Iterable[T], path: Callable[[T], str | os.PathLike[str]] = cast(Any, os.fspath),
         *, ahead: int = 64, threads: int = 4,
     ) -> None:  # fmt: skip
         if ahead < 1 or threads < 1:
