@@ -219,23 +219,6 @@ class PortAttacksTest {
   }
 
   @Test
-  void a_page_of_another_site_may_link_to_an_object_but_not_load_it() throws Exception {
-    for (var target : Map.of(s3, "/a/secret", admin, "/api/v1/object?path=/a/secret").entrySet()) {
-      for (String site : List.of("cross-site", "same-site", "same-origin")) {
-        for (String use : List.of("script", "document")) {
-          String headers = "localhost\r\nSec-Fetch-Site: " + site + "\r\nSec-Fetch-Dest: " + use;
-          String answer =
-              ask(connect(HONEST, target.getKey()), "GET " + target.getValue(), headers, "");
-          boolean isAllowed = site.equals("same-origin") || use.equals("document");
-          assertThat(answer)
-              .as(headers)
-              .contains(isAllowed ? "HTTP/1.1 200" : "pages of other sites");
-        }
-      }
-    }
-  }
-
-  @Test
   void a_web_page_reads_nothing_under_its_own_name() throws Exception {
     for (var target : Map.of(s3, "/a/secret", blocks, "/", admin, "/metrics").entrySet()) {
       String request = "GET " + target.getValue();

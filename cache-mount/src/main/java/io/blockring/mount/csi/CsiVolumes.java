@@ -2,9 +2,7 @@ package io.blockring.mount.csi;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.blockring.client.host.Mounted;
-import io.blockring.mount.kernel.Errno;
 import io.blockring.mount.kernel.MountPoint;
-import io.blockring.mount.kernel.SystemCallException;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -89,7 +87,9 @@ final class CsiVolumes {
     change(
         volume,
         () -> {
-          detachAll(volume);
+          while (volume.detachOurs()) {
+            // Each repair has left one mount.
+          }
           Files.deleteIfExists(volume.target());
           log.info("removed {}", directory);
         });
@@ -183,16 +183,8 @@ final class CsiVolumes {
   /** Leaves an old mount below the new one, which propagates into containers through it. */
   private static void bind(Host host, Path path, Path folder, MountPoint volume)
       throws IOException, StatusException {
-    try {
-      volume.bind(folder);
-    } catch (SystemCallException e) {
-      // Nothing can be mounted over a folder that the kernel has dropped, or whose parent it has.
-      if (e.errno() != Errno.ENOENT || volume.mounted() == null || !Files.isDirectory(folder)) {
-        throw e;
-      }
+    if (!volume.bind(folder)) {
       log.warn("the kernel has dropped the folder of {}: restart its containers", volume.target());
-      detachAll(volume);
-      volume.bind(folder);
     }
     // The host's mount may have gone since the look-up, or another file system covers the folder.
     Mounted bound = volume.mounted();
@@ -201,12 +193,6 @@ final class CsiVolumes {
       throw unavailable(host, "does not serve " + folder);
     }
     log.info("bound {} at {}", path, volume.target());
-  }
-
-  private static void detachAll(MountPoint volume) throws IOException {
-    for (Mounted top = volume.mounted(); top != null && top.isOurs(); top = volume.mounted()) {
-      volume.detach();
-    }
   }
 
   private static MountPoint pointAt(Path directory) throws IOException, StatusException {

@@ -70,9 +70,11 @@ public record MountPoint(Path target) {
   /**
    * Shows a folder here, over what is mounted already, with the flags of the folder's mount.
    *
+   * @return false if the kernel had dropped the mounted folder or one above it. Nothing can cover
+   *     such a mount, so it was removed first
    * @throws IOException also when the folder's path leads through a symbolic link
    */
-  public void bind(Path folder) throws IOException {
+  public boolean bind(Path folder) throws IOException {
     // A descriptor keeps its folder, even if a writer swaps a part of the path for a link.
     int descriptor = Libc.call("open " + folder, folder.toString(), Libc.O_PATH | Libc.O_CLOEXEC);
     try {
@@ -80,7 +82,17 @@ public record MountPoint(Path target) {
       if (!Files.readSymbolicLink(opened).equals(folder)) {
         throw new IOException(folder + " has moved, or leads through a symbolic link");
       }
-      Libc.call("mount " + target, opened.toString(), target.toString(), "", Libc.MS_BIND, "");
+      // The descriptor also works if its daemon dies now, so the directory is never left bare.
+      for (boolean isOnTop = true; ; isOnTop = false) {
+        try {
+          Libc.call("mount " + target, opened.toString(), target.toString(), "", Libc.MS_BIND, "");
+          return isOnTop;
+        } catch (SystemCallException e) {
+          if (e.errno() != Errno.ENOENT || !detachOurs()) {
+            throw e;
+          }
+        }
+      }
     } finally {
       Libc.call("close", descriptor);
     }
@@ -94,6 +106,16 @@ public record MountPoint(Path target) {
   /** Unmounts lazily: the directory is free now, and the mount ends with its last open file. */
   public void detach() throws SystemCallException {
     Libc.call("umount2 " + target, target.toString(), Libc.MNT_DETACH);
+  }
+
+  /** Detaches the topmost mount; false when that is none of Blockring's. */
+  public boolean detachOurs() throws IOException {
+    Mounted top = mounted();
+    boolean isOurs = top != null && top.isOurs();
+    if (isOurs) {
+      detach();
+    }
+    return isOurs;
   }
 
   /**

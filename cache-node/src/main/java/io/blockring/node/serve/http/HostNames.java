@@ -3,7 +3,6 @@ package io.blockring.node.serve.http;
 import io.netty.util.NetUtil;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,17 +29,11 @@ public record HostNames(List<String> names) {
   }
 
   /**
-   * Returns why a request with these headers is refused, or null when it is not. A page of another
-   * site may link here, but not load an object as its script or image (W3C Fetch Metadata).
+   * Returns why a request is refused, or null when it is not.
+   *
+   * @param header with or without a port; null when it is missing, which no browser does
    */
-  public @Nullable String refusal(Function<String, @Nullable String> headers) {
-    String site = headers.apply("sec-fetch-site");
-    if (site != null
-        && site.endsWith("-site")
-        && !"document".equals(headers.apply("sec-fetch-dest"))) {
-      return "pages of other sites may load nothing from a node without keys";
-    }
-    String header = headers.apply("host"); // Every browser sends it.
+  public @Nullable String refusal(@Nullable String header) {
     if (header == null || header.startsWith("[")) {
       return null;
     }

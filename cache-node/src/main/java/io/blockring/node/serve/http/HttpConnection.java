@@ -230,7 +230,7 @@ public abstract class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** See {@link HostNames}. */
   public final void requireKnownHost(HttpHead head) throws RefusedException {
-    String refusal = limits.hostNames().refusal(head::joined);
+    String refusal = limits.hostNames().refusal(head.joined("host"));
     if (refusal != null) {
       throw new RefusedException(Refusal.BAD_HOST, refusal);
     }
