@@ -268,8 +268,10 @@ public final class CacheDirectory implements AutoCloseable {
 
   /** Evicts files when others have filled the disk beyond the floor, or the limit was lowered. */
   synchronized void giveWay(Predicate<Digest> isOpen) throws IOException {
-    if (room() < 0 && isClaimed()) {
+    // An unfinished file frees less than its size, so one round may not suffice.
+    for (int before = -1; room() < 0 && unfinished.size() != before && isClaimed(); ) {
       scanOnce();
+      before = unfinished.size();
       var closed = sizes.entrySet().stream().filter(file -> !isOpen.test(file.getKey()));
       makeRoom(Math.min(closed.mapToLong(Map.Entry::getValue).sum(), -room()), 0, isOpen);
     }
