@@ -219,6 +219,15 @@ class PortAttacksTest {
   }
 
   @Test
+  void a_page_of_another_site_cannot_embed_an_object() throws Exception {
+    for (var target : Map.of(s3, "/a/secret", admin, "/api/v1/object?path=/a/secret").entrySet()) {
+      assertThat(get(target.getKey(), target.getValue()))
+          .startsWith("HTTP/1.1 200")
+          .containsIgnoringCase("Cross-Origin-Resource-Policy: same-origin");
+    }
+  }
+
+  @Test
   void a_web_page_reads_nothing_under_its_own_name() throws Exception {
     for (var target : Map.of(s3, "/a/secret", blocks, "/", admin, "/metrics").entrySet()) {
       String request = "GET " + target.getValue();

@@ -65,7 +65,7 @@ public final class AdminAccess {
       return ApiKey.ANYONE;
     }
     if (keys.get().isEmpty()) {
-      String refusal = hostNames.refusal(request::getHeader);
+      String refusal = hostNames.refusal(request.getHeader("host"));
       if (refusal != null) {
         throw new OperationException(OperationException.Kind.BAD_HOST, refusal);
       }

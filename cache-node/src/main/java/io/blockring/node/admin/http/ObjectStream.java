@@ -152,6 +152,7 @@ final class ObjectStream implements ObjectResponse.Transport {
         .putHeader("accept-ranges", "bytes")
         // A page in the bucket must not act as a page of the console.
         .putHeader("content-security-policy", "sandbox; default-src 'none'")
+        .putHeader("cross-origin-resource-policy", "same-origin")
         .putHeader("x-content-type-options", "nosniff")
         .putHeader("x-cache", tier.label());
     if (!object.etag().isEmpty()) {

@@ -94,8 +94,8 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
     this.traceId = traceId;
   }
 
-  /** Appends the protocol's id of this request, behind a line break. */
-  protected abstract void appendRequestId(StringBuilder head);
+  /** Appends what all replies of the port have, such as the request's id, behind line breaks. */
+  protected abstract void appendPortHeaders(StringBuilder head);
 
   /** The content type of the protocol's documents. */
   protected abstract String documentType();
@@ -295,7 +295,7 @@ public abstract class HttpReply implements ObjectResponse.Transport, HttpConnect
     isBegun = true;
     StringBuilder head = HttpConnection.newHead(status).append(FIXED_HEADERS);
     head.append("\r\nDate: ").append(HttpDates.date(System.currentTimeMillis()));
-    appendRequestId(head);
+    appendPortHeaders(head);
     head.append("\r\nx-blockring-trace: ").append(traceId);
     return connection.encode(appendHeaders(head), 0);
   }

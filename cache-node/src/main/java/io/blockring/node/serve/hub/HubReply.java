@@ -70,7 +70,7 @@ final class HubReply extends HttpReply {
   }
 
   @Override
-  protected void appendRequestId(StringBuilder head) {
+  protected void appendPortHeaders(StringBuilder head) {
     head.append("\r\nX-Request-Id: ").append(traceId());
   }
 

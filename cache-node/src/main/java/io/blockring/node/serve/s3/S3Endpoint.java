@@ -100,6 +100,7 @@ public final class S3Endpoint extends ObjectPort<S3Reply> {
     ApiKey asker = admit(sent, reply.connection());
     S3Request request = sent.inVolume(origins.volumeName(sent.bucket(), asker));
     reply.request = request;
+    reply.isWithoutKeys = asker.equals(ApiKey.ANYONE);
     reply.askedBy(asker.name());
     if (!request.isPlainRead()) {
       if (writes.takes(request, asker)) {

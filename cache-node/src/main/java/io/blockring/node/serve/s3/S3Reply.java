@@ -21,13 +21,17 @@ final class S3Reply extends HttpReply {
   /** Null until the request is parsed. */
   @Nullable S3Request request;
 
+  /** Any web page could then load an object as its script. With keys it needs a signed address. */
+  boolean isWithoutKeys;
+
   S3Reply(S3Endpoint port, HttpConnection connection, HttpHead.RequestLine line, String traceId) {
     super(port, connection, line, traceId);
   }
 
   @Override
-  protected void appendRequestId(StringBuilder head) {
+  protected void appendPortHeaders(StringBuilder head) {
     head.append("\r\nx-amz-request-id: ").append(requestId);
+    head.append(isWithoutKeys ? "\r\nCross-Origin-Resource-Policy: same-origin" : "");
   }
 
   /** User metadata may be empty, and a writer chose its names. */
