@@ -12,7 +12,6 @@ import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.read.fill.Fills;
 import io.blockring.node.volumes.Volume;
@@ -30,42 +29,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** This node as the block port sees it. */
-public final class NodeBlocks implements ServedBlocks {
+public record NodeBlocks(
+    BlockStore store,
+    ByteBudget budget,
+    Fills fills,
+    VolumeTable volumes,
+    ReadCounters counters,
+    NameCheck names)
+    implements ServedBlocks {
   private static final Logger log = LoggerFactory.getLogger(NodeBlocks.class);
   private static final int STEP_BYTES = 256 * 1024;
 
-  private final BlockStore store;
-  private final ByteBudget budget;
-  private final Fills fills;
-  private final VolumeTable volumes;
-  private final ReadCounters counters;
-  private final NameCheck names;
   // Suspicions beyond this limit are ignored: a reader that meets the block reports it again.
-  private final WorkerPool checks =
+  private static final WorkerPool CHECKS =
       WorkerPool.onVirtualThreads("suspect", 4, 4).endingIdleThreadsAfter(Duration.ofSeconds(1));
 
   /** See {@link ServedBlocks#checkName}. */
   public interface NameCheck {
     @Nullable CompletionStage<Optional<Answer>> check(Version version, ReadScope scope);
-  }
-
-  public NodeBlocks(
-      BlockStore store,
-      ByteBudget budget,
-      Fills fills,
-      VolumeTable volumes,
-      ReadCounters counters,
-      NameCheck names) {
-    this.names = names;
-    this.counters = counters;
-    this.store = store;
-    this.budget = budget;
-    this.fills = fills;
-    this.volumes = volumes;
-  }
-
-  ReadCounters counters() {
-    return counters;
   }
 
   @Override
@@ -115,12 +96,7 @@ public final class NodeBlocks implements ServedBlocks {
 
   @Override
   public void suspect(BlockKey key) {
-    checks.tryExecute(() -> verify(key));
-  }
-
-  @Override
-  public void delivered(TierName tier, TrafficClass trafficClass, long bytes) {
-    counters.bytes.add(tier, trafficClass, bytes);
+    CHECKS.tryExecute(() -> verify(key));
   }
 
   private void verify(BlockKey key) {

@@ -40,7 +40,8 @@ public final class ReadCounters {
     Arrays.setAll(failures, _ -> new LongAdder());
   }
 
-  void onRead(TierName tier, TrafficClass trafficClass, long nanos) {
+  /** Counts a read that has ended well. */
+  public void onRead(TierName tier, TrafficClass trafficClass, long nanos) {
     reads.add(tier, trafficClass, 1);
     latencies.get(tier.ordinal()).accept(Duration.ofNanos(nanos));
   }

@@ -10,7 +10,6 @@ import io.blockring.client.read.ReadAhead;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.store.BlockLease;
 import java.util.Optional;
@@ -68,11 +67,6 @@ public interface ServedBlocks extends ReadAhead.Owners {
    */
   void suspect(BlockKey key);
 
-  /**
-   * Counts bytes that were handed to the kernel for a reader that is not a node. It is called
-   * often, so it must be cheap.
-   *
-   * @param tier where they came from
-   */
-  void delivered(TierName tier, TrafficClass trafficClass, long bytes);
+  /** Returns the counters of the readers that are no nodes. */
+  ReadCounters counters();
 }

@@ -273,7 +273,7 @@ class NodeReadsTest {
     assertThat(read.range()).isEqualTo(new BlockRange(version, 1, 0, 20));
     assertThat(read.begin()).isEqualTo(TierName.SSD);
     read.sent(20);
-    blocks.delivered(TierName.SSD, TrafficClass.READ, 100);
+    blocks.counters().bytes.add(TierName.SSD, TrafficClass.READ, 100);
 
     assertThat(counters.reads.forReaders(TierName.ORIGIN)).isOne();
     assertThat(counters.bytes.forReaders(TierName.ORIGIN)).isEqualTo(10);

@@ -44,6 +44,7 @@ final class PortExchange implements HttpConnection.Exchange {
   private @Nullable Future<?> keepAlives;
   private @Nullable Future<?> deadline;
   private @Nullable String failure;
+  private @Nullable TierName deliveredFrom;
   private boolean isOver;
 
   /** From the head on there is no other status. */
@@ -169,7 +170,8 @@ final class PortExchange implements HttpConnection.Exchange {
     port.counters().bytes.add(bytes);
     connection.trace().sent(bytes, tier);
     if (request.member == null) {
-      port.service.delivered(tier, request.scope.trafficClass(), bytes);
+      port.service.counters().bytes.add(tier, request.scope.trafficClass(), bytes);
+      deliveredFrom = tier;
     }
   }
 
@@ -301,6 +303,10 @@ final class PortExchange implements HttpConnection.Exchange {
     isOver = true;
     release();
     port.readLog.ended(request.scope, startedNanos, request, failure);
+    if (deliveredFrom != null && failure == null && !isGone) {
+      long nanos = System.nanoTime() - startedNanos;
+      port.service.counters().onRead(deliveredFrom, request.scope.trafficClass(), nanos);
+    }
     port.counters().active.decrement();
     if (keepAlives != null) {
       keepAlives.cancel(false);

@@ -17,7 +17,6 @@ import io.blockring.client.read.ByteBudget;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
 import io.blockring.node.cluster.MemberClient;
 import io.blockring.node.cluster.membership.Cluster;
 import io.blockring.node.cluster.membership.HastyClock;
@@ -26,6 +25,7 @@ import io.blockring.node.cluster.membership.StateAlone;
 import io.blockring.node.cluster.state.ClusterState;
 import io.blockring.node.config.ClusterSettings;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.node.serve.blocks.BlockPort;
@@ -258,6 +258,8 @@ final class HandoffNode implements AutoCloseable {
     public void suspect(BlockKey key) {}
 
     @Override
-    public void delivered(TierName tier, TrafficClass trafficClass, long bytes) {}
+    public ReadCounters counters() {
+      return new ReadCounters(_ -> _ -> {});
+    }
   }
 }

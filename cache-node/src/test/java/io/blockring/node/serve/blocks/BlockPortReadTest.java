@@ -16,6 +16,7 @@ import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.TierName;
 import io.blockring.client.read.TrafficClass;
 import io.blockring.node.config.security.PeerAdmission;
+import io.blockring.node.read.ReadCounters;
 import io.netty.channel.ChannelOption;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -148,8 +149,10 @@ class BlockPortReadTest {
       read(Kind.READ, range, new Collected(1 << 20));
       PortFixture.eventually(
           "both sent", () -> fixture.port.counters().bytes.sum() == 2L * range.length());
-      PortFixture.eventually("one counted", () -> fixture.blocks.delivered.get() >= range.length());
-      assertThat(fixture.blocks.delivered).hasValue(range.length());
+      ReadCounters counted = fixture.blocks.counters();
+      PortFixture.eventually("one counted", () -> counted.reads.forReaders(TierName.values()) > 0);
+      assertThat(counted.bytes.forReaders(TierName.values())).isEqualTo(range.length());
+      assertThat(counted.reads.forReaders(TierName.values())).isOne();
     }
   }
 

@@ -12,7 +12,7 @@ import io.blockring.client.read.ReadAhead.Hint;
 import io.blockring.client.read.ReadScope;
 import io.blockring.client.read.StoredBytes.Loaded;
 import io.blockring.client.read.TierName;
-import io.blockring.client.read.TrafficClass;
+import io.blockring.node.read.ReadCounters;
 import io.blockring.node.read.ServedBlocks;
 import io.blockring.node.read.fill.Filling;
 import io.blockring.store.BlockLease;
@@ -30,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FakeBlocks implements ServedBlocks, AutoCloseable {
   /** Bytes for readers that are no members. */
-  final AtomicLong delivered = new AtomicLong();
+  private final ReadCounters counters = new ReadCounters(_ -> _ -> {});
 
   static final int BLOCK_BYTES = 1 << 20;
   static final VolumeId VOLUME = VolumeId.of("s3://bucket/prefix", "", BLOCK_BYTES, "etag");
@@ -108,8 +107,8 @@ final class FakeBlocks implements ServedBlocks, AutoCloseable {
   }
 
   @Override
-  public void delivered(TierName tier, TrafficClass trafficClass, long bytes) {
-    delivered.addAndGet(bytes);
+  public ReadCounters counters() {
+    return counters;
   }
 
   @Override
